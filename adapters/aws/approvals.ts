@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { canonicalJson } from '../../core/canonical.ts';
-import { BatonError } from '../../core/errors.ts';
+import { BatonError, type LogFailure } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { countDecision } from '../../core/approvals/count-answer.ts';
 import {
@@ -56,9 +56,11 @@ const validateRecord = (record: ApprovalRecord): ApprovalRecord => {
 /** Approvals and attestations in the table. The task token stays in the record. */
 export class Approvals {
   readonly #table: Table;
+  readonly #logFailure: LogFailure | undefined;
 
-  constructor(table: Table) {
+  constructor(table: Table, logFailure?: LogFailure) {
     this.#table = table;
+    this.#logFailure = logFailure;
   }
 
   read(id: string, signal?: AbortSignal): Promise<ApprovalRecord | undefined> {
@@ -143,7 +145,10 @@ export class Approvals {
       baselinesKey(id),
       z.object({ looks: baselines }),
       signal,
-    ).catch(() => undefined);
+    ).catch((error: unknown) => {
+      this.#logFailure?.('Could not read the baseline probes.', error);
+      return undefined;
+    });
     return found?.looks;
   }
 

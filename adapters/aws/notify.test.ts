@@ -1,12 +1,17 @@
 import { SNSClient } from '@aws-sdk/client-sns';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
 import { Notify } from './notify.ts';
 
 const topic = 'arn:aws:sns:us-east-1:123456789012:people';
 const notifyWith = (answer: Answer) => {
   const { sent, options } = wired(() => answer);
-  return { sent, notify: new Notify({ client: new SNSClient(options), topic }) };
+  const logFailure = vi.fn();
+  return {
+    sent,
+    logFailure,
+    notify: new Notify({ client: new SNSClient(options), topic, logFailure }),
+  };
 };
 const published =
   '<PublishResponse><PublishResult><MessageId>1</MessageId></PublishResult></PublishResponse>';
@@ -56,8 +61,10 @@ test("a notice's metadata is sent as message attributes", async () => {
 test.each<[string, Answer]>([
   ['refused', new Refusal('NotFound')],
   ['lost', new Error('socket hang up')],
-])('a notice that is %s returns false instead of throwing', async (_, answer) => {
-  expect(await notifyWith(answer).notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(
-    false,
-  );
+])('a notice that is %s is logged and returns false', async (_, answer) => {
+  const { notify, logFailure } = notifyWith(answer);
+  expect(await notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
+  expect(logFailure.mock.calls).toEqual([
+    ['Could not publish a notice of kind test.', expect.any(Error)],
+  ]);
 });

@@ -2,6 +2,7 @@ import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { toPrintable, oneLine } from '../../core/safety/text.ts';
 import { withSignal } from './signal.ts';
+import type { LogFailure } from '../../core/errors.ts';
 
 const maxSubjectLength = 100;
 
@@ -29,10 +30,12 @@ const toMessageAttributes = ({
 export class Notify {
   readonly #client: SNSClient;
   readonly #topic: string;
+  readonly #logFailure: LogFailure | undefined;
 
-  constructor(options: { client: SNSClient; topic: string }) {
+  constructor(options: { client: SNSClient; topic: string; logFailure?: LogFailure }) {
     this.#client = options.client;
     this.#topic = options.topic;
+    this.#logFailure = options.logFailure;
   }
 
   async send(notice: Notice, signal?: AbortSignal): Promise<boolean> {
@@ -47,7 +50,8 @@ export class Notify {
         withSignal(signal),
       );
       return true;
-    } catch {
+    } catch (error) {
+      this.#logFailure?.(`Could not publish a notice of kind ${notice.kind}.`, error);
       return false;
     }
   }

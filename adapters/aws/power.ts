@@ -5,7 +5,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import * as z from 'zod';
 import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
-import { BatonError } from '../../core/errors.ts';
+import { BatonError, type LogFailure } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
@@ -41,11 +41,19 @@ const toInstanceStatus = ({
   spot: InstanceLifecycle === 'spot',
 });
 
+interface PowerOptions {
+  readonly client: EC2Client;
+  readonly elsewhere?: RemoteClients<EC2Client>;
+  readonly logFailure?: LogFailure;
+}
+
 /** The EC2 power switch. Only a state that EC2 itself reports can become evidence. */
 export class Power {
   readonly #clientAt: (site: NamedSite | undefined) => EC2Client;
+  readonly #logFailure: LogFailure | undefined;
 
-  constructor({ client, elsewhere }: { client: EC2Client; elsewhere?: RemoteClients<EC2Client> }) {
+  constructor({ client, elsewhere, logFailure }: PowerOptions) {
+    this.#logFailure = logFailure;
     this.#clientAt = (site) => elsewhere?.(site) ?? client;
   }
 
@@ -85,7 +93,7 @@ export class Power {
   ): Promise<DescribedInstance | undefined> {
     const response = await this.#clientAt(site)
       .send(new DescribeInstancesCommand({ InstanceIds: [node] }), withSignal(signal))
-      .catch(() => undefined);
+      .catch((error: unknown) => this.#logFailure?.(`Could not describe ${node}.`, error));
     const matches =
       describeInstancesResponse
         .safeParse(response)

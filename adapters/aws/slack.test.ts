@@ -132,6 +132,18 @@ describe('a message', () => {
 });
 
 describe('when Slack fails', () => {
+  test('the status or error code is logged, without the token', async () => {
+    const logFailure = vi.fn();
+    const read = async () => ({ ...settings, botToken: 'xoxb-0000000000-wrong' });
+    const slack = new Slack({ settings: { read }, clock, api: `${fakeSlack.url}/api`, logFailure });
+    fakeSlack.script = [{ status: 404 }];
+    await slack.post(message, newSignal());
+    await slack.post(message, newSignal());
+    expect(logFailure.mock.calls).toEqual([
+      ['A request to Slack failed.', new Error('status 404')],
+      ['Slack rejected chat.postMessage.', 'invalid_auth'],
+    ]);
+  });
   test.each([429, 500, 503])('%i is retried twice', async (status) => {
     fakeSlack.script = [{ status }, { status }];
     expect(await slackWith().post(message, newSignal())).toEqual({

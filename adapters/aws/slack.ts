@@ -5,6 +5,7 @@ import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.
 import type { SlackMessage } from '../../core/slack/message.ts';
 import { tryParseJson, readBodyText } from '../os/reply.ts';
 import type { SlackParameter } from './slack-settings.ts';
+import type { LogFailure } from '../../core/errors.ts';
 
 /**
  * The parts of the Slack API that Baton uses: posting and editing messages, opening a dialog, and
@@ -19,6 +20,7 @@ const maxRetryDelayMs = 3_000;
 const maxReplyBytes = 131_072;
 
 const okResponse = z.looseObject({ ok: z.literal(true) });
+const errorResponse = z.looseObject({ ok: z.literal(false), error: z.string().max(100) });
 const postResponse = okResponse.extend(slackMessageRef.shape);
 
 export interface SlackOptions {
@@ -26,6 +28,7 @@ export interface SlackOptions {
   readonly clock: Clock;
   /** The API's base URL, without a trailing slash. */
   readonly api?: string;
+  readonly logFailure?: LogFailure;
 }
 
 interface SlackCall {
@@ -40,11 +43,13 @@ export class Slack {
   readonly #settings: Pick<SlackParameter, 'read'>;
   readonly #clock: Clock;
   readonly #api: string;
+  readonly #logFailure: LogFailure | undefined;
 
   constructor(options: SlackOptions) {
     this.#settings = options.settings;
     this.#clock = options.clock;
     this.#api = options.api ?? 'https://slack.com/api';
+    this.#logFailure = options.logFailure;
   }
 
   /**
@@ -98,15 +103,21 @@ export class Slack {
     signal: AbortSignal,
     delays: readonly DurationMs[] = retryDelays,
   ): Promise<unknown> {
-    const settings = await this.#settings.read(signal).catch(() => null);
+    const settings = await this.#settings.read(signal).catch((error: unknown) => {
+      this.#logFailure?.('Could not read the Slack settings.', error);
+      return null;
+    });
     if (settings === null) return undefined;
-    return tryParseJson(
+    const response = tryParseJson(
       await this.#send(
         { url: `${this.#api}/${method}`, body: body(settings.channel), token: settings.botToken },
         signal,
         delays,
       ),
     );
+    const rejection = errorResponse.safeParse(response).data;
+    if (rejection) this.#logFailure?.(`Slack rejected ${method}.`, rejection.error);
+    return response;
   }
 
   /** The body of a 200 response, or undefined if there was none. */
@@ -130,9 +141,12 @@ export class Slack {
       });
       if (response.status === 200) return await readBodyText(response, maxReplyBytes);
       await response.body?.cancel();
-      if (!isRetryable(response.status) || delay === undefined) return undefined;
+      if (!isRetryable(response.status) || delay === undefined) {
+        throw new Error(`status ${response.status}`);
+      }
       await this.#clock.sleep(this.#getRetryDelay(response, delay), signal);
-    } catch {
+    } catch (error) {
+      this.#logFailure?.('A request to Slack failed.', error);
       return undefined;
     }
     return this.#send(request, signal, remainingDelays);

@@ -18,6 +18,7 @@ import {
 } from '../../core/safety/time.ts';
 import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
+import type { LogFailure } from '../../core/errors.ts';
 
 /** Whether the table can be a lock. `unknown`: it could not be asked. */
 export interface TableSafety {
@@ -90,12 +91,14 @@ export const restoredText = ({ from, atMs }: NonNullable<TableFacts['restored']>
 export class TableCheck {
   readonly #table: Table;
   readonly #clock: Pick<Clock, 'steadyMs'> | undefined;
+  readonly #logFailure: LogFailure | undefined;
   #known: { readonly facts: TableFacts; readonly askedMs: SteadyMs } | undefined;
 
   /** @param clock where it is given, an answer is kept for a short time. */
-  constructor(table: Table, clock?: Pick<Clock, 'steadyMs'>) {
+  constructor(table: Table, clock?: Pick<Clock, 'steadyMs'>, logFailure?: LogFailure) {
     this.#table = table;
     this.#clock = clock;
+    this.#logFailure = logFailure;
   }
 
   async #describe(signal?: AbortSignal): Promise<DescribedTable> {
@@ -135,7 +138,10 @@ export class TableCheck {
     const ageMs =
       askedMs === undefined || !this.#known ? Infinity : elapsedMs(this.#known.askedMs, askedMs);
     if (this.#known && ageMs < freshMs) return this.#known.facts;
-    const facts = await this.#describe(signal).then(factsOf, () => null);
+    const facts = await this.#describe(signal).then(factsOf, (error: unknown) => {
+      this.#logFailure?.('Could not describe the table.', error);
+      return null;
+    });
     if (facts === null) return this.#known && ageMs < standsInMs ? this.#known.facts : null;
     if (askedMs !== undefined) this.#known = { facts, askedMs };
     return facts;

@@ -3,7 +3,7 @@ import {
   type SFNClient,
   SendTaskFailureCommand,
 } from '@aws-sdk/client-sfn';
-import { BatonError } from '../../core/errors.ts';
+import { BatonError, type LogFailure } from '../../core/errors.ts';
 import { withSignal } from './signal.ts';
 
 const taskClosedErrors = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
@@ -54,9 +54,11 @@ export class TaskAnswers {
  */
 export class TaskQuestions {
   readonly #client: SFNClient;
+  readonly #logFailure: LogFailure | undefined;
 
-  constructor(client: SFNClient) {
+  constructor(client: SFNClient, logFailure?: LogFailure) {
     this.#client = client;
+    this.#logFailure = logFailure;
   }
 
   /**
@@ -69,6 +71,8 @@ export class TaskQuestions {
       error: 'Replaced',
       cause: replacedBy,
     });
-    await this.#client.send(command, withSignal(signal)).catch(() => undefined);
+    await this.#client
+      .send(command, withSignal(signal))
+      .catch((error: unknown) => this.#logFailure?.('Could not end the replaced task.', error));
   }
 }

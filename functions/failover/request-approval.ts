@@ -16,6 +16,7 @@ import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
+import { logAndReturn } from '../middleware/log.ts';
 
 /** The text that approvers read, without the command to respond with. */
 const describeRequest = (
@@ -118,7 +119,7 @@ export const requestApproval: Task<
   if (posted) {
     await deps.slackThreads
       .add(plan.execution, { ...posted, approval: id }, signal)
-      .catch(() => undefined);
+      .catch(logAndReturn(undefined, 'Could not store the location of the Slack message.'));
   }
   return {
     approvalId: id,

@@ -7,7 +7,7 @@ import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps, Factories } from './deps.ts';
-import { logger } from './log.ts';
+import { logFailure, logger } from './log.ts';
 
 /**
  * The middleware around every function: it validates input and output against contract.ts, sets a
@@ -120,8 +120,8 @@ export const warmUpMiddleware = (
       if (read === undefined) return { warm: true };
       const signal = instances.clock.timeout(warmUpTimeoutMs);
       await Promise.all([warmUpReads[read](instances, signal), fetch(emptyUrl, { signal })]);
-    } catch {
-      // Nothing depends on the warm-up.
+    } catch (error) {
+      logFailure('The warm-up failed.', error);
     }
     return { warm: true };
   },
@@ -176,6 +176,8 @@ export const createDeps = <Need extends keyof Deps>(
     ...factories,
     clock: () => middlewareDeps.clock,
     measure: () => middlewareDeps.measure,
+    // For the queries, which the command line shares and which therefore import no logger.
+    logFailure: () => logFailure,
   };
   let instances: Pick<Deps, Need | MiddlewareDeps> | undefined;
   const deps = (): Pick<Deps, Need | MiddlewareDeps> =>

@@ -14,3 +14,11 @@ export const logFailure: LogFailure = (message, error) => {
     ...(cause !== undefined && { cause: describe(cause) }),
   });
 };
+
+/** A rejection handler that logs the failure and continues with `fallback`. */
+export const logAndReturn =
+  <T>(fallback: T, message: string) =>
+  (error: unknown): T => {
+    logFailure(message, error);
+    return fallback;
+  };

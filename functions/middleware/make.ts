@@ -71,7 +71,7 @@ export const fleetLease = (): LeaseStore => new LeaseStore(batchedTable(), logFa
 export const limits = (): Limits => new Limits(table(), readEnv('BATON_FAILOVERS_PER_HOUR'));
 export const fleetLimits = (): Limits =>
   new Limits(batchedTable(), readEnv('BATON_FAILOVERS_PER_HOUR'));
-export const approvals = (): Approvals => new Approvals(table());
+export const approvals = (): Approvals => new Approvals(table(), logFailure);
 const reach = (purpose: ReachPurpose): Parameters<typeof createRemoteClients>[0] => ({
   home: parseHome(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')),
   sts: clients.sts(),
@@ -89,7 +89,11 @@ export const rejoinCommand = (): Command => command(readEnv('BATON_REJOIN_DOCUME
 export const keys = (): Keys =>
   new Keys({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
 export const power = (purpose: ReachPurpose): Power =>
-  new Power({ client: clients.ec2(), elsewhere: createRemoteClients(reach(purpose), clients.ec2) });
+  new Power({
+    client: clients.ec2(),
+    elsewhere: createRemoteClients(reach(purpose), clients.ec2),
+    logFailure,
+  });
 export const remotePower = (): RemoteSwitches => {
   const path = readEnv('BATON_POWER_PATH');
   const loopback = readEnv('BATON_RELAY_REACH') === 'loopback';
@@ -134,9 +138,9 @@ export const workflow = (): Workflow =>
 export const executions = (): Workflow => workflow();
 export const answers = (): TaskAnswers =>
   new TaskAnswers(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
-export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn());
+export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn(), logFailure);
 export const notify = (): Notify =>
-  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC') });
+  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC'), logFailure });
 let cachedSlackParameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
   (cachedSlackParameter ??= new SlackParameter({
@@ -144,12 +148,13 @@ export const slackSettings = (): SlackParameter =>
     name: readEnv('BATON_SLACK_PARAMETER'),
     clock: clock(),
   }));
-export const slack = (): Slack => new Slack({ settings: slackSettings(), clock: clock() });
+export const slack = (): Slack =>
+  new Slack({ settings: slackSettings(), clock: clock(), logFailure });
 export const slackThreads = (): SlackThreads =>
   new SlackThreads({ table: table(), randomHex: runtime.randomHex });
 export const stateMachine = (): string => readEnv('BATON_STATE_MACHINE');
 export const chains = (): everyChain.Chains => everyChain.chains;
-export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
+export const tableCheck = (): TableCheck => new TableCheck(table(), clock(), logFailure);
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {

@@ -7,15 +7,12 @@ import { relay as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { logAndReturn } from '../middleware/log.ts';
 
 /** Time reserved for recording which destinations accepted the alert. */
 const recordReserveMs = 3_000;
 
 type RelayDeps = Pick<Deps, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'>;
-
-// If the delivery log cannot be read or written, the alert is sent again: a duplicate is better
-// than a lost alert.
-const orNothing = <T>(work: Promise<T>, nothing: T): Promise<T> => work.catch(() => nothing);
 
 const recordTestResult = async (
   alert: Alert,
@@ -31,7 +28,9 @@ const recordTestResult = async (
       { kind, taken, how, atMs },
     ]),
   );
-  await orNothing(deps.alertTests.recordRelayResults(alert.test, relays, signal), false);
+  await deps.alertTests
+    .recordRelayResults(alert.test, relays, signal)
+    .catch(logAndReturn(false, 'Could not record the results of the alert test.'));
 };
 
 /** Never rejects because of a destination: each destination's outcome is in the result. */
@@ -42,7 +41,10 @@ const forwardAlert = async (
   sendSignal: AbortSignal,
 ): Promise<readonly SendOutcome[]> => {
   const { destinations } = await deps.relay.settings(signal);
-  const alreadyDelivered = await orNothing(deps.relayLog.takenBy(alert, signal), []);
+  // Without the delivery log the alert is sent again: a duplicate is better than a lost alert.
+  const alreadyDelivered = await deps.relayLog
+    .takenBy(alert, signal)
+    .catch(logAndReturn<readonly string[]>([], 'Could not read the delivery log.'));
   const outcomes = await Promise.all(
     destinations.map(async (destination): Promise<SendOutcome> => {
       const { name, kind } = destination;
@@ -63,7 +65,9 @@ const forwardAlert = async (
   await Promise.all([
     newlyDelivered.length === 0
       ? undefined
-      : orNothing(deps.relayLog.note(alert, newlyDelivered, signal), false),
+      : deps.relayLog
+          .note(alert, newlyDelivered, signal)
+          .catch(logAndReturn(false, 'Could not write the delivery log.')),
     recordTestResult(alert, outcomes, deps, signal),
   ]);
   return outcomes;

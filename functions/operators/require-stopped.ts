@@ -8,6 +8,7 @@ import { atStake } from '../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { logAndReturn, logFailure } from '../middleware/log.ts';
 
 /**
  * Checks an attestation that a node cannot sign against the chain, whichever channel the
@@ -39,6 +40,7 @@ export const recordBaselineProbe = async (
     await deps.approvals.keepLooks(record.id, compared, signal);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
+    logFailure('Could not record the baseline probe.', error);
   }
 };
 
@@ -70,7 +72,9 @@ export const requireStopped = async (
   );
   if (signs.state === 'stopped') return;
   // Without the saved probes, the next attempt only takes longer.
-  await deps.approvals.keepLooks(record.id, compared, signal).catch(() => undefined);
+  await deps.approvals
+    .keepLooks(record.id, compared, signal)
+    .catch(logAndReturn(undefined, 'Could not store the probes.'));
   const [name = 'the node'] = parseAttestedNode(record);
   const command = `baton attest ${record.validator}`;
   if (signs.state === 'signs' || signs.state === 'open') {

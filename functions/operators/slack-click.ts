@@ -9,6 +9,7 @@ import { recordDecision } from './record-decision.ts';
 import { buildAttestDialog } from './slack-dialog.ts';
 import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-approver.ts';
 import { updateMessages } from './slack-update.ts';
+import { logFailure } from '../middleware/log.ts';
 
 /**
  * Handles a button click in Slack: records the decision under the usual rules, replies to the user,
@@ -135,8 +136,8 @@ export const tryUpdateMessages = async (
     const record = await deps.approvals.readForDisplay(request.approvalId, signal);
     if (record !== undefined) await updateAllMessages(request, record.execution, deps, signal);
   } catch (error) {
-    // The table is unreachable. The next click or the next scheduled refresh updates the message.
-    requireBatonError(error);
+    // The next click or the next scheduled refresh updates the message.
+    logFailure('Could not update the Slack message.', requireBatonError(error));
   }
 };
 

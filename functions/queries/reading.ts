@@ -49,7 +49,11 @@ interface ReadErrors {
 }
 
 /** Returns the result of the read, or records the error and returns undefined. */
-const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | undefined> => {
+const tryRead = async <T>(
+  { logFailure }: Pick<Sources, 'logFailure'>,
+  errors: ReadErrors,
+  read: Promise<T>,
+): Promise<T | undefined> => {
   try {
     return await read;
   } catch (error) {
@@ -58,6 +62,7 @@ const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | und
       errors.broken ??= error.message;
     } else {
       errors.unseen = true;
+      logFailure?.('Could not read the state of a validator.', error);
     }
     return undefined;
   }
@@ -68,11 +73,12 @@ export const getNodeIds = ({ config }: Pick<Reading, 'config'>): readonly NodeId
 
 /** Reads the nodes' reports again and appends them to the reading. */
 export const pollReports = async (
-  deps: Pick<Sources, 'records'>,
+  deps: Pick<Sources, 'records' | 'logFailure'>,
   reading: Reading,
   signal: AbortSignal,
 ): Promise<void> => {
   const reports = await tryRead(
+    deps,
     reading.trouble,
     readReports(deps, reading.validator, getNodeIds(reading), signal),
   );
@@ -80,7 +86,7 @@ export const pollReports = async (
 };
 
 export const readValidator = async (
-  deps: Pick<Sources, 'clock' | 'records' | 'lease' | 'approvals' | 'workflow'>,
+  deps: Pick<Sources, 'clock' | 'records' | 'lease' | 'approvals' | 'workflow' | 'logFailure'>,
   options: {
     readonly validator: ValidatorId;
     readonly vantage: string;
@@ -92,14 +98,14 @@ export const readValidator = async (
   const errors: ReadErrors = { broken: null, unseen: false };
   // This read is not batched. The others do not wait for it, so that the reads of a whole fleet
   // stay in the same batches.
-  const openRequest = tryRead(errors, deps.approvals.waiting(validator, signal));
+  const openRequest = tryRead(deps, errors, deps.approvals.waiting(validator, signal));
   const [pause, stored, lease, history, watch] = await Promise.all([
-    tryRead(errors, deps.records.readPause(validator, signal)),
-    tryRead(errors, deps.records.readConfig(validator, signal)),
-    tryRead(errors, deps.lease.read(validator, signal)),
+    tryRead(deps, errors, deps.records.readPause(validator, signal)),
+    tryRead(deps, errors, deps.records.readConfig(validator, signal)),
+    tryRead(deps, errors, deps.lease.read(validator, signal)),
 
-    tryRead(errors, deps.records.readHistory(validator, signal)),
-    tryRead(errors, deps.records.readWatch(validator, options.vantage, signal)),
+    tryRead(deps, errors, deps.records.readHistory(validator, signal)),
+    tryRead(deps, errors, deps.records.readWatch(validator, options.vantage, signal)),
   ]);
   // The validator is listed in the fleet, so it was enrolled and these items should exist.
   const needsLease = stored?.config.custody !== 'gate';
@@ -110,9 +116,9 @@ export const readValidator = async (
   const atMs = deps.clock.epochMs();
   const [open, reports, driven, quarantined] = await Promise.all([
     openRequest,
-    tryRead(errors, readReports(deps, validator, nodes, signal)),
-    lease && tryRead(errors, isClaimActive(deps, lease, signal)),
-    tryRead(errors, findQuarantined(deps, validator, nodes, signal)),
+    tryRead(deps, errors, readReports(deps, validator, nodes, signal)),
+    lease && tryRead(deps, errors, isClaimActive(deps, lease, signal)),
+    tryRead(deps, errors, findQuarantined(deps, validator, nodes, signal)),
   ]);
   return {
     validator,

@@ -16,7 +16,7 @@ import type { Sources } from './sources.ts';
 
 export type SnapshotSources = Pick<
   Sources,
-  'clock' | 'records' | 'lease' | 'approvals' | 'workflow' | 'tableCheck'
+  'clock' | 'records' | 'lease' | 'approvals' | 'workflow' | 'tableCheck' | 'logFailure'
 > & {
   /** How many watchers share the fleet. */
   readonly watchShards: number;
@@ -36,14 +36,25 @@ export interface FleetFacts {
 /** Six rounds, which allows for skew in the reader's clock. */
 const watchSilentMs = 30_000;
 
+/** The rejection handler of an optional read: logs the failure and continues with `fallback`. */
+const skipRead =
+  <T>({ logFailure }: Pick<Sources, 'logFailure'>, subject: string, fallback: T) =>
+  (error: unknown): T => {
+    logFailure?.(`Could not read ${subject}.`, error);
+    return fallback;
+  };
+
 const readWatchers = async (
-  { records, clock, watchShards }: SnapshotSources,
+  sources: SnapshotSources,
   signal: AbortSignal,
 ): Promise<Pick<FleetFacts, 'watchAlive' | 'silentWatchers'>> => {
+  const { records, clock, watchShards } = sources;
   const names = Array.from({ length: watchShards }, (_, shard) => watcherName(homeVantage, shard));
   const alive = await Promise.all(
     names.map(async (name) => {
-      const watcher = await records.readWatcher(name, signal).catch(() => null);
+      const watcher = await records
+        .readWatcher(name, signal)
+        .catch(skipRead(sources, `the watcher ${name}`, null));
       if (watcher === undefined) return false;
       return watcher?.atMs === undefined ? null : clock.epochMs() - watcher.atMs < watchSilentMs;
     }),
@@ -64,18 +75,21 @@ export const readFleetFacts = async (
     readFreeze(sources, signal),
     sources.tableCheck.safety(signal),
     readWatchers(sources, signal),
-    sources.records.journal.readSurvey(validators, signal).catch(() => null),
+    sources.records.journal
+      .readSurvey(validators, signal)
+      .catch(skipRead(sources, "the survey's notes", null)),
   ]);
   return { frozen, table, ...watchers, notes };
 };
 
 /** An execution counts as running unless Step Functions reports that it has ended. */
 const findRunningExecutions = async (
-  { workflow, clock }: SnapshotSources,
+  sources: SnapshotSources,
   { lease, open, claimRunning }: Reading,
   attempts: readonly Attempt[],
   signal: AbortSignal,
 ): Promise<ExecutionName[]> => {
+  const { workflow, clock } = sources;
   const driving = lease && lease.phase !== 'HELD' && claimRunning ? [lease.claim] : [];
   const awaitingApproval = open && isPending(open, clock.epochMs()) ? [open.execution] : [];
   // An execution that has settled its term is only waiting for the quarantine to end.
@@ -86,7 +100,9 @@ const findRunningExecutions = async (
     ...new Set([...awaitingApproval, ...planned.map(({ execution }) => execution)]),
   ].filter((name) => !driving.includes(name));
   const isRunning = await Promise.all(
-    others.map((name) => workflow.isRunning(name, signal).catch(() => true)),
+    others.map((name) =>
+      workflow.isRunning(name, signal).catch(skipRead(sources, `the status of ${name}`, true)),
+    ),
   );
   return [...driving, ...others.filter((_, index) => isRunning[index])];
 };
@@ -109,8 +125,12 @@ export const buildSnapshot = async (
     isQuiet && !withHistory
       ? [[], undefined]
       : await Promise.all([
-          journal.readAttempts(validator, signal).catch(() => []),
-          journal.readOutage(validator, homeVantage, signal).catch(() => undefined),
+          journal
+            .readAttempts(validator, signal)
+            .catch(skipRead(sources, `the attempts of ${validator}`, [])),
+          journal
+            .readOutage(validator, homeVantage, signal)
+            .catch(skipRead(sources, `the outage of ${validator}`, undefined)),
         ]);
   const note = facts.notes?.get(validator);
   return {
@@ -159,7 +179,12 @@ export const readSnapshot = async (
  * the request is still sent.
  */
 export const readStatusLine = (
-  { records, lease: leases, clock }: Pick<Sources, 'records' | 'lease' | 'clock'>,
+  {
+    records,
+    lease: leases,
+    clock,
+    logFailure,
+  }: Pick<Sources, 'records' | 'lease' | 'clock' | 'logFailure'>,
   { validator, execution }: { readonly validator: ValidatorId; readonly execution?: string },
   signal: AbortSignal,
 ): Promise<string | undefined> =>
@@ -176,5 +201,8 @@ export const readStatusLine = (
         clock.epochMs(),
       );
     },
-    () => undefined,
+    (error: unknown) => {
+      logFailure?.(`Could not read the status of ${validator}.`, error);
+      return undefined;
+    },
   );

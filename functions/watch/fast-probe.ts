@@ -12,6 +12,7 @@ import {
   type LatestProbe,
 } from './probe-history.ts';
 import type { ProbeRound } from './probe-vantages.ts';
+import { logFailure } from '../middleware/log.ts';
 
 /**
  * At the first sign of a failure, Watch wakes the guards and probes every new block. These fast
@@ -91,7 +92,10 @@ export const runFastProbe = async (
   const wokenMs = clock.steadyMs();
   const controller = new AbortController();
   const loop = new FastProbeLoop();
-  loop.run(deps, config, AbortSignal.any([signal, controller.signal])).catch(() => undefined);
+  const loopSignal = AbortSignal.any([signal, controller.signal]);
+  loop.run(deps, config, loopSignal).catch((error: unknown) => {
+    if (!loopSignal.aborted) logFailure(`Could not probe the chain of ${validator}.`, error);
+  });
   let isSilenceRecorded = false;
   let lastChecked: FastProbeLoop['last'] = null;
   try {

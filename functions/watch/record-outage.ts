@@ -3,6 +3,7 @@ import { noteReports } from '../../core/guard/report-age.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import { readReports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { logAndReturn, logFailure } from '../middleware/log.ts';
 
 /** An outage that a watcher tracks from round to round. */
 export interface TrackedOutage {
@@ -36,13 +37,16 @@ export const recordOutage = async (
   }
   try {
     const nodes = config.nodes.map(({ id }) => id);
-    const reports = await readReports(deps, config.id, nodes, signal).catch(() => undefined);
+    const reports = await readReports(deps, config.id, nodes, signal).catch(
+      logAndReturn(undefined, `Could not read the reports of ${config.id}.`),
+    );
     const next = reports
       ? { ...record, reports: noteReports(record.reports, reports, atMs) }
       : record;
     await deps.records.journal.writeOutage(config.id, vantage, next, signal);
     return state === 'healthy' ? null : { record: next, stored: { state, atMs } };
-  } catch {
+  } catch (error) {
+    logFailure(`Could not record the outage of ${config.id}.`, error);
     return { record, stored };
   }
 };

@@ -13,6 +13,7 @@ import {
   type WatchState,
   type WatchDeps,
 } from './watch-round.ts';
+import { logFailure } from '../middleware/log.ts';
 
 const wakeUpPollMs = 250;
 /**
@@ -55,6 +56,7 @@ export class FleetWatcher {
   #isPollingWakeUp = false;
   readonly #stopController = new AbortController();
   readonly #signal: AbortSignal;
+  readonly #logged = new Set<string>();
 
   constructor(deps: Pick<Deps, WatchDeps>, options: FleetWatcherOptions, signal: AbortSignal) {
     this.#deps = deps;
@@ -78,6 +80,7 @@ export class FleetWatcher {
     for (const validator of fleet)
       if (!this.#busy.has(validator)) this.#startProbe(validator, round);
     const controller = new AbortController();
+    // The sleep rejects when it is aborted below.
     const timeout = this.#deps.clock.sleep(timeoutMs, controller.signal).catch(() => undefined);
     await Promise.race([Promise.all(this.#busy.values()), timeout]);
     controller.abort();
@@ -106,6 +109,13 @@ export class FleetWatcher {
     await Promise.all([...this.#fastProbes.values(), ...this.#busy.values()]);
   }
 
+  /** An outage fails every round, so each message is logged once. Stopping is not a failure. */
+  #logOnce(message: string, error: unknown): void {
+    if (this.#signal.aborted || this.#logged.has(message)) return;
+    this.#logged.add(message);
+    logFailure(message, error);
+  }
+
   async #pollWakeUp(): Promise<void> {
     if (this.#isPollingWakeUp) return;
     this.#isPollingWakeUp = true;
@@ -115,8 +125,9 @@ export class FleetWatcher {
       this.#lastWakeUp = wakeUp;
       if (wakeUp && before !== null && !isSameReport(wakeUp, before))
         this.#startFastProbe(wakeUp.validator);
-    } catch {
-      // The regular rounds also detect the failure, only later.
+    } catch (error) {
+      // The regular rounds also detect a failing validator, only later.
+      this.#logOnce('Could not read the wake-up signal.', error);
     } finally {
       this.#isPollingWakeUp = false;
     }
@@ -128,15 +139,15 @@ export class FleetWatcher {
       return;
     if (state.state === 'failing' || state.paused || this.#signal.aborted) return;
     if (this.#fastProbes.size >= maxFastProbes) return;
-    const { vantage, stillOwnsShard: isOurs } = this.#options;
+    const { vantage, stillOwnsShard } = this.#options;
     const run = async (): Promise<void> => {
       const result = await runFastProbe(this.#deps, { validator, vantage }, this.#signal);
-      if (!result || !(await isOurs())) return;
+      if (!result || !(await stillOwnsShard())) return;
       while (this.#busy.has(validator)) await this.#busy.get(validator);
       if (this.#states.has(validator) && !this.#signal.aborted) this.#startProbe(validator, result);
     };
     const done = run()
-      .catch(() => undefined)
+      .catch((error: unknown) => this.#logOnce(`The fast probe of ${validator} failed.`, error))
       .finally(() => this.#fastProbes.delete(validator));
     this.#fastProbes.set(validator, done);
   }
@@ -164,7 +175,8 @@ export class FleetWatcher {
       this.#states.set(validator, after);
       if (started) this.started.push(started);
       if (missedLastDuty(after)) this.#startFastProbe(validator);
-    } catch {
+    } catch (error) {
+      this.#logOnce(`Could not watch ${validator}.`, error);
       this.#states.set(validator, {
         ...(this.#states.get(validator) ?? initialWatchState),
         probeFailed: true,

@@ -30,6 +30,7 @@ import {
 import { recordOutage, type TrackedOutage } from './record-outage.ts';
 import { pageOperators } from './page-operators.ts';
 import { readHolderStatus, describeDownHolder, type HolderStatus } from './standstill.ts';
+import { logAndReturn } from '../middleware/log.ts';
 
 /**
  * One round of `watch` for one validator: probe, evaluate, and start a failover if the verdict
@@ -216,7 +217,9 @@ const findDueExecution = async (
 ): Promise<ExecutionName | null> => {
   const { validator, term, phase, claim } = options.lease;
   const nowMs = deps.clock.epochMs();
-  const attempts = await deps.records.journal.readAttempts(validator, signal).catch(() => []);
+  const attempts = await deps.records.journal
+    .readAttempts(validator, signal)
+    .catch(logAndReturn([], `Could not read the attempts of ${validator}.`));
   // The execution that took this term has already been approved.
   const others = attempts.map((attempt) =>
     attempt.execution === claim && attempt.move
