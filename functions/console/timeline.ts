@@ -76,6 +76,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
   const toPercent = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
   const top = 10 + markHeight * view.marks.length;
   const bottom = top + lanes.length * laneHeight;
+  const height = bottom + axisHeight;
   const renderBars = (lane: TimelineRow, index: number): Html[] =>
     lane.bars.map(({ fromMs, toMs }) => {
       const working = view.status === 'RUNNING' && index === lanes.length - 1 ? 'run' : 's';
@@ -132,12 +133,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
       y2="${bottom}"
     />`;
   return html`<div class="time">
-    <svg
-      role="img"
-      aria-labelledby="bt-time-t bt-time-d"
-      width="100%"
-      height="${bottom + axisHeight}"
-    >
+    <svg role="img" aria-labelledby="bt-time-t bt-time-d" width="100%" height="${height}">
       <title id="bt-time-t">Timeline of ${view.execution}</title>
       <desc id="bt-time-d">
         ${lanes.map(describeLane).join('; ')}.
