@@ -15,7 +15,7 @@ const claim = buildClaim({
   duty: at,
   claimed: { content, signature: 'QQ==', time: { seconds: '7', nanos: 8 } },
 });
-const opening = { validator: v, floor: at, attempt: attempt('open') };
+const opening = { validator: v, startingWatermark: at, attempt: attempt('open') };
 const closing = { validator: v, attempt: attempt('close') };
 const item: Arbiter = {
   validator: v,

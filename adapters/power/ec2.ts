@@ -98,8 +98,8 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       return {
         kind: 'ec2',
         node,
-        shown: described,
-        answered: response instanceof Error ? null : response,
+        instance: described,
+        stopResponse: response instanceof Error ? null : response,
       };
     },
     test: ({ node }, signal) => power.test(node, signal, site),

@@ -232,13 +232,13 @@ export const openingsOf: Readonly<Record<ChainName, (keys: number) => Promise<Op
     Array.from({ length: keys }, (_, index) => ({
       validator: validatorAt(index),
       attempt,
-      floor: cometbftFloor,
+      startingWatermark: cometbftFloor,
     })),
   ethereum: async (keys) =>
     (await publicKeysOf(keys)).map((key) => ({
       validator: validatorAt(0),
       lane: voteLane(key),
       attempt,
-      floor: ethereumFloor,
+      startingWatermark: ethereumFloor,
     })),
 };

@@ -138,7 +138,7 @@ test('precheckClaim returns what a claim would, unless the claim could win', () 
   });
 });
 test('an arbiter is opened once, with its starting watermark', () => {
-  const opening = { validator: v, floor: at(10), attempt: attempt('open') };
+  const opening = { validator: v, startingWatermark: at(10), attempt: attempt('open') };
   expect(applyOpen(undefined, opening)).toStrictEqual({
     outcome: 'done',
     item: opened,

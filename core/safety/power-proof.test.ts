@@ -45,8 +45,8 @@ const response = { ...subject, state: 'off' };
 const webhookReading = {
   kind: 'webhook' as const,
   host: 'hooks.example',
-  asked: subject,
-  answered: response,
+  sent: subject,
+  received: response,
   wasOn: true,
 };
 const ec2 = { kind: 'ec2' as const };
@@ -92,7 +92,10 @@ describe('a reading that the power is off', () => {
       },
     });
     expect(
-      prove({ ...ec2, node: cedar, shown: stoppedInstance, received: 'stopped' }, { power: ec2 }),
+      prove(
+        { ...ec2, node: cedar, instance: stoppedInstance, stopResponse: 'stopped' },
+        { power: ec2 },
+      ),
     ).toEqual({
       outcome: 'proof',
       evidence: {
@@ -154,7 +157,7 @@ describe('a reading that the power is off', () => {
     });
     expect(
       prove(
-        { ...ec2, node: cedar, shown: stoppedInstance, received: 'stopped' },
+        { ...ec2, node: cedar, instance: stoppedInstance, stopResponse: 'stopped' },
         { power: redfish },
       ),
     ).toEqual({
@@ -179,7 +182,7 @@ describe('EC2', () => {
     node = cedar,
   ) =>
     prove(
-      { ...ec2, node, shown: { ...stoppedInstance, ...instance }, received: stopResponse },
+      { ...ec2, node, instance: { ...stoppedInstance, ...instance }, stopResponse },
       { power: ec2 },
     );
   test('a terminated instance is proof, whatever the response to the stop request', () => {

@@ -52,12 +52,12 @@ export type PowerReading =
   | {
       readonly kind: 'ec2';
       readonly node: NodeId;
-      readonly shown: Ec2InstanceState;
+      readonly instance: Ec2InstanceState;
       /**
        * The state in EC2's response to this term's stop request, or null if EC2 refused the
        * request.
        */
-      readonly answered: string | null;
+      readonly stopResponse: string | null;
     }
   | {
       readonly kind: 'redfish';
@@ -121,8 +121,8 @@ interface ObservedPower {
  */
 const checkEc2Reading = ({
   node,
-  shown: instance,
-  answered: stopResponse,
+  instance,
+  stopResponse,
 }: ReadingFrom<'ec2'>): ObservedPower | string => {
   const { state } = instance;
   const observed = { node, state, by: 'EC2', how: `EC2 shows the instance as ${state}.` };

@@ -324,8 +324,8 @@ describe('a power switch outside EC2', () => {
   const off = {
     kind: 'webhook' as const,
     host: 'hooks.example',
-    asked: request,
-    answered: { ...request, state: 'off' },
+    sent: request,
+    received: { ...request, state: 'off' },
     wasOn: true,
   };
   const withPower = (

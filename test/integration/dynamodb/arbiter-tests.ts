@@ -188,7 +188,7 @@ const openingTests = (getHarness: () => TableHarness): void => {
   test('it opens once, at its starting watermark, and closes once, with its last duty', async () => {
     const validator = newValidatorId();
     const store = new ArbiterStore(getHarness());
-    const opening = { validator, floor: consensus(10, 0, 3), attempt: attempt('open') };
+    const opening = { validator, startingWatermark: consensus(10, 0, 3), attempt: attempt('open') };
     const closing = { validator, attempt: attempt('close') };
     expect(await store.close(closing)).toEqual({ outcome: 'refused', found: undefined });
     expect(await store.open(opening)).toEqual(applyOpen(undefined, opening));

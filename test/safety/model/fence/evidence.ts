@@ -67,8 +67,8 @@ const ec2Says = (
 ): PowerReading => ({
   kind: 'ec2',
   node,
-  shown: { state: of.state, hibernates: of.hibernates ?? false, reason: '', spot: false },
-  answered: of.answered === undefined ? of.state : of.answered,
+  instance: { state: of.state, hibernates: of.hibernates ?? false, reason: '', spot: false },
+  stopResponse: of.answered === undefined ? of.state : of.answered,
 });
 
 const proofByEc2 = (lease: Lease, node: NodeId, of: Parameters<typeof ec2Says>[1]): Proof => {
