@@ -39,7 +39,7 @@ export const updateMessages = async (
       nowMs: deps.clock.epochMs(),
       link: buildExecutionUrl(deps.stateMachine, record.execution),
       over: options.over === true,
-      standing: options.status,
+      status: options.status,
     };
     const message = buildSlackMessage(record, display);
     const accepted = await Promise.all(
