@@ -27,7 +27,7 @@ export const errorCodes = [
   'LeaseMissing',
   /** An item in the lease table is malformed. */
   'LeaseInvalid',
-  /** The lease table did not answer. */
+  /** The lease table did not respond. */
   'LeaseUnreachable',
   /** The validator is already enrolled. */
   'AlreadyEnrolled',
@@ -37,7 +37,7 @@ export const errorCodes = [
   'ApprovalUnknown',
   /** The request has expired. */
   'ApprovalExpired',
-  /** You are not an approver, made the request yourself, or have already answered. */
+  /** You are not an approver, made the request yourself, or have already decided. */
   'ApproverNotAllowed',
   /** The validator is paused. */
   'Paused',
@@ -53,7 +53,7 @@ export const errorCodes = [
   'CandidateNotReady',
   /** The evidence is for another term, or the policy does not accept it. */
   'EvidenceRefused',
-  /** No accepted proof is available for the recorded active, so Baton started nothing. */
+  /** No accepted proof is available for the holder, so Baton started nothing. */
   'EvidenceImpossible',
   /** Nothing proves that the last holder of a retired validator has stopped. */
   'HolderNotFenced',
@@ -63,13 +63,13 @@ export const errorCodes = [
   'RecoverRefused',
   /** Baton cannot determine the last duty that may have been signed. */
   'WatermarkUnknown',
-  /** SSM did not answer, or the command failed on the node. */
+  /** SSM did not respond, or the command failed on the node. */
   'CommandFailed',
   /** The power request failed or timed out. */
   'PowerFailed',
-  /** KMS refused the request or did not answer. */
+  /** KMS refused the request or did not respond. */
   'KeyServiceFailed',
-  /** A service did not answer, or the execution was not found. */
+  /** A service did not respond, or the execution was not found. */
   'WorkflowFailed',
   /** Baton cannot observe the chain. */
   'ProbeFailed',
@@ -134,7 +134,7 @@ export const errorCodes = [
 /** A stable error code. It is also the error name that the state machine matches. */
 export type ErrorCode = (typeof errorCodes)[number];
 
-/** Codes are frozen, and some cover several situations. A reason tells those apart. */
+/** Codes are frozen, and some cover several situations. A reason distinguishes them. */
 export const errorReasons = [
   /** The table responded, but other writers won the race on every try. Retry. */
   'WriteContention',

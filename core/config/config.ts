@@ -56,7 +56,7 @@ const assumption = z.string().min(20).max(500).optional();
 
 export const policy = z.strictObject({
   /**
-   * `approve`: a person must approve every failover. `auto`: Baton fails over without approval.
+   * `approve`: an operator must approve every failover. `auto`: Baton fails over without approval.
    * `watch`: Baton only alerts.
    */
   mode: z.enum(['watch', 'approve', 'auto']).prefault('approve'),
@@ -77,7 +77,7 @@ export const policy = z.strictObject({
     .strictObject({ lapsed: assumption, attested: assumption, slack: assumption })
     .prefault({}),
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
-  /** The circuit breaker: more failovers than this within a day need a person. */
+  /** The circuit breaker: more failovers than this within a day need an operator. */
   maxPerDay: z.number().int().min(1).max(100).prefault(3),
   /** A standby further behind the head than this is not ready. In blocks or slots. */
   maxLag: z.number().int().min(0).max(100_000).prefault(5),
@@ -140,7 +140,7 @@ export type ValidatorConfig = z.infer<typeof validatorConfig>;
 export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =>
   z.strictObject({
     version: z.literal(1),
-    /** Lists of approvers by name. `group/NAME` in `policy.approvers` stands for one. */
+    /** Lists of approvers by name. `group/NAME` in `policy.approvers` refers to one. */
     groups: z.record(name, policy.shape.approvers.unwrap().min(1)).optional(),
     validators: z
       .array(validatorConfig.extend({ chain: chainSchema }))

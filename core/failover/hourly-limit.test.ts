@@ -25,12 +25,12 @@ const started = (record: Starts | undefined): string[] =>
 
 describe('the slots of an hour', () => {
   test('go to the first requests, and each execution counts once', () => {
-    const { slots: places, next } = countStarts(
+    const { slots, next } = countStarts(
       undefined,
       [run('a'), run('a'), run('b'), run('c')],
       at(begin),
     );
-    expect([...places.keys()]).toEqual(['a', 'b']);
+    expect([...slots.keys()]).toEqual(['a', 'b']);
     expect(next).toEqual({
       version: 1,
       most: 2,

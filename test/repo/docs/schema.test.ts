@@ -37,7 +37,7 @@ test('is named in the example, by a path that exists', () => {
 test("describes fields with the code's comments", () => {
   const found = JSON.stringify(schema);
   for (const description of [
-    'Time between two probes',
+    "The interval between Watch's probes",
     'this many of the last `window` probes',
     'The IAM principal that only this machine uses',
     'the node that signs first',
