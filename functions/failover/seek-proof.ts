@@ -91,7 +91,8 @@ const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const { ordered } = pass;
   const powerState = await powerSwitch.state(request, signal);
   pass.stopping =
-    powerState.kind === 'ec2' && [powerState.shown.state, powerState.answered].includes('stopping');
+    powerState.kind === 'ec2' &&
+    [powerState.instance.state, powerState.stopResponse].includes('stopping');
   return provePoweredOff(lease, {
     ask: request,
     ordered,
