@@ -28,6 +28,7 @@ import { LastReports } from '../../../functions/cache/last-reports.ts';
 import { LastHeads } from '../../../functions/cache/last-heads.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import { withContract, type Action } from '../../../functions/middleware/handler.ts';
+import { logger } from '../../../functions/middleware/log.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
 import { noRemotePower } from '../../support/remote-power.ts';
 import { drill } from '../../../functions/drills/drill.ts';
@@ -47,6 +48,9 @@ import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import { whole, type Caller, type Wire } from './wire.ts';
 import { conclude } from '../../../functions/failover/conclude.ts';
+
+// Injected faults make the functions log warnings, which would bury the simulator's own output.
+logger.setLogLevel('SILENT');
 
 /**
  * Lambda: each invocation is a process of its own, with a clock of its own; it can be slow,
