@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTemplate } from './ejected.ts';
 import { root } from '../../adapters/os/installation.ts';
@@ -13,7 +14,7 @@ const setUp = (stack: string, place: typeof home) => {
   const admin = {
     home: { ...home, stack, externalId: 'id' },
     stack: { outputs: {}, parameters: {} },
-    ejected: { folder: root },
+    ejected: { folder: join(root, 'infra') },
     output: { progress: () => undefined },
   } as unknown as Admin;
   const site = {
