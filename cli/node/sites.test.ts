@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTemplate } from './ejected.ts';
 import { root } from '../../adapters/os/installation.ts';
