@@ -21,47 +21,47 @@ import {
   v,
 } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
-import { replaced } from './intern.ts';
+import { replaceAt } from './intern.ts';
 
 /**
- * Approvals: two executions, each planning from the lease as it stands; people who answer late,
- * twice, in each other's way, after the time is up; the requester in another role, and a stranger.
- * A term is taken only with the answers that the plan asks for, and each approval only once.
+ * Approvals. Two executions each plan from the current lease. Approvers decide late, twice,
+ * concurrently and after the deadline, as do the requester in another role and a stranger. A term
+ * may be taken only with the approvals that its plan requires, and each approval is used only once.
  */
 
 export interface ApprovalScope {
   readonly quorum: 1 | 2;
-  /** Answers on their way at once. */
+  /** The maximum number of decisions in flight. */
   readonly wires: number;
   /**
-   * `blind`: TakeTerm looks at the record's state alone. `unversioned`: an answer is written
-   * whatever came in between.
+   * `blind`: TakeTerm checks only the record's state. `unversioned`: a decision is written
+   * unconditionally.
    */
   readonly broken: 'blind' | 'unversioned' | null;
 }
 
-const robinAgain = 'arn:aws:sts::123456789012:assumed-role/approver/robin';
-const alexAgain = 'arn:aws:sts::123456789012:assumed-role/admin/alex';
+const robinAsApprover = 'arn:aws:sts::123456789012:assumed-role/approver/robin';
+const alexAsAdmin = 'arn:aws:sts::123456789012:assumed-role/admin/alex';
 const stranger = 'arn:aws:sts::123456789012:assumed-role/other/mallory';
 /**
- * Whose yes may count, told here once more and by name: the oracle must not ask the code that it
- * judges.
+ * The approvers, listed again by ARN, because the oracle must not depend on the code that it
+ * checks.
  */
-const approvers: readonly string[] = [alex, alexAgain, sam];
-const peopleOf = (scope: ApprovalScope): readonly string[] => [
+const approvers: readonly string[] = [alex, alexAsAdmin, sam];
+const listDeciders = (scope: ApprovalScope): readonly string[] => [
   alex,
   sam,
-  robinAgain,
+  robinAsApprover,
   stranger,
-  ...(scope.quorum > 1 ? [alexAgain] : []),
+  ...(scope.quorum > 1 ? [alexAsAdmin] : []),
 ];
-const asked = ['role/approver', 'role/admin'];
-const personIn = (arn: string): string => arn.split('/')[2] ?? '';
+const approverRoles = ['role/approver', 'role/admin'];
+const getSessionName = (arn: string): string => arn.split('/')[2] ?? '';
 
 interface Click {
   readonly record: number;
   readonly given: Decision;
-  /** Record as the clicker's side read it. */
+  /** The record as the approver's request read it. */
   readonly seen: ApprovalRecord;
 }
 
@@ -71,16 +71,16 @@ interface World {
   readonly records: readonly (ApprovalRecord | null)[];
   readonly clicks: readonly Click[];
   readonly late: boolean;
-  /** Which record each taken term was taken with. */
+  /** The record that each taken term used. */
   readonly used: readonly number[];
-  /** Configuration was changed since. */
+  /** True once the configuration has changed. */
   readonly changed: boolean;
 }
 
 const configs = ['c'.repeat(64), 'd'.repeat(64)] as const;
 const expiresAtMs = 10;
 
-const planOf = (index: number, lease: Lease, changed: boolean, scope: ApprovalScope): Plan => ({
+const buildPlan = (index: number, lease: Lease, changed: boolean, scope: ApprovalScope): Plan => ({
   validator: v,
   kind: 'failover',
   execution: run(index === 0 ? 'one' : 'two'),
@@ -90,59 +90,59 @@ const planOf = (index: number, lease: Lease, changed: boolean, scope: ApprovalSc
   holder: lease.holder,
   candidate: lease.holder === amber ? birch : amber,
   accepts: ['relinquished'],
-  approval: { required: true, quorum: scope.quorum, approvers: asked },
+  approval: { required: true, quorum: scope.quorum, approvers: approverRoles },
   config: configs[changed ? 1 : 0],
 });
 
-const recordFor = (plan: Plan, index: number, scope: ApprovalScope): ApprovalRecord =>
+const buildRecord = (plan: Plan, index: number, scope: ApprovalScope): ApprovalRecord =>
   recordOf({
     id: String(index).repeat(32),
     execution: plan.execution,
     planHash: hashJson(plan),
     requester: plan.cause.by,
-    approvers: asked,
+    approvers: approverRoles,
     quorum: scope.quorum,
     expiresAtMs,
   });
 
 const planSteps = (world: World, scope: ApprovalScope): Step<World>[] =>
   world.plans.flatMap((plan, index): Step<World>[] => {
-    const made = planOf(index, world.lease, world.changed, scope);
+    const newPlan = buildPlan(index, world.lease, world.changed, scope);
     if (plan !== null) {
-      // The service runs a step twice. What people were asked about is the first plan.
-      if (!world.changed || plan.config === made.config) return [];
+      // Step Functions runs a task twice. The approvers were shown the first plan.
+      if (!world.changed || plan.config === newPlan.config) return [];
       return [
         {
-          say: () => `Execution ${made.execution} plans once more.`,
-          to: { ...world, plans: replaced(world.plans, index, made) },
+          describe: () => `Execution ${newPlan.execution} plans once more.`,
+          to: { ...world, plans: replaceAt(world.plans, index, newPlan) },
         },
       ];
     }
     const to = {
       ...world,
-      plans: replaced(world.plans, index, made),
-      records: replaced(world.records, index, recordFor(made, index, scope)),
+      plans: replaceAt(world.plans, index, newPlan),
+      records: replaceAt(world.records, index, buildRecord(newPlan, index, scope)),
     };
     return [
       {
-        say: () =>
-          `Execution ${made.execution} plans from term ${made.term} and asks for approval.`,
+        describe: () =>
+          `Execution ${newPlan.execution} plans from term ${newPlan.term} and asks for approval.`,
         to,
       },
     ];
   });
 
-const answerSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
+const decisionSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
   const steps: Step<World>[] = [];
   for (const [index, record] of world.records.entries()) {
     if (record === null || world.clicks.length >= scope.wires) continue;
-    for (const by of peopleOf(scope)) {
+    for (const by of listDeciders(scope)) {
       for (const answer of ['approve', 'deny'] as const) {
         if (answer === 'deny' && by !== sam) continue;
-        const given: Decision = { by, answer, atMs: world.late ? expiresAtMs : 0 };
-        const click = { record: index, given, seen: record };
+        const decision: Decision = { by, answer, atMs: world.late ? expiresAtMs : 0 };
+        const click = { record: index, given: decision, seen: record };
         steps.push({
-          say: () => `${personIn(by)} answers ${answer} to ${record.execution}.`,
+          describe: () => `${getSessionName(by)} answers ${answer} to ${record.execution}.`,
           to: { ...world, clicks: [...world.clicks, click] },
         });
       }
@@ -152,19 +152,22 @@ const answerSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
 };
 
 /**
- * One conditional write on what was read; when another answer came in between, it is read and
- * judged anew.
+ * One write, conditional on the version that was read. If another decision came in between, the
+ * record is read and evaluated again.
  */
 const writeSteps = (world: World, scope: ApprovalScope): Step<World>[] =>
-  world.clicks.flatMap((click, at): Step<World>[] => {
+  world.clicks.flatMap((click, clickIndex): Step<World>[] => {
     const stored = world.records[click.record];
     if (!stored) return [];
-    const rest = world.clicks.filter((_, other) => other !== at);
-    const name = personIn(click.given.by);
-    const judged = countDecision(click.seen, click.given);
-    if (judged.outcome === 'refused') {
+    const rest = world.clicks.filter((_, other) => other !== clickIndex);
+    const name = getSessionName(click.given.by);
+    const counted = countDecision(click.seen, click.given);
+    if (counted.outcome === 'refused') {
       return [
-        { say: () => `${name} is refused: ${judged.reason}.`, to: { ...world, clicks: rest } },
+        {
+          describe: () => `${name} is refused: ${counted.reason}.`,
+          to: { ...world, clicks: rest },
+        },
       ];
     }
     if (
@@ -173,43 +176,48 @@ const writeSteps = (world: World, scope: ApprovalScope): Step<World>[] =>
     ) {
       return [
         {
-          say: () => `${name} is judged anew.`,
-          to: { ...world, clicks: replaced(world.clicks, at, { ...click, seen: stored }) },
+          describe: () => `${name} is judged anew.`,
+          to: { ...world, clicks: replaceAt(world.clicks, clickIndex, { ...click, seen: stored }) },
         },
       ];
     }
-    const written = { ...world, records: replaced(world.records, click.record, judged.record) };
-    const fell =
-      judged.record.version <= stored.version ? 'The version of an approval did not rise.' : null;
+    const written = { ...world, records: replaceAt(world.records, click.record, counted.record) };
+    const versionViolation =
+      counted.record.version <= stored.version ? 'The version of an approval did not rise.' : null;
     return [
       {
-        say: () => `The answer of ${name} is counted: ${judged.record.state}.`,
+        describe: () => `The answer of ${name} is counted: ${counted.record.state}.`,
         to: { ...written, clicks: rest },
-        wrong: fell,
+        wrong: versionViolation,
       },
       {
-        say: () =>
-          `The answer of ${name} is counted: ${judged.record.state}; its reply is lost, it comes again.`,
+        describe: () =>
+          `The answer of ${name} is counted: ${counted.record.state}; its reply is lost, it comes again.`,
         to: written,
-        wrong: fell,
+        wrong: versionViolation,
       },
     ];
   });
 
-/** Judged by the plain meaning of the words, not by the functions under test. */
-const wrongTake = (
+/** An independent oracle: it does not use the functions under test. */
+const checkTakenTerm = (
   world: World,
   record: ApprovalRecord,
   plan: Plan,
   index: number,
 ): string | null => {
-  const yes = record.decisions.filter(
-    (one) => one.answer === 'approve' && one.atMs < expiresAtMs && approvers.includes(one.by),
+  const approvals = record.decisions.filter(
+    (decision) =>
+      decision.answer === 'approve' &&
+      decision.atMs < expiresAtMs &&
+      approvers.includes(decision.by),
   );
-  if (new Set(yes.map((one) => personIn(one.by))).size < plan.approval.quorum) {
-    return `Term ${plan.term + 1} was taken with ${yes.length} valid answers.`;
+  if (
+    new Set(approvals.map((decision) => getSessionName(decision.by))).size < plan.approval.quorum
+  ) {
+    return `Term ${plan.term + 1} was taken with ${approvals.length} valid answers.`;
   }
-  if (record.decisions.some((one) => one.answer === 'deny')) {
+  if (record.decisions.some((decision) => decision.answer === 'deny')) {
     return 'A term was taken on a plan that a person denied.';
   }
   if (record.execution !== plan.execution || record.planHash !== hashJson(plan)) {
@@ -226,31 +234,31 @@ const takeSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
       if (record === null) continue;
       const verdict = checkApproval({ record, plan, planHash: hashJson(plan) });
       if (scope.broken === 'blind' ? record.state !== 'approved' : !verdict.ok) continue;
-      const by = {
+      const options = {
         claim: plan.execution,
         candidate: plan.candidate,
         attempt: attempt(`${plan.execution}/TakeTerm/${plan.term}`),
       };
       const outcome = applyWrite(
         world.lease,
-        takeTerm({ ...world.lease, term: plan.term, phase: plan.phase }, by),
+        takeTerm({ ...world.lease, term: plan.term, phase: plan.phase }, options),
       );
       if (outcome.outcome !== 'done' || outcome.earlier) continue;
-      const wrong = wrongTake(world, record, plan, index);
+      const violation = checkTakenTerm(world, record, plan, index);
       const to = { ...world, lease: outcome.lease, used: [...world.used, index] };
       steps.push({
-        say: () => `Execution ${plan.execution} takes term ${outcome.lease.term}.`,
+        describe: () => `Execution ${plan.execution} takes term ${outcome.lease.term}.`,
         to,
-        wrong,
+        wrong: violation,
       });
     }
   }
   return steps;
 };
 
-const nameless = (record: ApprovalRecord | null): string =>
+const encodeRecord = (record: ApprovalRecord | null): string =>
   record
-    ? `${record.planHash.slice(0, 8)}/${record.state}/${record.version}/${record.decisions.map((one) => `${one.by}${one.answer}${one.atMs}`).join('+')}`
+    ? `${record.planHash.slice(0, 8)}/${record.state}/${record.version}/${record.decisions.map((decision) => `${decision.by}${decision.answer}${decision.atMs}`).join('+')}`
     : '';
 
 export const approvalModel = (name: string, scope: ApprovalScope): Model<World> => ({
@@ -266,7 +274,7 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
   },
   steps: (world) => [
     ...planSteps(world, scope),
-    ...answerSteps(world, scope),
+    ...decisionSteps(world, scope),
     ...writeSteps(world, scope),
     ...takeSteps(world, scope),
     ...(world.late
@@ -277,12 +285,15 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
       : [{ say: () => 'The configuration is changed.', to: { ...world, changed: true } }]),
   ],
   wrong: ({ records }) => {
-    const doubled = records.find(
+    const duplicate = records.find(
       (record) =>
         record &&
-        new Set(record.decisions.map(({ by }) => personIn(by))).size < record.decisions.length,
+        new Set(record.decisions.map(({ by }) => getSessionName(by))).size <
+          record.decisions.length,
     );
-    return doubled ? `One person is counted twice in the approval of ${doubled.execution}.` : null;
+    return duplicate
+      ? `One person is counted twice in the approval of ${duplicate.execution}.`
+      : null;
   },
   encode: ({ lease, plans, records, clicks, late, used, changed }) =>
     [
@@ -290,11 +301,11 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
       lease.phase,
       lease.claim,
       ...plans.map((plan) => (plan ? `${plan.term}/${plan.phase}/${plan.config.slice(0, 1)}` : '')),
-      ...records.map(nameless),
+      ...records.map(encodeRecord),
       clicks
         .map(
-          ({ record, given, seen }) =>
-            `${record}/${given.by}/${given.answer}/${given.atMs}/${seen.version}/${nameless(seen)}`,
+          ({ record, given: decision, seen }) =>
+            `${record}/${decision.by}/${decision.answer}/${decision.atMs}/${seen.version}/${encodeRecord(seen)}`,
         )
         .join(' '),
       late,

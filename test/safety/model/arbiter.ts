@@ -9,31 +9,30 @@ import {
 import { compareWatermarks, getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import { attempt, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
-import { idOf, nodeNames } from './fence/world.ts';
+import { getNodeId, nodeNames } from './fence/world.ts';
 
 /**
- * Custody `gate`: several signers, one arbiter. The chain may ask every signer for any duty and any
- * content at any time, as nodes that lag or disagree do. Claims come late, twice or never; replies
- * are lost; signers crash and forget. A person may close the arbiter and release the key to
- * somebody who signs above its last watermark. At most one signature leaves for a duty.
+ * Active-active signing: several signers and one arbiter. The chain may request any duty with any
+ * content from any signer at any time, as lagging or disagreeing nodes do. Claims arrive late,
+ * twice or never, responses are lost, and signers crash. An operator may close the arbiter and
+ * release the key to a holder that signs above its last watermark. At most one signature may leave
+ * for each duty.
  */
 
 export interface ArbiterScope {
   readonly signers: 2 | 3;
   readonly heights: number;
   readonly contents: 1 | 2 | 3;
-  /** Claims on their way at once. */
+  /** The maximum number of claims in flight. */
   readonly wires: number;
-  /**
-   * The arbiter may be closed, and the next holder signs from the height above what it was closed
-   * with.
-   */
+  /** Whether the arbiter may be closed. The next holder then signs above its final watermark. */
   readonly closes: boolean;
   /**
-   * `publish-first`: the signer publishes before the arbiter has answered. `own-signature`: a
-   * signer whose message is stored already publishes its own signature of it. `claims-after-close`:
-   * a closed arbiter still takes claims. `early-mark`: the next holder goes by a watermark that was
-   * read before the arbiter was closed.
+   * The rule to break.
+   * - `publish-first`: the signer publishes before the arbiter has responded.
+   * - `own-signature`: a signer whose message is already stored publishes its own signature of it.
+   * - `claims-after-close`: a closed arbiter still accepts claims.
+   * - `early-mark`: the next holder uses a watermark that was read before the arbiter was closed.
    */
   readonly broken: 'publish-first' | 'own-signature' | 'claims-after-close' | 'early-mark' | null;
 }
@@ -45,17 +44,17 @@ interface ActiveActiveWorld {
   readonly waits: readonly (DutyClaim | null)[];
   /** Signatures that left, as `height/signature`. */
   readonly left: readonly string[];
-  /** Where the next holder begins: null while nobody has told it. */
+  /** The next holder's starting height, or null until it is set. */
   readonly next: number | null;
 }
 
-const floor: Watermark = { kind: 'consensus', height: 10, round: 0, step: 3 };
-const dutyAt = (height: number): Watermark => ({ ...floor, height: 9 + height });
+const startingWatermark: Watermark = { kind: 'consensus', height: 10, round: 0, step: 3 };
+const dutyAt = (height: number): Watermark => ({ ...startingWatermark, height: 9 + height });
 
-const claimFor = (signer: number, height: number, content: number): DutyClaim => {
+const buildTestClaim = (signer: number, height: number, content: number): DutyClaim => {
   const claim = buildClaim({
     validator: v,
-    node: idOf(signer),
+    node: getNodeId(signer),
     duty: dutyAt(height),
     claimed: {
       content: String(content).repeat(64),
@@ -66,37 +65,41 @@ const claimFor = (signer: number, height: number, content: number): DutyClaim =>
   return { ...claim, attempt: attempt(`${signer}/${height}/${content}`) };
 };
 
-const leave = (world: ActiveActiveWorld, duty: Watermark, signature: string): readonly string[] =>
+const publish = (world: ActiveActiveWorld, duty: Watermark, signature: string): readonly string[] =>
   [...new Set([...world.left, `${getHeight(duty)}/${signature}`])].sort();
 
-const tellOf = (claim: DutyClaim): string =>
+const describeClaim = (claim: DutyClaim): string =>
   `${claim.claimed.signature} for height ${getHeight(claim.duty)}`;
 
-// Height 1 is the floor: it must always be refused.
-const askSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
+// Height 1 is the starting watermark, so it must always be refused.
+const claimSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
   const steps: Step<ActiveActiveWorld>[] = [];
   for (const [signer, waiting] of world.waits.entries()) {
     const name = nodeNames[signer] ?? '';
     const waits = (claim: DutyClaim | null) =>
-      world.waits.map((one, at) => (at === signer ? claim : one));
-    // A signer that no longer waits has timed out or has crashed: it forgets, its claim stays on
-    // its way.
+      world.waits.map((entry, index) => (index === signer ? claim : entry));
+    // A signer that stops waiting has timed out or crashed. It forgets its claim, which stays in
+    // flight.
     if (waiting) {
-      steps.push({ say: () => `${name} waits no longer.`, to: { ...world, waits: waits(null) } });
+      steps.push({
+        describe: () => `${name} waits no longer.`,
+        to: { ...world, waits: waits(null) },
+      });
     }
     if (waiting || world.wires.length >= scope.wires) continue;
     for (let height = scope.broken === null ? 1 : 2; height <= scope.heights; height += 1) {
       for (let content = 1; content <= scope.contents; content += 1) {
-        const claim = claimFor(signer, height, content);
-        const wires = [...world.wires.filter((one) => one.attempt !== claim.attempt), claim].sort(
-          (a, b) => (a.attempt < b.attempt ? -1 : 1),
-        );
+        const claim = buildTestClaim(signer, height, content);
+        const wires = [
+          ...world.wires.filter((entry) => entry.attempt !== claim.attempt),
+          claim,
+        ].sort((a, b) => (a.attempt < b.attempt ? -1 : 1));
         const left =
           scope.broken === 'publish-first'
-            ? leave(world, claim.duty, claim.claimed.signature)
+            ? publish(world, claim.duty, claim.claimed.signature)
             : world.left;
         steps.push({
-          say: () => `${name} signs and claims: ${tellOf(claim)}.`,
+          describe: () => `${name} signs and claims: ${describeClaim(claim)}.`,
           to: { ...world, wires, waits: waits(claim), left },
         });
       }
@@ -105,7 +108,7 @@ const askSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveAct
   return steps;
 };
 
-const wrongAnswer = (
+const checkOutcome = (
   item: Arbiter,
   before: Arbiter,
   claim: DutyClaim,
@@ -113,14 +116,14 @@ const wrongAnswer = (
 ): string | null => {
   if (compareWatermarks(item.watermark, before.watermark) < 0)
     return 'The watermark of the arbiter fell.';
-  const given = outcome.outcome === 'refused' ? null : outcome.claimed.signature;
+  const signature = outcome.outcome === 'refused' ? null : outcome.claimed.signature;
   const content = claim.claimed.content.slice(0, 1);
-  return given === null || given.endsWith(`content ${content}`)
+  return signature === null || signature.endsWith(`content ${content}`)
     ? null
-    : `The answer to a claim for content ${content} is: ${given}.`;
+    : `The answer to a claim for content ${content} is: ${signature}.`;
 };
 
-const judgeClaim = (item: Arbiter, claim: DutyClaim, { broken }: ArbiterScope): ClaimOutcome => {
+const evaluateClaim = (item: Arbiter, claim: DutyClaim, { broken }: ArbiterScope): ClaimOutcome => {
   if (broken !== 'claims-after-close' || item.phase === 'open') return applyClaim(item, claim);
   const outcome = applyClaim({ ...item, phase: 'open' }, claim);
   return outcome.outcome === 'won'
@@ -131,40 +134,43 @@ const judgeClaim = (item: Arbiter, claim: DutyClaim, { broken }: ArbiterScope): 
 const tableSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
   const steps: Step<ActiveActiveWorld>[] = [];
   for (const claim of world.wires) {
-    const outcome = judgeClaim(world.item, claim, scope);
+    const outcome = evaluateClaim(world.item, claim, scope);
     const item = outcome.outcome === 'won' ? outcome.item : world.item;
-    const wrong = wrongAnswer(item, world.item, claim, outcome);
-    const wires = world.wires.filter((one) => one !== claim);
-    const signer = world.waits.findIndex((one) => one?.attempt === claim.attempt);
+    const violation = checkOutcome(item, world.item, claim, outcome);
+    const wires = world.wires.filter((entry) => entry !== claim);
+    const signer = world.waits.findIndex((entry) => entry?.attempt === claim.attempt);
     if (signer >= 0) {
-      const waits = world.waits.map((one, at) => (at === signer ? null : one));
-      const told =
+      const waits = world.waits.map((entry, index) => (index === signer ? null : entry));
+      const returned =
         outcome.outcome === 'refused'
           ? null
           : (scope.broken === 'own-signature' ? claim : outcome).claimed;
-      const left = told === null ? world.left : leave(world, claim.duty, told.signature);
+      const left = returned === null ? world.left : publish(world, claim.duty, returned.signature);
       steps.push({
-        say: () => `The arbiter answers: ${outcome.outcome} (${tellOf(claim)}).`,
+        describe: () => `The arbiter answers: ${outcome.outcome} (${describeClaim(claim)}).`,
         to: { ...world, item, wires, waits, left },
-        wrong,
+        wrong: violation,
       });
     }
     if (outcome.outcome === 'won') {
       steps.push({
-        say: () =>
-          `The arbiter takes ${tellOf(claim)}; the reply is lost, the claim may come again.`,
+        describe: () =>
+          `The arbiter takes ${describeClaim(claim)}; the reply is lost, the claim may come again.`,
         to: { ...world, item },
-        wrong,
+        wrong: violation,
       });
     }
-    steps.push({ say: () => `A claim is lost: ${tellOf(claim)}.`, to: { ...world, wires } });
+    steps.push({
+      describe: () => `A claim is lost: ${describeClaim(claim)}.`,
+      to: { ...world, wires },
+    });
   }
   return steps;
 };
 
 /**
- * A person closes the arbiter; what it then says last is where the next holder begins, which signs
- * each duty above it once.
+ * An operator closes the arbiter. The next holder starts from its final watermark, and signs each
+ * duty above it once.
  */
 const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
   if (!scope.closes) return [];
@@ -172,11 +178,11 @@ const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveA
   const closing = applyClose(world.item, { validator: v, attempt: attempt('close') });
   if (closing.outcome === 'done') {
     const { item, earlier } = closing;
-    if (!earlier) steps.push({ say: () => 'The arbiter is closed.', to: { ...world, item } });
+    if (!earlier) steps.push({ describe: () => 'The arbiter is closed.', to: { ...world, item } });
     const early = scope.broken === 'early-mark';
     if (world.next === null && earlier !== early) {
       steps.push({
-        say: () => `The next holder begins above height ${getHeight(item.watermark)}.`,
+        describe: () => `The next holder begins above height ${getHeight(item.watermark)}.`,
         to: { ...world, next: getHeight(item.watermark) },
       });
     }
@@ -187,10 +193,10 @@ const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveA
   for (let height = 1; height <= scope.heights; height += 1) {
     const duty = dutyAt(height);
     if (getHeight(duty) <= world.next) continue;
-    const left = leave(world, duty, 'the next holder signed');
+    const left = publish(world, duty, 'the next holder signed');
     if (left.length !== world.left.length) {
       steps.push({
-        say: () => `The next holder signs height ${getHeight(duty)}.`,
+        describe: () => `The next holder signs height ${getHeight(duty)}.`,
         to: { ...world, left },
       });
     }
@@ -204,7 +210,7 @@ export const arbiterModel = (name: string, scope: ArbiterScope): Model<ActiveAct
     item: {
       validator: v,
       phase: 'open',
-      watermark: floor,
+      watermark: startingWatermark,
       claimed: null,
       version: 1,
       attempt: attempt('open'),
@@ -216,16 +222,16 @@ export const arbiterModel = (name: string, scope: ArbiterScope): Model<ActiveAct
   },
   steps: (world) => [
     ...tableSteps(world, scope),
-    ...askSteps(world, scope),
+    ...claimSteps(world, scope),
     ...closeSteps(world, scope),
   ],
   wrong: (world) => {
-    const heights = world.left.map((one) => one.split('/')[0]);
-    const twice = heights.find((height, at) => heights.indexOf(height) !== at);
-    if (twice !== undefined) {
-      return `Two signatures left for height ${twice}: ${world.left.filter((one) => one.startsWith(`${twice}/`)).join(', ')}.`;
+    const heights = world.left.map((entry) => entry.split('/')[0]);
+    const duplicate = heights.find((height, index) => heights.indexOf(height) !== index);
+    if (duplicate !== undefined) {
+      return `Two signatures left for height ${duplicate}: ${world.left.filter((entry) => entry.startsWith(`${duplicate}/`)).join(', ')}.`;
     }
-    const below = heights.find((height) => Number(height) <= getHeight(floor));
+    const below = heights.find((height) => Number(height) <= getHeight(startingWatermark));
     return below === undefined ? null : `A signature left at height ${below}, not above the floor.`;
   },
   encode: ({ item, wires, waits, left, next }) =>
@@ -234,8 +240,8 @@ export const arbiterModel = (name: string, scope: ArbiterScope): Model<ActiveAct
       next ?? '',
       getHeight(item.watermark),
       item.claimed?.signature ?? '',
-      wires.map((one) => one.attempt).join(','),
-      waits.map((one) => one?.attempt ?? '').join(','),
+      wires.map((entry) => entry.attempt).join(','),
+      waits.map((entry) => entry?.attempt ?? '').join(','),
       left.join(','),
     ].join(';'),
 });

@@ -21,27 +21,27 @@ import { durationMs, steadyMs, type SteadyMs } from '../../../core/safety/time.t
 import { reportOf } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { lapsedMs, timing } from './fence/world.ts';
-import { replaced } from './intern.ts';
+import { replaceAt } from './intern.ts';
 
 /**
- * One node identity on two machines, in one term that it holds. The second machine is a copy of the
- * first: of its disk, or of its memory as it runs. Guards die, are started, machines boot anew;
- * reports come late, replies are lost, and a slow clock meets a fast one.
+ * One node identity on two machines, within one term that it holds. The second machine is a clone
+ * of the first one's disk, or of its running memory. Guards crash and restart, machines reboot,
+ * reports arrive late, responses are lost, and one clock is slow while the other is fast.
  */
 
 export interface CloneScope {
   readonly copy: 'disk' | 'memory';
-  /** Whether the guards stop by themselves when the table does not answer. */
+  /** Whether the guards stop when the table does not respond. */
   readonly armed: boolean;
-  /** Highest number of a report, and guards that are started. */
+  /** The highest sequence number. `starts` limits how many guards are started. */
   readonly reports: number;
   readonly starts: number;
-  /** Ticks after which a machine that was resumed twice must be one again. */
+  /** The ticks after which only one of two memory clones may still be able to sign. */
   readonly meetMs: number;
   readonly broken: 'clock' | null;
 }
 
-interface Sent {
+interface SentReport {
   readonly report: NodeReport;
   readonly over: ReportCondition;
 }
@@ -49,113 +49,118 @@ interface Sent {
 interface Guard {
   readonly state: WriterState;
   /**
-   * Ticks that its clock may still lose since the last acknowledged report was sent, and count
-   * twice while it waits.
+   * The ticks that its clock may still miss since it sent the last acknowledged report. `haste` is
+   * the ticks that it may count twice while it waits.
    */
   readonly slack: number;
   readonly haste: number;
-  /** The write whose reply it waits for. */
-  readonly waits: (Sent & { readonly sentMs: SteadyMs; readonly slack: number }) | null;
+  /** The write whose response it is waiting for. */
+  readonly waits: (SentReport & { readonly sentMs: SteadyMs; readonly slack: number }) | null;
 }
 
 interface Machine {
-  /** Its boot; null before the copy is made. */
+  /** Its boot id, or null before the clone is made. */
   readonly place: number | null;
   readonly guard: Guard | null;
   readonly memory: WriterRecord | null;
-  /** The other machine has signed on since their disks were one, and has reported so. */
+  /** True if the other machine has signed and reported since their disks diverged. */
   readonly behind: boolean;
 }
 
 interface CloneWorld {
   readonly item: NodeReport;
   readonly machines: readonly [Machine, Machine];
-  /** Writes that nobody waits for any more, and that may still come. */
-  readonly late: readonly Sent[];
-  /** The last number that had left when the copy was made. */
+  /** Writes that no guard waits for any more, but that may still arrive. */
+  readonly late: readonly SentReport[];
+  /** The last sequence number sent before the clone was made. */
   readonly common: number;
   readonly starts: number;
   readonly boots: number;
-  /** Ticks since the copy of a memory was set going, up to `meetMs`. */
+  /** The ticks since the memory clone was resumed, up to `meetMs`. */
   readonly apartMs: number | null;
 }
 
 const now = steadyMs(0);
-/** Older than this makes no difference. */
+/** All greater ages are equivalent. */
 const oldestMs = lapsedMs + 1;
 const names = ['the machine', 'its copy'] as const;
-const mostLate = 1;
+const maxLate = 1;
 
-const idOf = (index: number): string => String(index).repeat(32);
+const toWriterId = (index: number): string => String(index).repeat(32);
 
-const heldOf = (scope: CloneScope): WriterTiming => ({
+const getWriterTiming = (scope: CloneScope): WriterTiming => ({
   leaseMs: timing.leaseMs,
   stopMs: timing.stopMs,
   timed: scope.armed,
 });
 
-const proven = (guard: Guard | null, scope: CloneScope): boolean =>
-  guard !== null && isProvenWriter(guard.state, now, heldOf(scope));
+const isProven = (guard: Guard | null, scope: CloneScope): boolean =>
+  guard !== null && isProvenWriter(guard.state, now, getWriterTiming(scope));
 
-/** The term that was given up is never opened again. */
+/** A term that was given up is never opened again. */
 const canSign = (guard: Guard | null, scope: CloneScope): boolean =>
-  proven(guard, scope) && guard?.state.seen?.report?.relinquished === undefined;
+  isProven(guard, scope) && guard?.state.seen?.report?.relinquished === undefined;
 
-const older = (at: SteadyMs, ticks: number): SteadyMs => steadyMs(Math.max(-oldestMs, at - ticks));
+const ageInstant = (at: SteadyMs, ticks: number): SteadyMs =>
+  steadyMs(Math.max(-oldestMs, at - ticks));
 
-const aged = (guard: Guard, ticks: { ack: number; seen: number }): Guard => {
+const ageGuard = (guard: Guard, ticks: { ack: number; seen: number }): Guard => {
   const { seen, ackedMs, mode } = guard.state;
   const state: WriterState = {
     ...guard.state,
-    ackedMs: ackedMs === null ? null : older(ackedMs, ticks.ack),
-    // Of a writer it makes no difference since when.
-    seen: seen && { ...seen, sinceMs: mode === 'new' ? older(seen.sinceMs, ticks.seen) : now },
+    ackedMs: ackedMs === null ? null : ageInstant(ackedMs, ticks.ack),
+    // For a writer, `sinceMs` is irrelevant.
+    seen: seen && { ...seen, sinceMs: mode === 'new' ? ageInstant(seen.sinceMs, ticks.seen) : now },
   };
   return {
     ...guard,
     state,
-    waits: guard.waits && { ...guard.waits, sentMs: older(guard.waits.sentMs, ticks.ack) },
+    waits: guard.waits && { ...guard.waits, sentMs: ageInstant(guard.waits.sentMs, ticks.ack) },
   };
 };
 
-const place = (machine: Machine): string => String(machine.place);
-const withMachine = (world: CloneWorld, index: number, of: Partial<Machine>): CloneWorld => {
-  const machine = { ...(world.machines[index] as Machine), ...of };
+const getLockScope = (machine: Machine): string => String(machine.place);
+const withMachine = (world: CloneWorld, index: number, changes: Partial<Machine>): CloneWorld => {
+  const machine = { ...(world.machines[index] as Machine), ...changes };
   return {
     ...world,
-    machines: replaced(world.machines, index, machine) as unknown as CloneWorld['machines'],
+    machines: replaceAt(world.machines, index, machine) as unknown as CloneWorld['machines'],
   };
 };
 
-const withLate = (world: CloneWorld, sent: Sent | null): CloneWorld =>
-  sent === null ? world : { ...world, late: [...world.late, sent].slice(-mostLate) };
+const withLate = (world: CloneWorld, sent: SentReport | null): CloneWorld =>
+  sent === null ? world : { ...world, late: [...world.late, sent].slice(-maxLate) };
 
-const told = ({ report }: Sent): string =>
+const describeWrite = ({ report }: SentReport): string =>
   `report ${report.sequence} of guard ${report.writer?.slice(0, 1) ?? '-'}`;
 
 const copySteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => {
   const [first, second] = world.machines;
   if (second.place !== null) return [];
-  const of: Machine = { ...first, behind: false };
+  const copy: Machine = { ...first, behind: false };
   const common = first.memory?.sent ?? 0;
   if (scope.copy === 'memory') {
     return [
       {
-        say: () => 'The machine is set going a second time, from its memory as it is now.',
-        to: { ...withMachine(world, 1, of), apartMs: 0, common },
+        describe: () => 'The machine is set going a second time, from its memory as it is now.',
+        to: { ...withMachine(world, 1, copy), apartMs: 0, common },
       },
     ];
   }
   const boots = world.boots + 1;
   return [
     {
-      say: () => 'A copy of its disk boots as another machine.',
-      to: { ...withMachine(world, 1, { ...of, place: boots, guard: null }), boots, common },
+      describe: () => 'A copy of its disk boots as another machine.',
+      to: { ...withMachine(world, 1, { ...copy, place: boots, guard: null }), boots, common },
     },
   ];
 };
 
-const lifeSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<CloneWorld>[] => {
+const lifecycleSteps = (
+  world: CloneWorld,
+  scope: CloneScope,
+  index: number,
+): Step<CloneWorld>[] => {
   const machine = world.machines[index];
   const name = names[index] ?? '';
   if (!machine || machine.place === null) return [];
@@ -164,7 +169,7 @@ const lifeSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
     const dead = withLate(withMachine(world, index, { guard: null }), guard.waits);
     const boots = world.boots + 1;
     return [
-      { say: () => `The guard of ${name} dies.`, to: dead },
+      { describe: () => `The guard of ${name} dies.`, to: dead },
       ...(boots > scope.starts
         ? []
         : [
@@ -177,11 +182,11 @@ const lifeSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   }
   if (world.starts >= scope.starts) return [];
   const starts = world.starts + 1;
-  const state = onReportRead(createWriterState(idOf(starts)), world.item, now);
+  const state = onReportRead(createWriterState(toWriterId(starts)), world.item, now);
   const fresh: Guard = { state, slack: 0, haste: 1, waits: null };
   return [
     {
-      say: () => `The guard of ${name} starts, and reads its item.`,
+      describe: () => `The guard of ${name} starts, and reads its item.`,
       to: { ...withMachine(world, index, { guard: fresh }), starts },
     },
   ];
@@ -193,7 +198,7 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   if (!guard || guard.waits) return [];
   const { state } = guard;
   const seen = state.seen?.report;
-  const ended = seen !== undefined && hasEnded(seen, machine.memory, place(machine));
+  const ended = seen !== undefined && hasEnded(seen, machine.memory, getLockScope(machine));
   const sequence = nextSequence(state);
   if (
     sequence > scope.reports ||
@@ -224,15 +229,22 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   const memory =
     state.mode === 'new'
       ? machine.memory
-      : { writer: state.me, acked: report.after ?? 0, sent: sequence, place: place(machine) };
+      : {
+          writer: state.me,
+          acked: report.after ?? 0,
+          sent: sequence,
+          place: getLockScope(machine),
+        };
   const to = withMachine(world, index, {
     guard: { ...guard, state: onSent(state, sequence), waits },
     memory,
   });
-  return [{ say: () => `The guard of ${names[index] ?? ''} sends ${told(waits)}.`, to }];
+  return [
+    { describe: () => `The guard of ${names[index] ?? ''} sends ${describeWrite(waits)}.`, to },
+  ];
 };
 
-const acknowledged = (
+const acknowledge = (
   world: CloneWorld,
   scope: CloneScope,
   index: number,
@@ -241,12 +253,12 @@ const acknowledged = (
 ): CloneWorld => {
   const machine = world.machines[index] as Machine;
   const { report, sentMs, slack } = sent;
-  const state = onAcknowledged(guard.state, report, { ...heldOf(scope), sentMs });
+  const state = onAcknowledged(guard.state, report, { ...getWriterTiming(scope), sentMs });
   const memory = {
     writer: state.me,
     acked: report.sequence,
     sent: report.sequence,
-    place: place(machine),
+    place: getLockScope(machine),
   };
   const next = withMachine(world, index, {
     guard: { ...guard, state, slack, waits: null },
@@ -264,36 +276,39 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
   if (!machine || !guard || !sent) return [];
   const name = names[index] ?? '';
   const idle = { ...guard, waits: null };
-  const taken = meetsReportCondition(world.item, sent.over, sent.report.sequence);
+  const isAccepted = meetsReportCondition(world.item, sent.over, sent.report.sequence);
   const steps: Step<CloneWorld>[] = [
     {
-      say: () => `The guard of ${name} waits no longer.`,
+      describe: () => `The guard of ${name} waits no longer.`,
       to: withLate(withMachine(world, index, { guard: idle }), sent),
     },
   ];
-  if (taken) {
+  if (isAccepted) {
     const item = sent.report;
-    const blind = machine.behind && item.relinquished === undefined && guard.state.mode === 'new';
-    const wrong = blind ? `${name} goes on in the term from a disk that is behind.` : null;
+    const isFromStaleDisk =
+      machine.behind && item.relinquished === undefined && guard.state.mode === 'new';
+    const violation = isFromStaleDisk
+      ? `${name} goes on in the term from a disk that is behind.`
+      : null;
     steps.push(
       {
-        say: () => `The table takes ${told(sent)}, and ${name} knows.`,
-        to: acknowledged({ ...world, item }, scope, index, guard, sent),
-        wrong,
+        describe: () => `The table takes ${describeWrite(sent)}, and ${name} knows.`,
+        to: acknowledge({ ...world, item }, scope, index, guard, sent),
+        wrong: violation,
       },
       {
-        say: () => `The table takes ${told(sent)}; its reply is lost.`,
+        describe: () => `The table takes ${describeWrite(sent)}; its reply is lost.`,
         to: { ...withMachine(world, index, { guard: idle }), item },
       },
     );
     return steps;
   }
-  // Exactly this one stands there already: not known by whom.
+  // The table already holds exactly this report, and either machine may have written it.
   const same = JSON.stringify(world.item) === JSON.stringify(sent.report);
   const state = same ? guard.state : onRefused(guard.state, world.item, now);
   const refused = { ...idle, state, haste: state.seen === guard.state.seen ? guard.haste : 1 };
   steps.push({
-    say: () => `The table refuses ${told(sent)} of ${name}.`,
+    describe: () => `The table refuses ${describeWrite(sent)} of ${name}.`,
     to: withMachine(world, index, { guard: refused }),
   });
   return steps;
@@ -302,12 +317,12 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
 const lateSteps = (world: CloneWorld): Step<CloneWorld>[] =>
   world.late.flatMap((sent, at) => {
     const late = world.late.filter((_, other) => other !== at);
-    const lost = { say: () => `Nothing comes of ${told(sent)}.`, to: { ...world, late } };
+    const lost = { say: () => `Nothing comes of ${describeWrite(sent)}.`, to: { ...world, late } };
     if (!meetsReportCondition(world.item, sent.over, sent.report.sequence)) return [lost];
     return [
       lost,
       {
-        say: () => `The table takes ${told(sent)}, late.`,
+        say: () => `The table takes ${describeWrite(sent)}, late.`,
         to: { ...world, late, item: sent.report },
       },
     ];
@@ -318,87 +333,87 @@ const tickSteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => 
   const all = {
     ...world,
     apartMs,
-    machines: world.machines.map((one) => ({
-      ...one,
-      guard: one.guard && aged(one.guard, { ack: 1, seen: 1 }),
+    machines: world.machines.map((machine) => ({
+      ...machine,
+      guard: machine.guard && ageGuard(machine.guard, { ack: 1, seen: 1 }),
     })),
   };
-  const plain = all as unknown as CloneWorld;
-  const steps: Step<CloneWorld>[] = [{ say: () => 'A tick passes.', to: plain }];
+  const normalTick = all as unknown as CloneWorld;
+  const steps: Step<CloneWorld>[] = [{ describe: () => 'A tick passes.', to: normalTick }];
   for (const [index, { guard }] of world.machines.entries()) {
     if (!guard) continue;
     const name = names[index] ?? '';
     const holds = guard.state.ackedMs !== null && guard.state.ackedMs + timing.leaseMs > now;
-    const free = scope.broken === 'clock';
+    const unbounded = scope.broken === 'clock';
     if (
       (holds || guard.waits) &&
-      (free || ((!holds || guard.slack > 0) && (!guard.waits || guard.waits.slack > 0)))
+      (unbounded || ((!holds || guard.slack > 0) && (!guard.waits || guard.waits.slack > 0)))
     ) {
-      const less = free ? 0 : 1;
+      const slackUsed = unbounded ? 0 : 1;
       const slow = {
         ...guard,
-        slack: Math.max(0, guard.slack - less),
-        waits: guard.waits && { ...guard.waits, slack: guard.waits.slack - less },
+        slack: Math.max(0, guard.slack - slackUsed),
+        waits: guard.waits && { ...guard.waits, slack: guard.waits.slack - slackUsed },
       };
       steps.push({
-        say: () => `A tick passes, which the slow clock of ${name} does not count.`,
-        to: withMachine(plain, index, { guard: slow }),
+        describe: () => `A tick passes, which the slow clock of ${name} does not count.`,
+        to: withMachine(normalTick, index, { guard: slow }),
       });
     }
     if (guard.state.mode !== 'new' || guard.haste === 0) continue;
-    const fast = aged({ ...guard, haste: guard.haste - 1 }, { ack: 1, seen: 2 });
+    const fast = ageGuard({ ...guard, haste: guard.haste - 1 }, { ack: 1, seen: 2 });
     steps.push({
-      say: () => `A tick passes, which the fast clock of ${name} counts twice.`,
-      to: withMachine(plain, index, { guard: fast }),
+      describe: () => `A tick passes, which the fast clock of ${name} counts twice.`,
+      to: withMachine(normalTick, index, { guard: fast }),
     });
   }
   return steps;
 };
 
-const reportText = ({ writer, sequence, after, relinquished }: NodeReport): string =>
+const encodeReport = ({ writer, sequence, after, relinquished }: NodeReport): string =>
   [writer?.slice(0, 1), sequence, after, relinquished?.term].join('.');
-const sentText = ({ report, over }: Sent): string =>
-  `${reportText(report)}<${over.base?.writer?.slice(0, 1) ?? '-'}.${over.base?.sequence ?? '-'}`;
+const encodeWrite = ({ report, over }: SentReport): string =>
+  `${encodeReport(report)}<${over.base?.writer?.slice(0, 1) ?? '-'}.${over.base?.sequence ?? '-'}`;
 
-const guardText = ({ state, slack, haste, waits }: Guard): string =>
+const encodeGuard = ({ state, slack, haste, waits }: Guard): string =>
   [
     state.me.slice(0, 1),
     state.mode,
-    state.seen?.report ? reportText(state.seen.report) : '',
+    state.seen?.report ? encodeReport(state.seen.report) : '',
     state.mode === 'new' ? (state.seen?.sinceMs ?? '') : '',
     state.ackedMs ?? '',
     state.confirmed,
     state.sent,
     slack,
     state.mode === 'new' ? haste : '',
-    waits ? `${sentText(waits)}@${waits.sentMs}/${waits.slack}` : '',
+    waits ? `${encodeWrite(waits)}@${waits.sentMs}/${waits.slack}` : '',
   ].join(',');
 
-const machineText = ({ place: at, guard, memory, behind }: Machine): string =>
+const encodeMachine = ({ place: at, guard, memory, behind }: Machine): string =>
   [
     at,
-    guard ? guardText(guard) : '',
+    guard ? encodeGuard(guard) : '',
     memory ? `${memory.writer.slice(0, 1)}.${memory.acked}.${memory.sent}.${memory.place}` : '',
     behind,
   ].join(';');
 
-const began = (scope: CloneScope): CloneWorld => {
+const createWorld = (scope: CloneScope): CloneWorld => {
   const item = reportOf({
-    writer: idOf(1),
+    writer: toWriterId(1),
     sequence: 1,
     after: 0,
     armed: scope.armed,
     leaseMs: timing.leaseMs,
   });
   const state = onAcknowledged(
-    onSent(onReportRead(createWriterState(idOf(1)), undefined, now), 1),
+    onSent(onReportRead(createWriterState(toWriterId(1)), undefined, now), 1),
     item,
     {
-      ...heldOf(scope),
+      ...getWriterTiming(scope),
       sentMs: now,
     },
   );
-  const memory = { writer: idOf(1), acked: 1, sent: 1, place: '1' };
+  const memory = { writer: toWriterId(1), acked: 1, sent: 1, place: '1' };
   const first: Machine = {
     place: 1,
     guard: { state, slack: 1, haste: 0, waits: null },
@@ -418,12 +433,12 @@ const began = (scope: CloneScope): CloneWorld => {
 
 export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> => ({
   name,
-  initial: began(scope),
+  initial: createWorld(scope),
   steps: (world) => [
     ...[0, 1].flatMap((index) => [
       ...sendSteps(world, scope, index),
       ...tableSteps(world, scope, index),
-      ...lifeSteps(world, scope, index),
+      ...lifecycleSteps(world, scope, index),
     ]),
     ...lateSteps(world),
     ...copySteps(world, scope),
@@ -437,9 +452,9 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
   },
   encode: ({ item, machines, late, common, starts, boots, apartMs }) =>
     [
-      reportText(item),
-      machines.map(machineText).join('|'),
-      late.map(sentText).join('+'),
+      encodeReport(item),
+      machines.map(encodeMachine).join('|'),
+      late.map(encodeWrite).join('+'),
       common,
       starts,
       boots,

@@ -1,11 +1,12 @@
 import { parseArgs } from 'node:util';
 import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { explore, tell, type Explored } from './explorer.ts';
+import { explore, formatCounterexample, type ExploreResult } from './explorer.ts';
 import { controls, healsWithin, quickScopes, scopes as fullScopes, type Scope } from './scopes.ts';
 
 /**
- * `npm run explore`: every scope to its end, then every control. The last line is one JSON object.
+ * `npm run explore`: explores every scope to completion, then every control. The last line of
+ * output is a JSON object.
  */
 
 const { values } = parseArgs({
@@ -14,7 +15,7 @@ const { values } = parseArgs({
     control: { type: 'string', multiple: true },
     quick: { type: 'boolean', default: false },
     most: { type: 'string' },
-    /** Looks for violations only, not for states in which nobody signs again. */
+    /** Checks only for safety violations, not for states from which no node signs again. */
     safety: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -50,32 +51,40 @@ if (values.most !== undefined && !/^[1-9]\d*$/.test(values.most)) {
   refuse('most', values.most, 'a number of states');
 }
 
-/** Liveness is looked at from each of the first states, and then from every so many. */
-const healedFirst = 10_000;
-const healedEvery = 25;
+/** Liveness is checked from each of the first states, and after that from a sample. */
+const livenessFirstStates = 10_000;
+const livenessSampleEvery = 25;
 
-interface Healed {
+interface LivenessStats {
   checked: number;
   most: number;
   stuck: number;
 }
 
-const seconds = (ms: number): string => (ms / 1_000).toFixed(1);
+const formatSeconds = (ms: number): string => (ms / 1_000).toFixed(1);
 
-const one = (scope: Scope, most: number): { result: Explored; healed: Healed; tookMs: number } => {
+const exploreScope = (
+  scope: Scope,
+  maxStates: number,
+): { result: ExploreResult; healed: LivenessStats; tookMs: number } => {
   const startedMs = systemClock.steadyMs();
-  const healed: Healed = { checked: 0, most: 0, stuck: 0 };
+  const healed: LivenessStats = { checked: 0, most: 0, stuck: 0 };
   let healMs = 0;
-  const each = (state: unknown, index: number): void => {
-    if (values.safety || !scope.heal || (index >= healedFirst && index % healedEvery !== 0)) return;
-    const beganMs = systemClock.steadyMs();
+  const checkLiveness = (state: unknown, index: number): void => {
+    if (
+      values.safety ||
+      !scope.heal ||
+      (index >= livenessFirstStates && index % livenessSampleEvery !== 0)
+    )
+      return;
+    const checkStartedMs = systemClock.steadyMs();
     const rounds = scope.heal(state);
-    healMs += systemClock.steadyMs() - beganMs;
+    healMs += systemClock.steadyMs() - checkStartedMs;
     healed.checked += 1;
     if (rounds === null) healed.stuck += 1;
     else healed.most = Math.max(healed.most, rounds);
   };
-  const result = explore(scope.model(), { maxStates: most }, each);
+  const result = explore(scope.model(), { maxStates }, checkLiveness);
   return { result, healed, tookMs: durationMs(systemClock.steadyMs() - startedMs - healMs) };
 };
 
@@ -95,8 +104,8 @@ let exploredMs = 0;
 const startedMs = systemClock.steadyMs();
 const chosen = values.scope ?? (values.control ? [] : scopes.map(({ name }) => name));
 for (const scope of scopes.filter(({ name }) => chosen.includes(name))) {
-  const most = values.most === undefined ? scope.most : Number(values.most);
-  const { result, healed, tookMs } = one(scope, most);
+  const maxStates = values.most === undefined ? scope.maxStates : Number(values.most);
+  const { result, healed, tookMs } = exploreScope(scope, maxStates);
   exploredMs += tookMs;
   totals.scopes += 1;
   totals.states += result.states;
@@ -105,18 +114,18 @@ for (const scope of scopes.filter(({ name }) => chosen.includes(name))) {
   totals.stuck += healed.stuck;
   totals.mostRounds = Math.max(totals.mostRounds, healed.most);
   if (!result.complete) totals.cutOff += 1;
-  const live =
+  const livenessSummary =
     scope.heal && !values.safety
       ? `; heals within ${healed.most} of ${healsWithin} rounds from each of ${healed.checked} looked at`
       : '';
   const extent = result.complete ? 'complete' : 'cut off';
   console.log(
-    `${scope.name.padEnd(22)} ${String(result.states).padStart(9)} states, ${extent}, depth ${result.depth}, ${seconds(tookMs)} s${live}`,
+    `${scope.name.padEnd(22)} ${String(result.states).padStart(9)} states, ${extent}, depth ${result.depth}, ${formatSeconds(tookMs)} s${livenessSummary}`,
   );
   if (result.counterexample) {
     totals.violations += 1;
     console.log(
-      `\nVIOLATION in ${scope.name} (npm run explore -- --scope ${scope.name}):\n${tell(result.counterexample)}\n`,
+      `\nVIOLATION in ${scope.name} (npm run explore -- --scope ${scope.name}):\n${formatCounterexample(result.counterexample)}\n`,
     );
   }
   if (healed.stuck > 0) {
@@ -125,9 +134,9 @@ for (const scope of scopes.filter(({ name }) => chosen.includes(name))) {
     );
   }
 }
-const wanted = values.control ?? (values.scope ? [] : controls.map(({ name }) => name));
-for (const control of controls.filter(({ name }) => wanted.includes(name))) {
-  const result = explore(control.model(), { maxStates: control.most });
+const chosenControls = values.control ?? (values.scope ? [] : controls.map(({ name }) => name));
+for (const control of controls.filter(({ name }) => chosenControls.includes(name))) {
+  const result = explore(control.model(), { maxStates: control.maxStates });
   totals.controls += 1;
   if (!result.counterexample) {
     console.log(`CONTROL ${control.name} found nothing, though ${control.about}.`);
@@ -137,7 +146,7 @@ for (const control of controls.filter(({ name }) => wanted.includes(name))) {
   console.log(
     `control ${control.name}: ${control.about}: found in ${result.counterexample.steps.length} steps, ${result.states} states`,
   );
-  if (values.control) console.log(tell(result.counterexample));
+  if (values.control) console.log(formatCounterexample(result.counterexample));
 }
 const tookMs = systemClock.steadyMs() - startedMs;
 // A scope that was cut off proves nothing, unless the caller asked for a partial search.
@@ -150,8 +159,8 @@ const failed =
 console.log(
   JSON.stringify({
     ...totals,
-    exploreSeconds: Number(seconds(exploredMs)),
-    seconds: Number(seconds(tookMs)),
+    exploreSeconds: Number(formatSeconds(exploredMs)),
+    seconds: Number(formatSeconds(tookMs)),
     statesPerSecond: Math.round(totals.states / (exploredMs / 1_000)),
   }),
 );

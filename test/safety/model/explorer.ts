@@ -1,29 +1,30 @@
 /**
- * An explicit-state explorer: every state that any order of steps can reach, breadth first, so that
- * the first violation found is a shortest one. States are told apart exactly, by their encoding,
- * never by a hash that could collide.
+ * An explicit-state model checker. It visits every state that any order of steps can reach, breadth
+ * first, so the first violation found has a shortest path. States are compared by their exact
+ * encoding, never by a hash that could collide.
  */
 
 export interface Step<S> {
-  /** One sentence for people; asked for only when a counterexample is told. */
-  readonly say: () => string;
+  /** Called only when a counterexample is printed. */
+  readonly describe: () => string;
   readonly to: S;
-  /** What this very step did wrong, or nothing. */
+  /** The violation that this step itself commits, if any. */
   readonly wrong?: string | null;
   /**
-   * `trouble` is a fault, or somebody who gives up; `operator` a person who starts something;
-   * `resort` what is done when no proof is to be had. Anything else happens of itself in time.
+   * For the liveness check. `trouble` is a fault or a timeout. `operator` is an action that an
+   * operator starts. `resort` is the last resort when no proof is available. Any other step
+   * eventually happens on its own.
    */
-  readonly kind?: Kind;
+  readonly kind?: StepKind;
 }
 
-export type Kind = 'trouble' | 'operator' | 'resort' | 'itself';
+export type StepKind = 'trouble' | 'operator' | 'resort' | 'itself';
 
 export interface Model<S> {
   readonly name: string;
   readonly initial: S;
   steps(state: S): Step<S>[];
-  /** What must never be true of a state, in a sentence, or null. */
+  /** Describes the invariant that the state violates, or returns null. */
   wrong(state: S): string | null;
   encode(state: S): string;
 }
@@ -37,18 +38,18 @@ export interface Counterexample {
   readonly wrong: string;
 }
 
-export interface Explored {
+export interface ExploreResult {
   readonly states: number;
   readonly transitions: number;
-  /** Longest of the shortest paths to a state. */
+  /** The longest of the shortest paths to a state. */
   readonly depth: number;
-  /** Nothing was left to look at. */
+  /** True if every reachable state was visited. */
   readonly complete: boolean;
   readonly counterexample: Counterexample | null;
 }
 
-/** A growing list of small numbers: where each state was first come to from. */
-class Trail {
+/** For each state, the state and step from which it was first reached, in growable typed arrays. */
+class ParentLinks {
   #parents = new Int32Array(1 << 16);
   #ordinals = new Uint16Array(1 << 16);
   length = 0;
@@ -70,48 +71,49 @@ class Trail {
   /** The ordinals of the steps that lead to this state. */
   to(index: number): number[] {
     const path: number[] = [];
-    for (let at = index; at > 0; at = this.#parents[at] ?? 0) path.unshift(this.#ordinals[at] ?? 0);
+    for (let current = index; current > 0; current = this.#parents[current] ?? 0)
+      path.unshift(this.#ordinals[current] ?? 0);
     return path;
   }
 }
 
-const retell = <S>(model: Model<S>, path: readonly number[]): string[] => {
-  const told: string[] = [];
+const replayPath = <S>(model: Model<S>, path: readonly number[]): string[] => {
+  const descriptions: string[] = [];
   let state = model.initial;
   for (const ordinal of path) {
     const step = model.steps(state)[ordinal];
     if (!step) {
       throw new Error(`${model.name}: the steps of a state are not the same when asked for again`);
     }
-    told.push(step.say());
+    descriptions.push(step.describe());
     state = step.to;
   }
-  return told;
+  return descriptions;
 };
 
 /**
- * Explores until nothing is left, a violation is found, or the bound is reached. `each` sees every
- * state once.
+ * Explores until every state is visited, a violation is found, or the bound is reached. Calls
+ * `onState` once for each state.
  */
 export const explore = <S>(
   model: Model<S>,
   bounds: Bounds,
-  each?: (state: S, index: number) => void,
-): Explored => {
-  const seen = new Set([model.encode(model.initial)]);
-  const trail = new Trail();
+  onState?: (state: S, index: number) => void,
+): ExploreResult => {
+  const visited = new Set([model.encode(model.initial)]);
+  const trail = new ParentLinks();
   trail.add(0, 0);
   let [layer, first, depth, transitions] = [[model.initial], 0, 0, 0];
-  const found = (path: readonly number[], wrong: string): Explored => ({
-    states: seen.size,
+  const withCounterexample = (path: readonly number[], violation: string): ExploreResult => ({
+    states: visited.size,
     transitions,
     depth: path.length,
     complete: false,
-    counterexample: { steps: retell(model, path), wrong },
+    counterexample: { steps: replayPath(model, path), wrong: violation },
   });
-  const atOnce = model.wrong(model.initial);
-  if (atOnce !== null) return found([], atOnce);
-  each?.(model.initial, 0);
+  const initialViolation = model.wrong(model.initial);
+  if (initialViolation !== null) return withCounterexample([], initialViolation);
+  onState?.(model.initial, 0);
   while (layer.length > 0) {
     const next: S[] = [];
     const nextFirst = trail.length;
@@ -119,29 +121,35 @@ export const explore = <S>(
       const from = first + offset;
       for (const [ordinal, step] of model.steps(state).entries()) {
         transitions += 1;
-        if (step.wrong) return found([...trail.to(from), ordinal], step.wrong);
+        if (step.wrong) return withCounterexample([...trail.to(from), ordinal], step.wrong);
         const key = model.encode(step.to);
-        if (seen.has(key)) continue;
-        if (seen.size >= bounds.maxStates) {
-          return { states: seen.size, transitions, depth, complete: false, counterexample: null };
+        if (visited.has(key)) continue;
+        if (visited.size >= bounds.maxStates) {
+          return {
+            states: visited.size,
+            transitions,
+            depth,
+            complete: false,
+            counterexample: null,
+          };
         }
-        seen.add(key);
+        visited.add(key);
         const index = trail.add(from, ordinal);
-        const wrong = model.wrong(step.to);
-        if (wrong !== null) return found(trail.to(index), wrong);
-        each?.(step.to, index);
+        const violation = model.wrong(step.to);
+        if (violation !== null) return withCounterexample(trail.to(index), violation);
+        onState?.(step.to, index);
         next.push(step.to);
       }
     }
     if (next.length > 0) depth += 1;
     [layer, first] = [next, nextFirst];
   }
-  return { states: seen.size, transitions, depth, complete: true, counterexample: null };
+  return { states: visited.size, transitions, depth, complete: true, counterexample: null };
 };
 
-/** The counterexample as numbered sentences. */
-export const tell = ({ steps, wrong }: Counterexample): string =>
+/** Formats the counterexample as numbered steps. */
+export const formatCounterexample = ({ steps, wrong: violation }: Counterexample): string =>
   [
     ...steps.map((step, index) => `${String(index + 1).padStart(3)}. ${step}`),
-    `  ⇒  ${wrong}`,
+    `  ⇒  ${violation}`,
   ].join('\n');

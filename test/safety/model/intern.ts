@@ -1,18 +1,18 @@
 /**
- * Gives equal parts of states the same small number, so that a state is encoded by a few
+ * Maps equal parts of states to the same short code, so that a state is encoded in a few
  * characters.
  */
 export class Interned<P> {
   readonly #codes = new Map<string, string>();
-  readonly #write: (part: P) => string;
+  readonly #serialize: (part: P) => string;
 
-  constructor(write: (part: P) => string) {
-    this.#write = write;
+  constructor(serialize: (part: P) => string) {
+    this.#serialize = serialize;
   }
 
-  /** Two characters that stand for this part and every equal one. */
+  /** Two characters that identify this part and every equal one. */
   code(part: P): string {
-    const text = this.#write(part);
+    const text = this.#serialize(part);
     let code = this.#codes.get(text);
     if (code === undefined) {
       const number = this.#codes.size;
@@ -24,16 +24,16 @@ export class Interned<P> {
 }
 
 /**
- * The same with the codes of one state's parts at hand: of the states that follow it, only what
- * changed is written anew.
+ * Caches the codes of one state's parts, so that only the changed parts of its successors are
+ * serialized again.
  */
 export class Codes<P> {
   readonly #interned: Interned<P>;
   #parts: readonly P[] = [];
   #known: string[] = [];
 
-  constructor(write: (part: P) => string) {
-    this.#interned = new Interned(write);
+  constructor(serialize: (part: P) => string) {
+    this.#interned = new Interned(serialize);
   }
 
   base(parts: readonly P[]): void {
@@ -42,23 +42,24 @@ export class Codes<P> {
   }
 
   of(parts: readonly P[]): string {
-    let all = '';
+    let encoded = '';
     for (const [index, part] of parts.entries()) {
-      all += part === this.#parts[index] ? (this.#known[index] ?? '') : this.#interned.code(part);
+      encoded +=
+        part === this.#parts[index] ? (this.#known[index] ?? '') : this.#interned.code(part);
     }
-    return all;
+    return encoded;
   }
 }
 
-export const replaced = <T>(list: readonly T[], index: number, value: T): T[] =>
-  list.map((one, at) => (at === index ? value : one));
+export const replaceAt = <T>(list: readonly T[], index: number, value: T): T[] =>
+  list.map((item, position) => (position === index ? value : item));
 
-/** `make`, which is asked once for each object. */
-export const once = <P extends object, R>(make: (part: P) => R): ((part: P) => R) => {
-  const made = new WeakMap<P, R>();
+/** Calls `compute` once for each object. */
+export const memoize = <P extends object, R>(compute: (part: P) => R): ((part: P) => R) => {
+  const cache = new WeakMap<P, R>();
   return (part) => {
-    const known = made.get(part) ?? make(part);
-    made.set(part, known);
-    return known;
+    const result = cache.get(part) ?? compute(part);
+    cache.set(part, result);
+    return result;
   };
 };

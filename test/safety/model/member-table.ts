@@ -22,14 +22,14 @@ import {
 } from '../../../core/safety/watermark.ts';
 import { attempt, reportOf, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
-import { idOf, nodeNames } from './fence/world.ts';
-import { replaced } from './intern.ts';
+import { getNodeId, nodeNames } from './fence/world.ts';
+import { replaceAt } from './intern.ts';
 
 /**
- * Custody `gate`. The table is copied at any moment, and both arbiters answer from then on. The
- * operator changes to the copy once. Each guard restarts on either table at any time, and may lose
- * its disk on the way to the copy. Each node asks for its own block at any height that the chain has
- * reached. No height is signed by both.
+ * Active-active signing with a restored table. The table is copied at any moment, and both arbiters
+ * respond from then on. The operator switches to the copy once. Each guard restarts on either table
+ * at any time, and may lose its disk when it moves to the copy. Each node requests a signature for
+ * its own block, at any height that the chain has reached. No height may be signed by both.
  *
  * Assumed: once there is a copy, no member is added to the original, and no new disk starts on it.
  */
@@ -73,7 +73,7 @@ interface World {
   readonly operatorUses: TableName;
   readonly guards: readonly Guard[];
   readonly head: number;
-  /** Who signed each height, from 1. */
+  /** The signer of each height, from 1. */
   readonly signedBy: readonly (number | null)[];
 }
 
@@ -84,28 +84,28 @@ const facts: Readonly<Record<TableName, TableFacts>> = {
 const duty = { kind: 'consensus' } as const;
 const margin = 1;
 
-const itemsIn = (world: World, table: TableName): Items => world[table] ?? world.original;
+const getItems = (world: World, table: TableName): Items => world[table] ?? world.original;
 
 const withItems = (world: World, table: TableName, change: Partial<Items>): World => ({
   ...world,
-  [table]: { ...itemsIn(world, table), ...change },
+  [table]: { ...getItems(world, table), ...change },
 });
 
 const withNode = (world: World, table: TableName, index: number, change: Partial<NodeItems>) => {
-  const { nodes } = itemsIn(world, table);
+  const { nodes } = getItems(world, table);
   const node = { ...(nodes[index] as NodeItems), ...change };
-  return withItems(world, table, { nodes: replaced(nodes, index, node) });
+  return withItems(world, table, { nodes: replaceAt(nodes, index, node) });
 };
 
 const withGuard = (world: World, index: number, change: Partial<Guard>): World => ({
   ...world,
-  guards: replaced(world.guards, index, { ...(world.guards[index] as Guard), ...change }),
+  guards: replaceAt(world.guards, index, { ...(world.guards[index] as Guard), ...change }),
 });
 
 /** What `MemberTable.read` does. */
 const readMembership = (world: World, index: number, { broken }: MemberTableScope): World => {
   const guard = world.guards[index] as Guard;
-  const { version, admittedTo } = itemsIn(world, guard.table).nodes[index] as NodeItems;
+  const { version, admittedTo } = getItems(world, guard.table).nodes[index] as NodeItems;
   const table = facts[guard.table];
   const place = bindToTable(table, broken === 'returns' ? null : guard.place, version);
   const admitted = broken === 'copied-member' ? guard.table : admittedTo;
@@ -120,16 +120,16 @@ const signSteps = (world: World, index: number): Step<World>[] => {
     const height = offset + 1;
     const claim = buildClaim({
       validator: v,
-      node: idOf(index),
+      node: getNodeId(index),
       duty: { ...duty, height, round: 0, step: 2 },
       claimed: { content: String(index).repeat(64), signature: 'QQ==', time: null },
     });
-    const result = applyClaim(itemsIn(world, table).arbiter, claim);
+    const result = applyClaim(getItems(world, table).arbiter, claim);
     if (result.outcome !== 'won') return [];
-    const signedBy = replaced(world.signedBy, offset, index);
+    const signedBy = replaceAt(world.signedBy, offset, index);
     return [
       {
-        say: () => `${nodeNames[index] ?? ''} signs height ${height} through the ${table}.`,
+        describe: () => `${nodeNames[index] ?? ''} signs height ${height} through the ${table}.`,
         to: { ...withItems(world, table, { arbiter: result.item }), signedBy },
         wrong: signer === null || signer === index ? null : `Height ${height} is signed twice.`,
       },
@@ -143,21 +143,21 @@ const guardSteps = (world: World, index: number, scope: MemberTableScope): Step<
   const restart = (table: TableName, place = guard.place): World =>
     withGuard(world, index, { table, place, hasRead: false, hasKey: false });
   const steps: Step<World>[] = [
-    { say: () => `${name} reads its membership.`, to: readMembership(world, index, scope) },
-    { say: () => `${name} restarts on the original.`, to: restart('original') },
+    { describe: () => `${name} reads its membership.`, to: readMembership(world, index, scope) },
+    { describe: () => `${name} restarts on the original.`, to: restart('original') },
   ];
   if (world.copy) {
     steps.push(
-      { say: () => `${name} restarts on the copy.`, to: restart('copy') },
+      { describe: () => `${name} restarts on the copy.`, to: restart('copy') },
       {
-        say: () => `${name} starts on the copy with a new disk, and reads its membership.`,
+        describe: () => `${name} starts on the copy with a new disk, and reads its membership.`,
         to: readMembership(restart('copy', null), index, scope),
       },
     );
   }
   if (guard.hasRead) {
     steps.push({
-      say: () => `${name} reports that it uses the ${guard.table}.`,
+      describe: () => `${name} reports that it uses the ${guard.table}.`,
       to: withNode(world, guard.table, index, { uses: guard.table }),
     });
   }
@@ -166,14 +166,14 @@ const guardSteps = (world: World, index: number, scope: MemberTableScope): Step<
 
 const readStatus = (world: World): MemberTableStatus => {
   const table = facts[world.operatorUses];
-  const { nodes, isAdopted } = itemsIn(world, world.operatorUses);
+  const { nodes, isAdopted } = getItems(world, world.operatorUses);
   const adoption = { table: table.id, validators: [v], without: [], by: 'kim', atMs: 0 };
   const reports = nodes.map(({ uses }, index) =>
-    reportOf({ node: idOf(index), rest: { table: uses, term: 0 } }),
+    reportOf({ node: getNodeId(index), rest: { table: uses, term: 0 } }),
   );
   return {
     validator: v,
-    nodes: nodes.map((_, index) => ({ id: idOf(index), name: nodeNames[index] ?? '' })),
+    nodes: nodes.map((_, index) => ({ id: getNodeId(index), name: nodeNames[index] ?? '' })),
     table,
     adoption: isAdopted ? adoption : undefined,
     voidNodes: [],
@@ -187,15 +187,17 @@ const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] =
   const isMissing = status.nodes.some(
     ({ id }) => locateGuard(status.reports[id], status.table) !== 'here',
   );
-  const floor = findLastPossibleDuty({ duty, evidence: {}, head: world.head, margin });
-  if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !floor) return [];
-  const { arbiter } = itemsIn(world, world.operatorUses);
-  const raising = planRaise(arbiter, { startingWatermark: floor, attempt: attempt('adopt') });
-  const result = raising && broken !== 'not-raised' ? applyRaise(arbiter, raising) : null;
+  const startingWatermark = findLastPossibleDuty({ duty, evidence: {}, head: world.head, margin });
+  if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !startingWatermark)
+    return [];
+  const { arbiter } = getItems(world, world.operatorUses);
+  const raiseRequest = planRaise(arbiter, { startingWatermark, attempt: attempt('adopt') });
+  const result = raiseRequest && broken !== 'not-raised' ? applyRaise(arbiter, raiseRequest) : null;
   const raised = result?.outcome === 'done' ? result.item : arbiter;
   return [
     {
-      say: () => `The operator adopts the table; its arbiter is at ${getHeight(raised.watermark)}.`,
+      describe: () =>
+        `The operator adopts the table; its arbiter is at ${getHeight(raised.watermark)}.`,
       to: withItems(world, world.operatorUses, { arbiter: raised, isAdopted: true }),
     },
   ];
@@ -206,12 +208,12 @@ const addSteps = (world: World, { broken, maxVersion }: MemberTableScope): Step<
   const table = world.operatorUses;
   if (world.copy && table === 'original') return [];
   if (broken !== 'unadopted' && checkSoleArbiter(readStatus(world)) !== null) return [];
-  return itemsIn(world, table).nodes.flatMap(({ version }, index): Step<World>[] => {
+  return getItems(world, table).nodes.flatMap(({ version }, index): Step<World>[] => {
     if (version >= maxVersion) return [];
     const admittedTo = facts[table].restored ? table : null;
     return [
       {
-        say: () => `The operator adds ${nodeNames[index] ?? ''} to the ${table}.`,
+        describe: () => `The operator adds ${nodeNames[index] ?? ''} to the ${table}.`,
         to: withNode(world, table, index, { version: version + 1, admittedTo }),
       },
     ];
@@ -221,13 +223,16 @@ const addSteps = (world: World, { broken, maxVersion }: MemberTableScope): Step<
 const worldSteps = (world: World, { heights }: MemberTableScope): Step<World>[] => {
   const steps: Step<World>[] = [];
   if (world.head + 1 < heights) {
-    steps.push({ say: () => 'The chain makes a block.', to: { ...world, head: world.head + 1 } });
+    steps.push({
+      describe: () => 'The chain makes a block.',
+      to: { ...world, head: world.head + 1 },
+    });
   }
   if (!world.copy) {
-    steps.push({ say: () => 'The table is copied.', to: { ...world, copy: world.original } });
+    steps.push({ describe: () => 'The table is copied.', to: { ...world, copy: world.original } });
   } else if (world.operatorUses === 'original') {
     steps.push({
-      say: () => 'The operator uses the copy.',
+      describe: () => 'The operator uses the copy.',
       to: { ...world, operatorUses: 'copy' },
     });
   }

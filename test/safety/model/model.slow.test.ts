@@ -1,14 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { explore, tell, type Model } from './explorer.ts';
-import { roundsToHeal } from './fence/heal.ts';
+import { explore, formatCounterexample, type Model } from './explorer.ts';
+import { countRoundsToHeal } from './fence/heal.ts';
 import { newWorld, type Scope as FenceScope } from './fence/world.ts';
 import { controls, healsWithin, quickScopes } from './scopes.ts';
 
 /**
- * The explorer itself, then each scope up to its quick bound; `npm run explore` goes to the end.
+ * Tests the explorer itself, then each scope up to its quick bound. `npm run explore` runs them to
+ * completion.
  */
 
-/** Two counters that may each rise to 3; wrong where both are 2. */
+/** Two counters that each go up to 3. The state `wrongAt` is a violation. */
 const counters = (wrongAt: string): Model<readonly [number, number]> => ({
   name: 'counters',
   initial: [0, 0],
@@ -21,7 +22,7 @@ const counters = (wrongAt: string): Model<readonly [number, number]> => ({
 });
 
 describe('the explorer', () => {
-  test('sees every state once', () => {
+  test('visits every state once', () => {
     const seen: string[] = [];
     const result = explore(counters('none'), { maxStates: 100 }, (state) =>
       seen.push(state.join()),
@@ -35,24 +36,26 @@ describe('the explorer', () => {
     });
     expect(new Set(seen).size).toBe(16);
   });
-  test('tells a shortest way to what is wrong', () => {
+  test('reports a shortest path to a violation', () => {
     const { counterexample, depth } = explore(counters('2,1'), { maxStates: 100 });
     expect(depth).toBe(3);
     if (!counterexample) throw new Error('nothing was found');
-    expect(tell(counterexample)).toBe('  1. a is 1\n  2. a is 2\n  3. b is 1\n  ⇒  It is 2,1.');
+    expect(formatCounterexample(counterexample)).toBe(
+      '  1. a is 1\n  2. a is 2\n  3. b is 1\n  ⇒  It is 2,1.',
+    );
   });
-  test('stops at its bound and says so', () => {
+  test('stops at its bound and reports that', () => {
     expect(explore(counters('3,3'), { maxStates: 10 })).toMatchObject({
       states: 10,
       complete: false,
       counterexample: null,
     });
   });
-  test('reports a wrong step even when it leads to a known state', () => {
+  test('reports a violating step even if it leads to a known state', () => {
     const model: Model<number> = {
       name: 'steps',
       initial: 0,
-      steps: () => [{ say: () => 'It stays.', to: 0, wrong: 'It should not.' }],
+      steps: () => [{ describe: () => 'It stays.', to: 0, wrong: 'It should not.' }],
       wrong: () => null,
       encode: String,
     };
@@ -63,21 +66,21 @@ describe('the explorer', () => {
   });
 });
 
-const healedEvery = 40;
+const livenessSampleEvery = 40;
 
-describe.each(quickScopes)('$name: $about', ({ model, most, heal }) => {
-  test('holds, and heals', () => {
+describe.each(quickScopes)('$name: $about', ({ model, maxStates: most, heal }) => {
+  test('is safe and live', () => {
     let stuck = 0;
     const result = explore(model(), { maxStates: most }, (state, index) => {
-      if (heal && index % healedEvery === 0 && heal(state) === null) stuck += 1;
+      if (heal && index % livenessSampleEvery === 0 && heal(state) === null) stuck += 1;
     });
-    expect(result.counterexample && tell(result.counterexample)).toBe(null);
+    expect(result.counterexample && formatCounterexample(result.counterexample)).toBe(null);
     expect(result.complete || result.states === most).toBe(true);
     expect(stuck).toBe(0);
   });
 });
 
-/** Those that are found among few states; `npm run explore` runs all. */
+/** The controls that need few states. `npm run explore` runs all of them. */
 const cheap = [
   'stopped',
   'vantage-lag',
@@ -104,7 +107,7 @@ describe.each(controls.filter(({ name }) => cheap.includes(name)))(
   },
 );
 
-test('a world in which nobody could ever be fenced does not count as healed', () => {
+test('a world in which no node can ever be fenced does not count as live', () => {
   const scope: FenceScope = {
     nodes: 1,
     executions: 1,
@@ -119,6 +122,10 @@ test('a world in which nobody could ever be fenced does not count as healed', ()
   };
   const world = newWorld(scope);
   expect(
-    roundsToHeal({ ...world, lease: { ...world.lease, phase: 'FENCING' } }, scope, healsWithin),
+    countRoundsToHeal(
+      { ...world, lease: { ...world.lease, phase: 'FENCING' } },
+      scope,
+      healsWithin,
+    ),
   ).toBe(null);
 });

@@ -4,28 +4,31 @@ import { askModel } from './ask/model.ts';
 import type { AskBreak, AskScope } from './ask/world.ts';
 import { cloneModel, type CloneScope } from './clone.ts';
 import type { Model } from './explorer.ts';
-import { roundsToHeal } from './fence/heal.ts';
+import { countRoundsToHeal } from './fence/heal.ts';
 import { fenceModel } from './fence/model.ts';
 import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';
 import { memberTableModel, type MemberTableScope } from './member-table.ts';
-import { isVoteLost, neededModel, stepsToBlock, type NeededScope } from './needed.ts';
+import { isVoteLost, neededModel, countStepsToBlock, type NeededScope } from './needed.ts';
 import { tableModel, type TableScope } from './table.ts';
 import { watermarkModel, type WatermarkScope } from './watermark.ts';
 
 /**
- * What is explored: the scopes of `npm run explore`, smaller ones for the quick tests, and the
+ * What the explorer checks: the scopes of `npm run explore`, smaller ones for the tests, and the
  * controls.
  */
 
 export interface Scope {
   readonly name: string;
-  /** What it is about, in a sentence. */
+  /** A one-line description. */
   readonly about: string;
   readonly model: () => Model<unknown>;
-  /** Where it is cut off. */
-  readonly most: number;
-  /** Rounds until the world is well again from this state, or null. Only where time can heal. */
+  /** The search is cut off at this many states. */
+  readonly maxStates: number;
+  /**
+   * The rounds until the system has recovered from this state, or null. Only for models with a
+   * liveness check.
+   */
   readonly heal?: (state: unknown) => number | null;
 }
 
@@ -34,10 +37,10 @@ export interface Control {
   readonly name: string;
   readonly about: string;
   readonly model: () => Model<unknown>;
-  readonly most: number;
+  readonly maxStates: number;
 }
 
-const any = <S>(model: Model<S>): Model<unknown> => model;
+const erase = <S>(model: Model<S>): Model<unknown> => model;
 
 const base: FenceScope = {
   nodes: 2,
@@ -53,17 +56,24 @@ const base: FenceScope = {
 };
 
 /**
- * Most rounds of reads by every guard until one node signs again, once there is no more trouble.
+ * The maximum rounds of reads by every guard until a node signs again, once faults have stopped.
  */
 export const healsWithin = 20;
 
-const fence = (name: string, about: string, of: Partial<FenceScope>): Scope => {
-  const scope = { ...base, ...of };
-  const heal = (state: unknown): number | null => roundsToHeal(state as World, scope, healsWithin);
-  return { name, about, model: () => any(fenceModel(name, scope)), heal, most: tooMany };
+const fence = (name: string, about: string, overrides: Partial<FenceScope>): Scope => {
+  const scope = { ...base, ...overrides };
+  const heal = (state: unknown): number | null =>
+    countRoundsToHeal(state as World, scope, healsWithin);
+  return {
+    name,
+    about,
+    model: () => erase(fenceModel(name, scope)),
+    heal,
+    maxStates: defaultMaxStates,
+  };
 };
 
-const tooMany = 20_000_000;
+const defaultMaxStates = 20_000_000;
 
 const baseWatermark: WatermarkScope = {
   nodes: 2,
@@ -75,7 +85,7 @@ const baseWatermark: WatermarkScope = {
   broken: null,
 };
 const baseApproval: ApprovalScope = { quorum: 2, wires: 2, broken: null };
-const baseGate: ArbiterScope = {
+const baseActiveActive: ArbiterScope = {
   signers: 2,
   heights: 3,
   contents: 2,
@@ -84,51 +94,56 @@ const baseGate: ArbiterScope = {
   broken: null,
 };
 
-const watermark = (name: string, about: string, of: Partial<WatermarkScope>): Scope => ({
+const watermark = (name: string, about: string, overrides: Partial<WatermarkScope>): Scope => ({
   name,
   about,
-  model: () => any(watermarkModel(name, { ...baseWatermark, ...of })),
-  most: tooMany,
+  model: () => erase(watermarkModel(name, { ...baseWatermark, ...overrides })),
+  maxStates: defaultMaxStates,
 });
 const baseNeeded: NeededScope = { terms: 6, heights: 2, broken: null };
 const needed: Scope = {
   name: 'needed',
   about:
     'a chain that makes no block without this validator: no duty is signed twice, and it comes back',
-  model: () => any(neededModel('needed', baseNeeded)),
-  heal: (state) => (isVoteLost(state) ? 0 : stepsToBlock(state, baseNeeded)),
-  most: tooMany,
+  model: () => erase(neededModel('needed', baseNeeded)),
+  heal: (state) => (isVoteLost(state) ? 0 : countStepsToBlock(state, baseNeeded)),
+  maxStates: defaultMaxStates,
 };
 const baseMemberTable: MemberTableScope = { heights: 2, maxVersion: 2, broken: null };
-const gateTable: Scope = {
+const activeActiveTable: Scope = {
   name: 'gate-table',
   about: 'active-active: the table is copied, and members move between both arbiters',
-  model: () => any(memberTableModel('gate-table', baseMemberTable)),
-  most: tooMany,
+  model: () => erase(memberTableModel('gate-table', baseMemberTable)),
+  maxStates: defaultMaxStates,
 };
 const memberTableBreaks: Readonly<Record<NonNullable<MemberTableScope['broken']>, string>> = {
   'copied-member': 'a guard signs by a membership that was restored from a backup',
   returns: 'a guard that returns to the previous table signs by its membership there',
-  unadopted: 'a member is added to a restored table that nobody has adopted',
+  unadopted: 'a member is added to a restored table before it is adopted',
   'adopted-early': 'a restored table is adopted while a member still uses the previous one',
   'not-raised': 'adoption leaves the restored arbiter where the backup had it',
 };
 const approval = (
   name: string,
   about: string,
-  of: Partial<ApprovalScope>,
-  most = tooMany,
+  overrides: Partial<ApprovalScope>,
+  maxStates = defaultMaxStates,
 ): Scope => ({
   name,
   about,
-  model: () => any(approvalModel(name, { ...baseApproval, ...of })),
-  most,
+  model: () => erase(approvalModel(name, { ...baseApproval, ...overrides })),
+  maxStates,
 });
-const gate = (name: string, about: string, of: Partial<ArbiterScope>, most = tooMany): Scope => ({
+const activeActive = (
+  name: string,
+  about: string,
+  overrides: Partial<ArbiterScope>,
+  maxStates = defaultMaxStates,
+): Scope => ({
   name,
   about,
-  model: () => any(arbiterModel(name, { ...baseGate, ...of })),
-  most,
+  model: () => erase(arbiterModel(name, { ...baseActiveActive, ...overrides })),
+  maxStates,
 });
 
 const baseClone: CloneScope = {
@@ -139,67 +154,71 @@ const baseClone: CloneScope = {
   meetMs: 0,
   broken: null,
 };
-/**
- * A machine that was resumed twice from its memory is one again after two lease lengths by the
- * slowest clock.
- */
+/** Of two memory clones, only one can still sign after two lease lengths on the slowest clock. */
 const memoryClone: CloneScope = { ...baseClone, copy: 'memory', starts: 1, meetMs: 6 };
 
-const clone = (name: string, about: string, of: CloneScope, most = tooMany): Scope => ({
+const clone = (
+  name: string,
+  about: string,
+  overrides: CloneScope,
+  maxStates = defaultMaxStates,
+): Scope => ({
   name,
   about,
-  model: () => any(cloneModel(name, of)),
-  most,
+  model: () => erase(cloneModel(name, overrides)),
+  maxStates,
 });
 
 const baseTable: TableScope = { nodes: 2, terms: 2, broken: null };
-const table = (name: string, about: string, of: Partial<TableScope>): Scope => ({
+const table = (name: string, about: string, overrides: Partial<TableScope>): Scope => ({
   name,
   about,
-  model: () => any(tableModel(name, { ...baseTable, ...of })),
-  most: tooMany,
+  model: () => erase(tableModel(name, { ...baseTable, ...overrides })),
+  maxStates: defaultMaxStates,
 });
-const aboutTable: Readonly<Record<NonNullable<TableScope['broken']>, string>> = {
-  'asks-nobody': 'a restored table releases before every node rests on it',
-  lapse: 'time is taken for proof of a guard that reads another table',
-  'goes-on': 'a guard that starts in a copy goes on in the term that the copy gives it',
+const tableBreaks: Readonly<Record<NonNullable<TableScope['broken']>, string>> = {
+  'asks-nobody': 'a restored table releases before every node uses it',
+  lapse: 'a lapse is accepted for a guard that reads another table',
+  'goes-on': 'a guard that starts on a copy continues in the copied term',
 };
 
 const baseAsk: AskScope = { nodes: 2, terms: 2, added: false, deaths: 1, odd: 0, broken: null };
-const ask = (name: string, about: string, of: Partial<AskScope>): Scope => ({
+const ask = (name: string, about: string, overrides: Partial<AskScope>): Scope => ({
   name,
   about,
-  model: () => any(askModel(name, { ...baseAsk, ...of })),
-  most: tooMany,
+  model: () => erase(askModel(name, { ...baseAsk, ...overrides })),
+  maxStates: defaultMaxStates,
 });
 
-const aboutAsk: Readonly<Record<AskBreak, readonly [about: string, of: Partial<AskScope>]>> = {
-  testimony: [
-    'a promise keeps a guard from opening, and a lapse needs no word of the candidate',
-    { nodes: 3, terms: 3, added: true, deaths: 0 },
-  ],
-  forgets: ['a guard that starts takes it that it has promised nothing', {}],
-  'late-word': ['a guard promises before a report of this life stands in the table', {}],
-  instants: [
-    'a guard looks at its promises before, and at its floor after a promise',
-    { deaths: 0 },
-  ],
-  'not-asked': [
-    'a holder declares that it asks a node which it does not ask',
-    { nodes: 3, added: true, deaths: 0 },
-  ],
-  clock: ['a clock is slower than the drift that is allowed for', { deaths: 0, odd: 3 }],
-};
+const askBreakDetails: Readonly<Record<AskBreak, readonly [about: string, of: Partial<AskScope>]>> =
+  {
+    testimony: [
+      'a promise keeps a guard from opening, and a lapse needs no report from the candidate',
+      { nodes: 3, terms: 3, added: true, deaths: 0 },
+    ],
+    forgets: ['a starting guard assumes that it has promised nothing', {}],
+    'late-word': ['a guard promises before its first report is stored', {}],
+    instants: [
+      'a guard reads its promise flag before a promise, and its highest term after it',
+      { deaths: 0 },
+    ],
+    'not-asked': [
+      'a holder declares a peer from which it requests no promise',
+      { nodes: 3, added: true, deaths: 0 },
+    ],
+    clock: ['a clock is slower than the drift that is allowed for', { deaths: 0, odd: 3 }],
+  };
 
-const aboutBroken: Readonly<Record<Assumption, string>> = {
-  relinquished: 'a guard says that it gave up its term and signs on',
-  stopped: 'a fence command says that it stopped the node and did not',
-  'powered-off': 'EC2 shows a running instance as stopped, and answers the order so',
-  'powered-off-view': 'what EC2 shows counts by itself, however old it is',
+const assumptionBreaks: Readonly<Record<Assumption, string>> = {
+  relinquished: 'a guard reports that it relinquished its term, and keeps signing',
+  stopped: 'a fence command falsely reports that it stopped the node',
+  'powered-off':
+    'EC2 shows a running instance as stopped, and confirms that in its response to the stop request',
+  'powered-off-view': 'a description from EC2 counts alone, however old it is',
   'powered-off-memory': 'a hibernated instance counts as one that is off',
   'lapsed-clock': 'a clock is slower than the drift that is allowed for',
   'lapsed-pause': 'a signer is paused between the check and the moment when the signature leaves',
-  attested: 'a person attests what is not true',
+  attested: 'an operator attests falsely',
 };
 
 export const scopes: readonly Scope[] = [
@@ -208,7 +227,7 @@ export const scopes: readonly Scope[] = [
   }),
   fence('relinquish-again', 'a node that gave up an earlier term', { terms: 4, calm: true }),
   fence('blind', 'executions that write without having looked', { terms: 3, blind: true }),
-  fence('ladder', 'relinquished, stopped, powered-off and attested side by side', {
+  fence('ladder', 'relinquished, stopped, powered-off and attested in parallel', {
     accepts: ['relinquished', 'stopped', 'powered-off', 'attested'],
   }),
   fence('stop', 'fence commands that come late, across three terms', {
@@ -250,11 +269,11 @@ export const scopes: readonly Scope[] = [
   {
     name: 'retire',
     about: 'an operator ends the lease beside a running execution: nobody signs after that',
-    model: () => any(retireModel('retire', { ...base, terms: 3, calm: true, skipsProof: false })),
-    most: tooMany,
+    model: () => erase(retireModel('retire', { ...base, terms: 3, calm: true, skipsProof: false })),
+    maxStates: defaultMaxStates,
   },
   needed,
-  gateTable,
+  activeActiveTable,
   approval(
     'approval',
     'one approver: late, doubled, by the requester in another role, by a stranger',
@@ -267,11 +286,7 @@ export const scopes: readonly Scope[] = [
     armed: false,
   }),
   clone('clone-memory', 'a machine that is resumed twice from its memory', memoryClone),
-  ask(
-    'ask',
-    'holders that go on by the promises of the others; guards die, their last reports land late',
-    {},
-  ),
+  ask('ask', 'holders that keep signing on promises; guards die, their last reports land late', {}),
   ask('ask-drift', 'the same with slow and fast clocks', { deaths: 0, odd: 2 }),
   ask('ask-three', 'three nodes, one of which was added in this term and is not asked', {
     nodes: 3,
@@ -284,18 +299,21 @@ export const scopes: readonly Scope[] = [
     { terms: 3 },
   ),
   table('table-three-nodes', 'the same with three nodes', { nodes: 3 }),
-  gate('gate', 'active-active: three signers, one arbiter', { signers: 3, heights: 2 }),
-  gate('gate-heights', 'two signers, three heights above the floor', { heights: 4, wires: 2 }),
-  gate(
+  activeActive('gate', 'active-active: three signers, one arbiter', { signers: 3, heights: 2 }),
+  activeActive('gate-heights', 'two signers, three heights above the starting watermark', {
+    heights: 4,
+    wires: 2,
+  }),
+  activeActive(
     'gate-closes',
-    'the arbiter is closed while claims are on their way, and somebody else signs on',
+    'the arbiter is closed while claims are in flight, and a new holder signs',
     { closes: true },
   ),
 ];
 
 /**
- * The same rules in less room, each but the clone and the last of approvals to its end: what
- * `npm test` has time for.
+ * The same rules with smaller bounds, for the tests. All but `clone` and `approval` run to
+ * completion.
  */
 export const quickScopes: readonly Scope[] = [
   fence('relinquish', 'a guard gives up its term', {}),
@@ -307,7 +325,7 @@ export const quickScopes: readonly Scope[] = [
   }),
   fence('power', 'machines that are powered off and on', { accepts: ['powered-off'], calm: true }),
   fence('stop', 'fence commands that come late', { accepts: ['stopped'] }),
-  fence('attest', 'a person who states what is true', { accepts: ['attested'] }),
+  fence('attest', 'an operator who attests truthfully', { accepts: ['attested'] }),
   fence('two-executions', 'two executions at once: stolen, redriven, started twice', {
     executions: 2,
   }),
@@ -328,14 +346,14 @@ export const quickScopes: readonly Scope[] = [
     ...baseClone,
     armed: false,
   }),
-  ask('ask', 'holders that go on by the promises of the others', { deaths: 0 }),
+  ask('ask', 'holders that keep signing on promises', { deaths: 0 }),
   table(
     'table',
     'the lease table is copied at any moment, and guards go over to the copy one by one',
     {},
   ),
-  gate('gate', 'active-active: two signers, one arbiter', { heights: 2 }),
-  gate('gate-closes', 'the arbiter is closed while claims are on their way', {
+  activeActive('gate', 'active-active: two signers, one arbiter', { heights: 2 }),
+  activeActive('gate-closes', 'the arbiter is closed while claims are on their way', {
     heights: 2,
     closes: true,
   }),
@@ -347,14 +365,14 @@ export const quickScopes: readonly Scope[] = [
   ),
 ];
 
-const brokenFence = (broken: Assumption, of: Partial<FenceScope>): Control => ({
+const brokenFence = (broken: Assumption, overrides: Partial<FenceScope>): Control => ({
   name: broken,
-  about: aboutBroken[broken],
-  model: () => any(fenceModel(broken, { ...base, ...of, broken: [broken] })),
-  most: tooMany,
+  about: assumptionBreaks[broken],
+  model: () => erase(fenceModel(broken, { ...base, ...overrides, broken: [broken] })),
+  maxStates: defaultMaxStates,
 });
 
-/** Each assumption, broken by itself: two signers must be found. */
+/** Each control breaks one assumption or rule, and the explorer must then find a violation. */
 export const controls: readonly Control[] = [
   brokenFence('relinquished', { accepts: ['relinquished'] }),
   brokenFence('stopped', { accepts: ['stopped'] }),
@@ -368,139 +386,145 @@ export const controls: readonly Control[] = [
     name: 'lapsed-daemon',
     about: 'lapsed is taken for a daemon that signs by itself (the configuration refuses it)',
     model: () =>
-      any(fenceModel('lapsed-daemon', { ...base, accepts: ['lapsed'], driver: 'daemon' })),
-    most: tooMany,
+      erase(fenceModel('lapsed-daemon', { ...base, accepts: ['lapsed'], driver: 'daemon' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'retire-unproven',
     about: 'an operator ends the lease without proof that its holder has stopped',
-    model: () => any(retireModel('retire-unproven', { ...base, skipsProof: true })),
-    most: tooMany,
+    model: () => erase(retireModel('retire-unproven', { ...base, skipsProof: true })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'vantage-lag',
     about: 'the vantages are further behind the head than the margin',
-    model: () => any(watermarkModel('vantage-lag', { ...baseWatermark, lag: 2 })),
-    most: tooMany,
+    model: () => erase(watermarkModel('vantage-lag', { ...baseWatermark, lag: 2 })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'no-floor',
-    about: 'a new term begins without a floor',
-    model: () => any(watermarkModel('no-floor', { ...baseWatermark, broken: 'floor' })),
-    most: tooMany,
+    about: 'a new term begins without a starting watermark',
+    model: () => erase(watermarkModel('no-floor', { ...baseWatermark, broken: 'floor' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'record-lost',
-    about: 'a signer goes on in the same term after its record is lost',
-    model: () => any(watermarkModel('record-lost', { ...baseWatermark, broken: 'record-lost' })),
-    most: tooMany,
+    about: 'a signer continues in the same term after its record is lost',
+    model: () => erase(watermarkModel('record-lost', { ...baseWatermark, broken: 'record-lost' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'lowered-wrongly',
-    about: 'two people lower a floor, and the node before has signed a vote that still gets out',
-    model: () => any(neededModel('lowered-wrongly', { ...baseNeeded, broken: 'person' })),
-    most: tooMany,
+    about:
+      'operators lower a watermark, and a vote of the previous holder still reaches the network',
+    model: () => erase(neededModel('lowered-wrongly', { ...baseNeeded, broken: 'person' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'lowered-below-own',
-    about: 'a lower floor is taken for all that a node knows, also of what it has signed itself',
-    model: () => any(neededModel('lowered-below-own', { ...baseNeeded, broken: 'own' })),
-    most: tooMany,
+    about: 'a node lowers its watermark below its own votes',
+    model: () => erase(neededModel('lowered-below-own', { ...baseNeeded, broken: 'own' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'lowered-below-proof',
-    about: 'a new term drops a proof without logging its vote, and the floor is then lowered',
-    model: () => any(neededModel('lowered-below-proof', { ...baseNeeded, broken: 'unlogged' })),
-    most: tooMany,
+    about: 'a new term drops a proof without logging its vote, and the watermark is then lowered',
+    model: () => erase(neededModel('lowered-below-proof', { ...baseNeeded, broken: 'unlogged' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'blind-approval',
-    about: 'TakeTerm looks at the state of an approval alone',
-    model: () => any(approvalModel('blind-approval', { ...baseApproval, broken: 'blind' })),
-    most: tooMany,
+    about: 'TakeTerm checks only the state of an approval',
+    model: () => erase(approvalModel('blind-approval', { ...baseApproval, broken: 'blind' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'unversioned-approval',
-    about: 'an answer is written whatever came in between',
+    about: 'a decision is written unconditionally',
     model: () =>
-      any(approvalModel('unversioned-approval', { ...baseApproval, broken: 'unversioned' })),
-    most: tooMany,
+      erase(approvalModel('unversioned-approval', { ...baseApproval, broken: 'unversioned' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'clone-clock',
     about:
       'a clock is slower than the drift that is allowed for, and its guard is written over meanwhile',
-    model: () => any(cloneModel('clone-clock', { ...baseClone, broken: 'clock' })),
-    most: tooMany,
+    model: () => erase(cloneModel('clone-clock', { ...baseClone, broken: 'clock' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'clone-memory-at-once',
-    about: 'a machine that is resumed twice from its memory is looked at before both have written',
-    model: () => any(cloneModel('clone-memory-at-once', { ...memoryClone, meetMs: 1 })),
-    most: tooMany,
+    about: 'a machine that is resumed twice from its memory is checked before both have written',
+    model: () => erase(cloneModel('clone-memory-at-once', { ...memoryClone, meetMs: 1 })),
+    maxStates: defaultMaxStates,
   },
-  ...Object.entries(aboutAsk).map(([broken, [about, of]]) => ({
+  ...Object.entries(askBreakDetails).map(([broken, [about, overrides]]) => ({
     name: `ask-${broken}`,
     about,
-    model: () => any(askModel(`ask-${broken}`, { ...baseAsk, ...of, broken: broken as AskBreak })),
-    most: tooMany,
+    model: () =>
+      erase(askModel(`ask-${broken}`, { ...baseAsk, ...overrides, broken: broken as AskBreak })),
+    most: defaultMaxStates,
   })),
-  ...Object.entries(aboutTable).map(([broken, about]) => ({
+  ...Object.entries(tableBreaks).map(([broken, about]) => ({
     name: `table-${broken}`,
     about,
     model: () =>
-      any(
+      erase(
         tableModel(`table-${broken}`, {
           ...baseTable,
           terms: 3,
           broken: broken as TableScope['broken'],
         }),
       ),
-    most: tooMany,
+    most: defaultMaxStates,
   })),
   ...Object.entries(memberTableBreaks).map(([broken, about]) => ({
     name: `gate-table-${broken}`,
     about,
     model: () =>
-      any(
+      erase(
         memberTableModel(`gate-table-${broken}`, {
           ...baseMemberTable,
           broken: broken as MemberTableScope['broken'],
         }),
       ),
-    most: tooMany,
+    most: defaultMaxStates,
   })),
   {
     name: 'publish-first',
-    about: 'a signature leaves before the arbiter has answered',
-    model: () => any(arbiterModel('publish-first', { ...baseGate, broken: 'publish-first' })),
-    most: tooMany,
+    about: 'a signature leaves before the arbiter has responded',
+    model: () =>
+      erase(arbiterModel('publish-first', { ...baseActiveActive, broken: 'publish-first' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'own-signature',
     about:
       'a signer whose very message is stored publishes its own signature of it, with another time',
-    model: () => any(arbiterModel('own-signature', { ...baseGate, broken: 'own-signature' })),
-    most: tooMany,
+    model: () =>
+      erase(arbiterModel('own-signature', { ...baseActiveActive, broken: 'own-signature' })),
+    maxStates: defaultMaxStates,
   },
   {
     name: 'claims-after-close',
     about: 'a closed arbiter still takes claims',
     model: () =>
-      any(
+      erase(
         arbiterModel('claims-after-close', {
-          ...baseGate,
+          ...baseActiveActive,
           closes: true,
           broken: 'claims-after-close',
         }),
       ),
-    most: tooMany,
+    maxStates: defaultMaxStates,
   },
   {
     name: 'early-mark',
-    about: 'the next holder goes by a watermark that was read before the arbiter was closed',
+    about: 'the next holder uses a watermark that was read before the arbiter was closed',
     model: () =>
-      any(arbiterModel('early-mark', { ...baseGate, closes: true, broken: 'early-mark' })),
-    most: tooMany,
+      erase(
+        arbiterModel('early-mark', { ...baseActiveActive, closes: true, broken: 'early-mark' }),
+      ),
+    maxStates: defaultMaxStates,
   },
 ];

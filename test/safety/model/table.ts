@@ -21,37 +21,38 @@ import {
 } from '../../../core/safety/table-identity.ts';
 import { attempt, makeLease, proof, reportOf, run, t, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
-import { idOf, nodeNames } from './fence/world.ts';
-import { replaced } from './intern.ts';
+import { getNodeId, nodeNames } from './fence/world.ts';
+import { replaceAt } from './intern.ts';
 
 /**
- * The lease table is copied at any moment, and both tables answer from then on. Functions and
- * people go over to the copy once; guards are started there one by one, or go on with the table
- * before. Machines that were stopped by force come back with the configuration that they had.
+ * The lease table is copied at any moment, and both tables respond from then on. The functions and
+ * operators switch to the copy once. Guards are restarted on it one at a time, or stay on the
+ * original. Machines that were stopped by force come back with their old configuration.
  */
 
 export interface TableScope {
   readonly nodes: 2 | 3;
   readonly terms: number;
   /**
-   * `asks-nobody`: nobody looks who rests on the table before a release. `lapse`: time is taken for
-   * proof whatever table the guard reads. `goes-on`: a guard that starts in a copy goes on in the
-   * term that the copy gives it.
+   * The rule to break.
+   * - `asks-nobody`: a release does not check which table the nodes use.
+   * - `lapse`: a lapse counts regardless of which table the guard reads.
+   * - `goes-on`: a guard that starts on a copy continues in the copied term.
    */
   readonly broken: 'asks-nobody' | 'lapse' | 'goes-on' | null;
 }
 
-type Which = 'before' | 'copy';
+type TableName = 'before' | 'copy';
 
 interface Node {
   /** The table that its guard is configured for. */
-  readonly rests: Which;
-  /** The table that its disk rested on last. */
-  readonly kept: Which;
+  readonly rests: TableName;
+  /** The table that its disk last used. */
+  readonly kept: TableName;
   readonly up: boolean;
   /** The highest term that its disk has seen. */
   readonly seen: number;
-  /** The term by which it signs now. */
+  /** The term in which it is signing. */
   readonly signs: number | null;
 }
 
@@ -63,62 +64,64 @@ interface Items {
 interface TableWorld {
   readonly before: Items;
   readonly copy: Items | null;
-  /** Which table functions and people use. */
-  readonly stack: Which;
+  /** The table that the functions and operators use. */
+  readonly stack: TableName;
   readonly nodes: readonly Node[];
 }
 
-const facts: Readonly<Record<Which, TableFacts>> = {
+const facts: Readonly<Record<TableName, TableFacts>> = {
   before: { id: 'before', restored: null },
   copy: { id: 'copy', restored: { from: 'before', atMs: 0 } },
 };
 const adoption = { table: 'copy', validators: [v], without: [], by: 'a person', atMs: 0 };
 
-const itemsOf = (world: TableWorld, which: Which): Items =>
-  which === 'copy' && world.copy ? world.copy : world.before;
-const withItems = (world: TableWorld, which: Which, of: Partial<Items>): TableWorld => ({
+const getItems = (world: TableWorld, table: TableName): Items =>
+  table === 'copy' && world.copy ? world.copy : world.before;
+const withItems = (world: TableWorld, table: TableName, changes: Partial<Items>): TableWorld => ({
   ...world,
-  [which]: { ...itemsOf(world, which), ...of },
+  [table]: { ...getItems(world, table), ...changes },
 });
-const withNode = (world: TableWorld, index: number, of: Partial<Node>): TableWorld => ({
+const withNode = (world: TableWorld, index: number, changes: Partial<Node>): TableWorld => ({
   ...world,
-  nodes: replaced(world.nodes, index, { ...(world.nodes[index] as Node), ...of }),
+  nodes: replaceAt(world.nodes, index, { ...(world.nodes[index] as Node), ...changes }),
 });
 const withReport = (
   world: TableWorld,
-  which: Which,
+  table: TableName,
   index: number,
-  of: Partial<ReportWithTable>,
+  changes: Partial<ReportWithTable>,
 ): TableWorld => {
-  const { reports } = itemsOf(world, which);
-  return withItems(world, which, {
-    reports: replaced(reports, index, { ...(reports[index] as ReportWithTable), ...of }),
+  const { reports } = getItems(world, table);
+  return withItems(world, table, {
+    reports: replaceAt(reports, index, { ...(reports[index] as ReportWithTable), ...changes }),
   });
 };
 
-/**
- * It stops, and starts anew with the table that its configuration names: what `Reporter.start` and
- * the first report of it do.
- */
-const started = (
+/** Restarts a guard on a table, like `Reporter.start` and its first report. */
+const restartGuard = (
   world: TableWorld,
   index: number,
-  rests: Which,
+  table: TableName,
   { broken }: TableScope,
 ): TableWorld => {
   const node = world.nodes[index] as Node;
-  const { lease, reports } = itemsOf(world, rests);
+  const { lease, reports } = getItems(world, table);
   const report = reports[index] as ReportWithTable;
-  const moved = broken !== 'goes-on' && node.kept !== rests;
-  const past = findAbandonedTerm({
-    node: idOf(index),
+  const moved = broken !== 'goes-on' && node.kept !== table;
+  const abandonedTerm = findAbandonedTerm({
+    node: getNodeId(index),
     moved,
     highestTermSeen: Math.max(report.floor, node.seen),
     report,
     lease,
   });
-  const told = withReport(world, rests, index, past === 0 ? {} : findLostTerm(report, null, past));
-  return withNode(told, index, { rests, kept: rests, up: true, signs: null });
+  const reported = withReport(
+    world,
+    table,
+    index,
+    abandonedTerm === 0 ? {} : findLostTerm(report, null, abandonedTerm),
+  );
+  return withNode(reported, index, { rests: table, kept: table, up: true, signs: null });
 };
 
 const guardSteps = (world: TableWorld, scope: TableScope, index: number): Step<TableWorld>[] => {
@@ -126,53 +129,55 @@ const guardSteps = (world: TableWorld, scope: TableScope, index: number): Step<T
   const name = nodeNames[index] ?? '';
   const steps: Step<TableWorld>[] = [
     {
-      say: () =>
+      describe: () =>
         `The guard of ${name} starts anew, with the table ${node.rests === 'copy' ? 'that is the copy' : 'before'}.`,
-      to: started(world, index, node.rests, scope),
+      to: restartGuard(world, index, node.rests, scope),
     },
   ];
   if (world.copy && node.rests === 'before') {
     steps.push({
-      say: () => `The guard of ${name} is started with the copy.`,
-      to: started(world, index, 'copy', scope),
+      describe: () => `The guard of ${name} is started with the copy.`,
+      to: restartGuard(world, index, 'copy', scope),
     });
   }
   if (!node.up) return steps;
-  const { lease, reports } = itemsOf(world, node.rests);
+  const { lease, reports } = getItems(world, node.rests);
   const report = reports[index] as ReportWithTable;
-  const rest = { table: facts[node.rests].id, term: node.seen };
-  if (report.rest?.table !== rest.table) {
+  const tableClaim = { table: facts[node.rests].id, term: node.seen };
+  if (report.rest?.table !== tableClaim.table) {
     steps.push({
-      say: () => `The guard of ${name} names its table.`,
-      to: withReport(world, node.rests, index, { rest }),
+      describe: () => `The guard of ${name} names its table.`,
+      to: withReport(world, node.rests, index, { rest: tableClaim }),
     });
   }
   const settled = lease.phase === 'HELD' || lease.phase === 'RELEASED';
-  const given = lease.holder === idOf(index) && lease.term > (report.relinquished?.term ?? 0);
+  const isHolder =
+    lease.holder === getNodeId(index) && lease.term > (report.relinquished?.term ?? 0);
   if (lease.term < report.floor) return steps;
-  if (given && settled && node.signs !== lease.term) {
+  if (isHolder && settled && node.signs !== lease.term) {
     const opened = withReport(world, node.rests, index, {
       armedTerm: lease.term,
       floor: lease.term,
     });
     steps.push({
-      say: () => `${name} reads that it holds term ${lease.term}, and signs.`,
+      describe: () => `${name} reads that it holds term ${lease.term}, and signs.`,
       to: withNode(opened, index, { signs: lease.term, seen: lease.term }),
     });
   }
-  if (given && !settled) {
-    const over = withReport(world, node.rests, index, {
+  if (isHolder && !settled) {
+    const relinquished = withReport(world, node.rests, index, {
       relinquished: { term: lease.term, watermark: null },
       floor: lease.term,
     });
     steps.push({
-      say: () => `${name} reads that it is to be fenced, stops, and gives up term ${lease.term}.`,
-      to: withNode(over, index, { signs: null }),
+      describe: () =>
+        `${name} reads that it is to be fenced, stops, and gives up term ${lease.term}.`,
+      to: withNode(relinquished, index, { signs: null }),
     });
   }
-  if (!given && node.signs !== null) {
+  if (!isHolder && node.signs !== null) {
     steps.push({
-      say: () => `${name} reads that it holds nothing, and stops.`,
+      describe: () => `${name} reads that it holds nothing, and stops.`,
       to: withNode(withReport(world, node.rests, index, { floor: lease.term }), index, {
         signs: null,
       }),
@@ -183,112 +188,138 @@ const guardSteps = (world: TableWorld, scope: TableScope, index: number): Step<T
 
 const claim = run('one');
 
-const written = (world: TableWorld, write: LeaseWrite): TableWorld => {
-  const outcome = applyWrite(itemsOf(world, world.stack).lease, write);
+const applyToStack = (world: TableWorld, write: LeaseWrite): TableWorld => {
+  const outcome = applyWrite(getItems(world, world.stack).lease, write);
   return outcome.outcome === 'done'
     ? withItems(world, world.stack, { lease: outcome.lease })
     : world;
 };
 
-/** What each kind of evidence takes: the world is made so that it is true of this very machine. */
-const proven = (world: TableWorld, kind: EvidenceKind, scope: TableScope): TableWorld | null => {
-  const { lease, reports } = itemsOf(world, world.stack);
-  const index = world.nodes.findIndex((_, at) => idOf(at) === lease.holder);
+/**
+ * Changes the world so that this kind of evidence is true of the holder, or returns null if it
+ * cannot be.
+ */
+const establishEvidence = (
+  world: TableWorld,
+  kind: EvidenceKind,
+  scope: TableScope,
+): TableWorld | null => {
+  const { lease, reports } = getItems(world, world.stack);
+  const index = world.nodes.findIndex((_, at) => getNodeId(at) === lease.holder);
   const [node, report] = [world.nodes[index] as Node, reports[index] as ReportWithTable];
   if (kind === 'relinquished') return report.relinquished?.term === lease.term ? world : null;
   if (kind === 'stopped') return withNode(world, index, { up: false, signs: null });
   if (scope.broken !== 'lapse' && checkLapseAllowed(report, facts[world.stack]) !== null)
     return null;
-  // A guard that cannot read the term closes by itself; one that reads another table is not cut
+  // A guard that cannot read the lease closes on its own. One that reads another table is not cut
   // off.
   return node.rests === world.stack ? withNode(world, index, { signs: null }) : world;
 };
 
 const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[] => {
-  const { lease, reports } = itemsOf(world, world.stack);
-  const nodes = world.nodes.map((_, index) => ({ id: idOf(index), name: nodeNames[index] ?? '' }));
-  const here = (relinquishes: boolean): boolean => {
+  const { lease, reports } = getItems(world, world.stack);
+  const nodes = world.nodes.map((_, index) => ({
+    id: getNodeId(index),
+    name: nodeNames[index] ?? '',
+  }));
+  const mayRelease = (relinquishes: boolean): boolean => {
     if (scope.broken === 'asks-nobody' || scope.broken === 'lapse') return true;
-    const named = Object.fromEntries(reports.map((report) => [report.node, report]));
+    const reportsByNode = Object.fromEntries(reports.map((report) => [report.node, report]));
     return (
       checkTableIdentity({
         validator: v,
         nodes,
         table: facts[world.stack],
         adoption,
-        reports: named,
+        reports: reportsByNode,
         lease,
         relinquishes,
       }) === null
     );
   };
-  const driven = { validator: v, term: lease.term, claim };
-  const at = (what: string) => attempt(`one/${what}/${lease.term}/${lease.version}`);
+  const owner = { validator: v, term: lease.term, claim };
+  const attemptFor = (transition: string) =>
+    attempt(`one/${transition}/${lease.term}/${lease.version}`);
   if (lease.phase === 'RELEASED') {
     return [
       {
-        say: () => `The lease of term ${lease.term} is settled.`,
-        to: written(world, settle(driven, { attempt: at('Settle') })),
+        describe: () => `The lease of term ${lease.term} is settled.`,
+        to: applyToStack(world, settle(owner, { attempt: attemptFor('Settle') })),
       },
     ];
   }
   if (lease.phase === 'HELD') {
     const next = computeNextTerm(lease, reports);
-    if (next > scope.terms || !here(true)) return [];
+    if (next > scope.terms || !mayRelease(true)) return [];
     return nodes.map(({ id, name }) => {
-      const write = takeTerm(lease, { claim, candidate: id, attempt: at('TakeTerm'), reports });
+      const write = takeTerm(lease, {
+        claim,
+        candidate: id,
+        attempt: attemptFor('TakeTerm'),
+        reports,
+      });
       return {
         say: () => `A person moves the right to sign to ${name}: term ${next} is taken.`,
-        to: written(world, write),
+        to: applyToStack(world, write),
       };
     });
   }
   const steps: Step<TableWorld>[] = [];
   if (lease.phase === 'FENCING') {
     for (const kind of ['relinquished', 'stopped', 'lapsed'] as const) {
-      const to = proven(world, kind, scope);
+      const to = establishEvidence(world, kind, scope);
       if (!to) continue;
       const evidence = proof({ kind, node: lease.holder, term: lease.term });
       steps.push({
-        say: () => `The recorded active is proven fenced: ${kind}.`,
-        to: written(to, recordProof(driven, { evidence, attempt: at('RecordProof') })),
+        describe: () => `The recorded active is proven fenced: ${kind}.`,
+        to: applyToStack(to, recordProof(owner, { evidence, attempt: attemptFor('RecordProof') })),
       });
     }
-    if (lease.candidate === lease.holder && nextTerm(lease.term) <= scope.terms && here(true)) {
+    if (
+      lease.candidate === lease.holder &&
+      nextTerm(lease.term) <= scope.terms &&
+      mayRelease(true)
+    ) {
       steps.push({
-        say: () => `The recorded active gets term ${lease.term + 1}.`,
-        to: written(world, reinstate(driven, { holder: lease.holder, attempt: at('Reinstate') })),
+        describe: () => `The recorded active gets term ${lease.term + 1}.`,
+        to: applyToStack(
+          world,
+          reinstate(owner, { holder: lease.holder, attempt: attemptFor('Reinstate') }),
+        ),
       });
     }
   }
   if (
     lease.phase === 'FENCED' &&
     lease.candidate !== lease.holder &&
-    here(lease.evidence?.kind === 'relinquished')
+    mayRelease(lease.evidence?.kind === 'relinquished')
   ) {
     steps.push({
-      say: () => `The key is released in term ${lease.term}.`,
-      to: written(world, release(driven, { candidate: lease.candidate, attempt: at('Release') })),
+      describe: () => `The key is released in term ${lease.term}.`,
+      to: applyToStack(
+        world,
+        release(owner, { candidate: lease.candidate, attempt: attemptFor('Release') }),
+      ),
     });
   }
   return steps;
 };
 
-const personSteps = (world: TableWorld): Step<TableWorld>[] => {
+const restoreSteps = (world: TableWorld): Step<TableWorld>[] => {
   if (!world.copy) {
-    return [{ say: () => 'The table is copied.', to: { ...world, copy: world.before } }];
+    return [{ describe: () => 'The table is copied.', to: { ...world, copy: world.before } }];
   }
   return world.stack === 'copy'
     ? []
     : [
         {
-          say: () => 'Functions and people use the copy from now on, and adopt it.',
+          describe: () => 'Functions and people use the copy from now on, and adopt it.',
           to: { ...world, stack: 'copy' },
         },
       ];
 };
 
-const itemsText = (items: Items | null): string =>
+const encodeItems = (items: Items | null): string =>
   items === null
     ? ''
     : [
@@ -309,7 +340,7 @@ export const tableModel = (name: string, scope: TableScope): Model<TableWorld> =
     before: {
       lease: makeLease({ term: t(1) }),
       reports: Array.from({ length: scope.nodes }, (_, index) => {
-        const { armedTerm: _armed, ...blank } = reportOf({ node: idOf(index), floor: 1 });
+        const { armedTerm: _armed, ...blank } = reportOf({ node: getNodeId(index), floor: 1 });
         return { ...blank, rest: { table: 'before', term: 1 } };
       }),
     },
@@ -326,7 +357,7 @@ export const tableModel = (name: string, scope: TableScope): Model<TableWorld> =
   steps: (world) => [
     ...functionSteps(world, scope),
     ...world.nodes.flatMap((_, index) => guardSteps(world, scope, index)),
-    ...personSteps(world),
+    ...restoreSteps(world),
   ],
   wrong: ({ nodes }) => {
     const signing = nodes.flatMap(({ signs }, index) =>
@@ -336,8 +367,8 @@ export const tableModel = (name: string, scope: TableScope): Model<TableWorld> =
   },
   encode: ({ before, copy, stack, nodes }) =>
     [
-      itemsText(before),
-      itemsText(copy),
+      encodeItems(before),
+      encodeItems(copy),
       stack,
       ...nodes.map(({ rests, kept, up, seen, signs }) => [rests, kept, up, seen, signs].join('.')),
     ].join(';'),

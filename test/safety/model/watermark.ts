@@ -19,8 +19,8 @@ import {
 } from '../../../core/safety/watermark.ts';
 import { attempt, makeLease, proof, run } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
-import { idOf, indexOf, nameOf, nodeNames } from './fence/world.ts';
-import { replaced } from './intern.ts';
+import { getNodeId, getNodeIndex, getNodeName, nodeNames } from './fence/world.ts';
+import { replaceAt } from './intern.ts';
 
 /**
  * Who signed which duty. Here the fence works (the other scope shows it): only the holder signs,
@@ -118,20 +118,20 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   const steps: Step<World>[] = [];
   const add = (say: string, write: LeaseWrite, signers = world.signers): void => {
     const { lease: after, wrong } = written(world, write);
-    steps.push({ say: () => say, to: { ...world, lease: after, signers }, wrong });
+    steps.push({ describe: () => say, to: { ...world, lease: after, signers }, wrong });
   };
   if (lease.phase !== 'FENCING' && lease.phase !== 'FENCED' && lease.term < scope.terms) {
     for (const index of world.signers.keys()) {
-      const candidate = idOf(index);
+      const candidate = getNodeId(index);
       if (candidate === lease.holder) continue;
       add(
-        `Term ${lease.term + 1} is taken: from ${nameOf(lease.holder)} to ${nameOf(candidate)}.`,
+        `Term ${lease.term + 1} is taken: from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}.`,
         takeTerm(lease, { claim: one, candidate, attempt: named(lease, 'TakeTerm') }),
       );
     }
   }
   if (lease.phase === 'FENCING') {
-    const holder = indexOf(lease.holder);
+    const holder = getNodeIndex(lease.holder);
     const own = world.signers[holder]?.disk?.watermark ?? null;
     const exact = own === null ? null : maxWatermark(own, lease.watermark ?? null);
     const closed = closedAll(world);
@@ -144,13 +144,13 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     // record is the guard's own.
     if (exact !== null && scope.chain === 'cometbft') {
       add(
-        `${nameOf(lease.holder)} is fenced, and tells its last duty: ${getHeight(exact)}.`,
+        `${getNodeName(lease.holder)} is fenced, and tells its last duty: ${getHeight(exact)}.`,
         recordProof(drivenOf(lease), by(exact)),
         closed,
       );
     }
     add(
-      `${nameOf(lease.holder)} is fenced; nobody knows its last duty.`,
+      `${getNodeName(lease.holder)} is fenced; nobody knows its last duty.`,
       recordProof(drivenOf(lease), by(null)),
       closed,
     );
@@ -162,7 +162,7 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     const mark = floor === null ? {} : { watermark: floor };
     if (lease.phase === 'FENCED') {
       add(
-        `The key is released to ${nameOf(lease.candidate)} with ${shown}.`,
+        `The key is released to ${getNodeName(lease.candidate)} with ${shown}.`,
         release(drivenOf(lease), {
           candidate: lease.candidate,
           ...mark,
@@ -172,7 +172,7 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     }
     if (lease.term < scope.terms) {
       add(
-        `${nameOf(lease.holder)} is reinstated with ${shown}.`,
+        `${getNodeName(lease.holder)} is reinstated with ${shown}.`,
         reinstate(drivenOf(lease), {
           holder: lease.holder,
           ...mark,
@@ -190,12 +190,12 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
 
 const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   const { lease } = world;
-  const index = indexOf(lease.holder);
+  const index = getNodeIndex(lease.holder);
   const signer = world.signers[index];
   if (!signer || (lease.phase !== 'HELD' && lease.phase !== 'RELEASED')) return [];
   const name = nodeNames[index] ?? '';
   const steps: Step<World>[] = [];
-  const withSigner = (after: Signer): readonly Signer[] => replaced(world.signers, index, after);
+  const withSigner = (after: Signer): readonly Signer[] => replaceAt(world.signers, index, after);
   const floor = lease.watermark ?? null;
   // A daemon keeps no record that outlives its stop: only the floor holds it back.
   const known = scope.chain === 'systemd' && !signer.began ? null : signer.disk;
@@ -209,7 +209,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
           ? known
           : { watermark: raised, content: '' };
     steps.push({
-      say: () => `${name} opens its gate.`,
+      describe: () => `${name} opens its gate.`,
       to: { ...world, signers: withSigner({ ...signer, disk, open: true }) },
     });
   }
@@ -225,7 +225,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
             : null;
         const after: Signer = { ...signer, disk: duty, began: true };
         steps.push({
-          say: () => `${name} signs height ${height} (content ${content}).`,
+          describe: () => `${name} signs height ${height} (content ${content}).`,
           to: {
             ...world,
             signers: withSigner(after),
@@ -236,14 +236,14 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
       }
     }
     steps.push({
-      say: () => `${name} closes and starts anew.`,
+      describe: () => `${name} closes and starts anew.`,
       to: { ...world, signers: withSigner({ ...signer, open: false }) },
     });
   }
   // A daemon keeps its own record; that it keeps it is an assumption about the daemon.
   if (signer.disk !== null && scope.chain === 'cometbft') {
     steps.push({
-      say: () => `${name} loses its record of the last duty.`,
+      describe: () => `${name} loses its record of the last duty.`,
       to: { ...world, signers: withSigner({ ...signer, disk: null, open: false }) },
     });
   }

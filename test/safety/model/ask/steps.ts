@@ -27,15 +27,15 @@ import {
 } from '../../../../core/safety/right-to-sign.ts';
 import { attempt, v } from '../../../support/core.ts';
 import type { Step } from '../explorer.ts';
-import { idOf, indexOf, nameOf, nodeNames } from '../fence/world.ts';
-import { replaced } from '../intern.ts';
+import { getNodeId, getNodeIndex, getNodeName, nodeNames } from '../fence/world.ts';
+import { replaceAt } from '../intern.ts';
 import {
   claim,
   nonce,
   now,
-  peersOf,
-  startedMs,
-  timesOf,
+  listPeers,
+  getInitialPromiseMs,
+  getTiming,
   type AskScope,
   type AskWorld,
   type Node,
@@ -49,23 +49,25 @@ const leaseStep = (world: AskWorld, write: LeaseWrite): AskWorld | null => {
 };
 
 /**
- * What `lapsed` is told of the candidate; in the simple form of the rule, nothing that it could be
- * refused by.
+ * The candidate's report, as `proveLapsed` gets it. With `testimony` broken, it never blocks the
+ * proof.
  */
-const wordOf = (world: AskWorld, scope: AskScope): NodeReport | undefined => {
-  const report = world.nodes[indexOf(world.lease.candidate)]?.report;
+const getCandidateReport = (world: AskWorld, scope: AskScope): NodeReport | undefined => {
+  const report = world.nodes[getNodeIndex(world.lease.candidate)]?.report;
   return report && scope.broken === 'testimony'
     ? { ...report, floor: world.lease.term, promised: false }
     : report;
 };
 
-const holderWord = (world: AskWorld, scope: AskScope): NodeReport | undefined => {
-  const report = world.nodes[indexOf(world.lease.holder)]?.report;
-  // A holder that declares nodes which it does not ask.
+const getHolderReport = (world: AskWorld, scope: AskScope): NodeReport | undefined => {
+  const report = world.nodes[getNodeIndex(world.lease.holder)]?.report;
+  // A holder that declares peers from which it requests no promises.
   return report?.asks && (scope.broken === 'not-asked' || scope.broken === 'testimony')
     ? {
         ...report,
-        asks: world.nodes.map((_, at) => idOf(at)).filter((id) => id !== world.lease.holder),
+        asks: world.nodes
+          .map((_, position) => getNodeId(position))
+          .filter((id) => id !== world.lease.holder),
       }
     : report;
 };
@@ -73,16 +75,16 @@ const holderWord = (world: AskWorld, scope: AskScope): NodeReport | undefined =>
 export const leaseSteps = (world: AskWorld, scope: AskScope): Step<AskWorld>[] => {
   const { lease } = world;
   const steps: Step<AskWorld>[] = [];
-  const add = (say: string, to: AskWorld | null): void => {
-    if (to) steps.push({ say: () => say, to });
+  const add = (description: string, to: AskWorld | null): void => {
+    if (to) steps.push({ describe: () => description, to });
   };
-  const driven = { validator: v, term: lease.term, claim };
+  const owner = { validator: v, term: lease.term, claim };
   if (lease.term < scope.terms) {
     for (const [index, name] of nodeNames.slice(0, scope.nodes).entries()) {
-      if (idOf(index) === lease.holder) continue;
+      if (getNodeId(index) === lease.holder) continue;
       const taken = leaseStep(
         world,
-        takeTerm(lease, { claim, candidate: idOf(index), attempt: attempt('TakeTerm') }),
+        takeTerm(lease, { claim, candidate: getNodeId(index), attempt: attempt('TakeTerm') }),
       );
       add(
         `Term ${lease.term + 1} is taken, for ${name}.`,
@@ -91,14 +93,14 @@ export const leaseSteps = (world: AskWorld, scope: AskScope): Step<AskWorld>[] =
     }
   }
   if (lease.phase !== 'FENCING') return steps;
-  const held = holderWord(world, scope);
+  const holderReport = getHolderReport(world, scope);
   for (const proof of [
-    proveRelinquished(lease, held, { atMs: 0 }),
-    proveLapsed(lease, held, {
+    proveRelinquished(lease, holderReport, { atMs: 0 }),
+    proveLapsed(lease, holderReport, {
       waitedMs: world.waitedMs,
-      timing: timesOf(scope),
+      timing: getTiming(scope),
       atMs: 0,
-      candidate: wordOf(world, scope),
+      candidate: getCandidateReport(world, scope),
     }),
   ]) {
     if (world.proof !== null || proof.outcome === 'none') continue;
@@ -110,36 +112,36 @@ export const leaseSteps = (world: AskWorld, scope: AskScope): Step<AskWorld>[] =
   if (world.proof) {
     const fenced = leaseStep(
       world,
-      recordProof(driven, { evidence: world.proof, attempt: attempt('RecordProof') }),
+      recordProof(owner, { evidence: world.proof, attempt: attempt('RecordProof') }),
     );
     const released =
       fenced &&
       leaseStep(
         fenced,
-        release(driven, { candidate: lease.candidate, attempt: attempt('Release') }),
+        release(owner, { candidate: lease.candidate, attempt: attempt('Release') }),
       );
     add(
-      `${nameOf(lease.candidate)} is released in term ${lease.term}.`,
+      `${getNodeName(lease.candidate)} is released in term ${lease.term}.`,
       released && { ...released, proof: null },
     );
   }
   if (lease.term < scope.terms) {
     add(
-      `${nameOf(lease.holder)} is reinstated.`,
+      `${getNodeName(lease.holder)} is reinstated.`,
       leaseStep(
         { ...world, proof: null },
-        reinstate(driven, { holder: lease.holder, attempt: attempt('Reinstate') }),
+        reinstate(owner, { holder: lease.holder, attempt: attempt('Reinstate') }),
       ),
     );
   }
   return steps;
 };
 
-type Add = (say: string, node: Partial<Node>, others?: readonly Node[]) => void;
+type AddStep = (description: string, node: Partial<Node>, others?: readonly Node[]) => void;
 
-const arrived = (node: Node, lease: Lease, scope: AskScope): Partial<Node> => {
-  const step = onRead(node.hold, { sentMs: now, lease }, timesOf(scope));
-  // In the simple form of the rule, a guard that promised holds back.
+const applyRead = (node: Node, lease: Lease, scope: AskScope): Partial<Node> => {
+  const step = onRead(node.hold, { sentMs: now, lease }, getTiming(scope));
+  // With `testimony` broken, a guard that has promised delays opening instead.
   if (
     step.action === 'open' &&
     scope.broken === 'testimony' &&
@@ -153,17 +155,18 @@ const arrived = (node: Node, lease: Lease, scope: AskScope): Partial<Node> => {
   return { hold: state, owed: step.relinquish ?? node.owed, ...closed };
 };
 
-const spoken = (node: Node, index: number, scope: AskScope): NodeReport => {
+const buildReport = (node: Node, index: number, scope: AskScope): NodeReport => {
   const { term } = node.hold;
-  // What is taken over, a floor above its own among it, is what it has seen when it writes; if
-  // another lands first, this one is refused.
+  // A guard's first report inherits the highest term of the report that it replaces. If another
+  // report lands first, this one is refused.
   const before = node.wrote ? 0 : node.report.floor;
-  const said = buildPromiseFields(
+  const promiseFields = buildPromiseFields(
     { highestTermSeen: Math.max(node.hold.highestTermSeen, before) },
     node.promises,
     now,
   );
-  const armed = term === null ? {} : { armedTerm: term, asks: peersOf(index, scope).map(idOf) };
+  const armed =
+    term === null ? {} : { armedTerm: term, asks: listPeers(index, scope).map(getNodeId) };
   const owed =
     node.owed !== null && node.gate === null
       ? { relinquished: { term: node.owed, watermark: null } }
@@ -172,88 +175,87 @@ const spoken = (node: Node, index: number, scope: AskScope): NodeReport => {
     ...node.report,
     ...armed,
     ...owed,
-    ...said,
-    promised: node.glimpse ?? said.promised ?? true,
+    ...promiseFields,
+    promised: node.glimpse ?? promiseFields.promised ?? true,
   };
 };
 
-/**
- * The report stands in the table, and the guard knows. What is declared for a term is on record
- * before its gate opens.
- */
-const landed = (node: Node): Partial<Node> => {
+/** The report is stored and acknowledged. A term's declaration is stored before its gate opens. */
+const acknowledgeReport = (node: Node): Partial<Node> => {
   const { posted, hold, owed } = node;
   if (!posted) return {};
-  const given = owed !== null && posted.relinquished?.term === owed;
+  const isRelinquished = owed !== null && posted.relinquished?.term === owed;
   const gate = hold.term !== null && posted.armedTerm === hold.term ? hold.term : node.gate;
-  const floored = { ...hold, highestTermSeen: Math.max(hold.highestTermSeen, posted.floor) };
-  const gone = given ? { hold: onRelinquished(floored, owed), owed: null } : { hold: floored };
-  return { report: posted, posted: null, late: null, wrote: true, gate, ...gone };
+  const updated = { ...hold, highestTermSeen: Math.max(hold.highestTermSeen, posted.floor) };
+  const changes = isRelinquished
+    ? { hold: onRelinquished(updated, owed), owed: null }
+    : { hold: updated };
+  return { report: posted, posted: null, late: null, wrote: true, gate, ...changes };
 };
 
-const answered = (
+const respond = (
   world: AskWorld,
   scope: AskScope,
   asker: number,
   to: number,
 ): { given: PromiseResponse; peer: Node } | null => {
   const [asking, peer] = [world.nodes[asker]?.asking, world.nodes[to]];
-  const put = asking?.round.requests.find(({ asked }) => asked === idOf(to));
-  if (!peer?.up || !put) return null;
-  const heard = scope.broken === 'late-word' || peer.wrote;
-  const of: ResponderState = {
+  const request = asking?.round.requests.find(({ asked }) => asked === getNodeId(to));
+  if (!peer?.up || !request) return null;
+  const isWriter = scope.broken === 'late-word' || peer.wrote;
+  const responder: ResponderState = {
     validator: v,
     hold: peer.hold,
     promises: peer.promises,
-    writer: { mode: heard ? 'writer' : 'new', ackedMs: now },
+    writer: { mode: isWriter ? 'writer' : 'new', ackedMs: now },
     idle: peer.gate === null,
-    peers: nodeNames.map((_, at) => idOf(at)),
+    peers: nodeNames.map((_, position) => getNodeId(position)),
   };
-  const { answer, promises } = respondToRequest(of, put, now);
-  return answer.outcome === 'promised'
-    ? { given: answer, peer: { ...peer, promises, haste: 1 } }
+  const { answer: response, promises } = respondToRequest(responder, request, now);
+  return response.outcome === 'promised'
+    ? { given: response, peer: { ...peer, promises, haste: 1 } }
     : null;
 };
 
-const askSteps = (world: AskWorld, scope: AskScope, index: number, add: Add): void => {
+const promiseSteps = (world: AskWorld, scope: AskScope, index: number, add: AddStep): void => {
   const node = world.nodes[index];
   const name = nodeNames[index] ?? '';
   if (!node || node.gate === null) return;
   const { asking, hold } = node;
   const { term } = hold;
-  const { promiseMs } = timesOf(scope);
+  const { promiseMs } = getTiming(scope);
   if (asking === null && term !== null && maySign(hold, now)) {
-    const peers = peersOf(index, scope).map(idOf);
-    const questions = peers.map((asked) => ({
+    const peers = listPeers(index, scope).map(getNodeId);
+    const requests = peers.map((asked) => ({
       validator: v,
-      asker: idOf(index),
+      asker: getNodeId(index),
       asked,
       term,
       promiseMs,
       nonce,
     }));
-    add(`${name} asks ${peers.map(nameOf).join(' and ')}.`, {
+    add(`${name} asks ${peers.map(getNodeName).join(' and ')}.`, {
       asking: {
-        round: { term, sentMs: now, promiseMs, requests: questions },
+        round: { term, sentMs: now, promiseMs, requests },
         slack: 1,
         given: peers.map(() => null),
       },
     });
   }
   if (asking === null) return;
-  for (const [at, peer] of peersOf(index, scope).entries()) {
-    const said = asking.given[at] === null ? answered(world, scope, index, peer) : null;
-    if (said) {
+  for (const [position, peer] of listPeers(index, scope).entries()) {
+    const promised = asking.given[position] === null ? respond(world, scope, index, peer) : null;
+    if (promised) {
       add(
         `${nodeNames[peer] ?? ''} promises ${name}.`,
-        { asking: { ...asking, given: replaced(asking.given, at, said.given) } },
-        replaced(world.nodes, peer, said.peer),
+        { asking: { ...asking, given: replaceAt(asking.given, position, promised.given) } },
+        replaceAt(world.nodes, peer, promised.peer),
       );
     }
   }
-  const asks = node.report.asks ?? [];
-  if (checkUnanimous(asking.round, asks, asking.given) !== null) return;
-  const state = onPromises(hold, asking.round, timesOf(scope), now);
+  const declaredPeers = node.report.asks ?? [];
+  if (checkUnanimous(asking.round, declaredPeers, asking.given) !== null) return;
+  const state = onPromises(hold, asking.round, getTiming(scope), now);
   const renewed = state.deadlineMs !== hold.deadlineMs;
   add(`All have promised: ${name} goes on.`, {
     hold: state,
@@ -262,7 +264,7 @@ const askSteps = (world: AskWorld, scope: AskScope, index: number, add: Add): vo
   });
 };
 
-const died = (node: Node): Partial<Node> => ({
+const crash = (node: Node): Partial<Node> => ({
   up: false,
   hold: createHoldState(node.hold.node, { relinquished: 0, highestTermSeen: 0 }),
   slack: 0,
@@ -276,26 +278,30 @@ const died = (node: Node): Partial<Node> => ({
   glimpse: null,
 });
 
-export const reportText = ({
+export const encodeReport = ({
   armedTerm,
-  asks,
+  asks: declaredPeers,
   relinquished,
   floor,
   promised,
 }: NodeReport): string =>
-  [armedTerm, asks?.map(nameOf).join('/') ?? '', relinquished?.term ?? 0, floor, promised].join(
-    ',',
-  );
+  [
+    armedTerm,
+    declaredPeers?.map(getNodeName).join('/') ?? '',
+    relinquished?.term ?? 0,
+    floor,
+    promised,
+  ].join(',');
 
 export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step<AskWorld>[] => {
   const node = world.nodes[index];
   const name = nodeNames[index] ?? '';
   const steps: Step<AskWorld>[] = [];
   if (!node) return steps;
-  const add: Add = (say, after, others = world.nodes) => {
+  const add: AddStep = (description, after, others = world.nodes) => {
     steps.push({
-      say: () => say,
-      to: { ...world, nodes: replaced(others, index, { ...(others[index] ?? node), ...after }) },
+      describe: () => description,
+      to: { ...world, nodes: replaceAt(others, index, { ...(others[index] ?? node), ...after }) },
     });
   };
   if (node.late) {
@@ -306,21 +312,21 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
     });
   }
   if (!node.up) {
-    const known = {
+    const persisted = {
       relinquished: node.report.relinquished?.term ?? 0,
       highestTermSeen: node.report.floor,
     };
     add(`The guard of ${name} starts.`, {
       up: true,
-      hold: createHoldState(node.hold.node, known),
-      promises: { untilMs: startedMs(scope) },
+      hold: createHoldState(node.hold.node, persisted),
+      promises: { untilMs: getInitialPromiseMs(scope) },
       haste: 1,
     });
     return steps;
   }
   add(
     `${name} reads term ${world.lease.term}, ${world.lease.phase}.`,
-    arrived(node, world.lease, scope),
+    applyRead(node, world.lease, scope),
   );
   if (node.hold.term !== null && !maySign(node.hold, now)) {
     add(`The deadline of ${name} has passed.`, {
@@ -330,7 +336,7 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
       asking: null,
     });
   }
-  const report = spoken(node, index, scope);
+  const report = buildReport(node, index, scope);
   const torn = scope.broken === 'instants';
   const opens = !node.wrote || (node.hold.term !== null && node.gate === null);
   if (torn && node.glimpse === null) {
@@ -339,7 +345,7 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
   if (
     node.posted === null &&
     (!torn || node.glimpse !== null) &&
-    (opens || reportText(report) !== reportText(node.report))
+    (opens || encodeReport(report) !== encodeReport(node.report))
   ) {
     add(
       `${name} sends its report: floor ${report.floor}, ${report.promised === true ? 'promised' : 'nothing promised'}.`,
@@ -349,10 +355,10 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
       },
     );
   }
-  if (node.posted) add(`The report of ${name} is written, and it knows.`, landed(node));
-  askSteps(world, scope, index, add);
+  if (node.posted) add(`The report of ${name} is written, and it knows.`, acknowledgeReport(node));
+  promiseSteps(world, scope, index, add);
   if (world.deaths < scope.deaths) {
-    add(`The guard of ${name} dies.`, died(node));
+    add(`The guard of ${name} dies.`, crash(node));
     const last = steps.pop();
     if (last) steps.push({ ...last, to: { ...last.to, deaths: world.deaths + 1 } });
   }

@@ -12,15 +12,18 @@ import { maySign, createHoldState, type HoldState } from '../../../../core/safet
 import { durationMs, steadyMs, type SteadyMs } from '../../../../core/safety/time.ts';
 import { lapseMs } from '../../../../core/safety/timing.ts';
 import { attempt, makeLease, reportOf, run, t } from '../../../support/core.ts';
-import { idOf, timing } from '../fence/world.ts';
+import { getNodeId, timing } from '../fence/world.ts';
 
 /**
- * Policy `ask`: a holder that goes on by the promises of all others, and a lapse that is proven by
- * the word of the candidate. The way of a failover's writes is explored by the fence scopes; here
- * each takes effect at once. Which reads fail makes no difference to a holder that may ask at any
- * time, and a machine that is cut off is one whose reads, reports and questions arrive late or
- * never. A read whose answer comes late gives no more than it would have given at once (scope
- * `lapse`): it takes no time here.
+ * Policy `ask`: a holder keeps signing on its peers' promises, and a lapse is proven by the
+ * candidate's report.
+ *
+ * This model leaves out what other scopes cover:
+ * - A failover's writes take effect immediately. The fence scopes explore their delays.
+ * - Failed reads are not modelled, because the holder may request promises at any time. A
+ * partitioned machine is one whose messages arrive late or never.
+ * - Reads take no time, because a delayed response grants no more than an immediate one (scope
+ * `lapse`).
  */
 
 export const askBreaks = [
@@ -36,20 +39,20 @@ export type AskBreak = (typeof askBreaks)[number];
 export interface AskScope {
   readonly nodes: 2 | 3;
   readonly terms: number;
-  /** The last node was added in this term: the first holder does not ask it. */
+  /** The last node was added during this term, so the first holder requests no promise from it. */
   readonly added: boolean;
-  /** Guards that may die, all together. */
+  /** The total number of guard crashes. */
   readonly deaths: number;
   /**
-   * Ticks, all together, that some clock counts wrongly. With 0, no drift is allowed for: all
-   * lengths are shorter.
+   * The total number of ticks that some clock counts wrongly. With 0, no drift is allowed for, and
+   * all durations are shorter.
    */
   readonly odd: number;
   readonly broken: AskBreak | null;
 }
 
-/** A round whose answers come one by one. */
-export interface Asking {
+/** A round whose responses arrive one at a time. */
+export interface PendingRound {
   readonly round: PromiseRound;
   readonly slack: number;
   readonly given: readonly (PromiseResponse | null)[];
@@ -62,26 +65,27 @@ export interface Node {
   readonly slack: number;
   readonly gate: Term | null;
   readonly owed: Term | null;
-  readonly asking: Asking | null;
+  readonly asking: PendingRound | null;
   readonly promises: Promises | null;
   /** Ticks that its clock may still count twice before its promises end. */
   readonly haste: number;
   readonly report: NodeReport;
-  /** A report of this life stands in the table: it has taken over what the one before said. */
+  /** True once this guard process has stored a report, and so taken over from its predecessor. */
   readonly wrote: boolean;
   /**
-   * A report on its way, and one of an earlier life: it can land until the first of this life has.
+   * A report in flight. `late` is one from a previous process, which can land until this process's
+   * first report has.
    */
   readonly posted: NodeReport | null;
   readonly late: NodeReport | null;
-  /** With `instants` broken: what it saw of its promises before it looks at its floor. */
+  /** With `instants` broken: the promise flag, as read before the highest term. */
   readonly glimpse: boolean | null;
 }
 
 export interface AskWorld {
   readonly lease: Lease;
   readonly nodes: readonly Node[];
-  /** What the failover has seen proven and has not recorded yet. */
+  /** A proof that the failover has found but not yet recorded. */
   readonly proof: Evidence | null;
   readonly waitedMs: number;
   readonly haste: number;
@@ -90,10 +94,10 @@ export interface AskWorld {
 }
 
 /**
- * Two ticks of lease and of what a promise is good for; with drift, each takes four ticks of the
- * other clock.
+ * The lease and the usable part of a promise each last two ticks. With drift, each takes four ticks
+ * on the other clock.
  */
-export const timesOf = ({ odd }: AskScope) => {
+export const getTiming = ({ odd }: AskScope) => {
   const drift = odd === 0 ? 0 : timing.drift;
   const times = { ...timing, drift };
   return {
@@ -110,32 +114,33 @@ export const claim = run('one');
 export const canSign = ({ up, hold, gate }: Node): boolean =>
   up && gate !== null && gate === hold.term && maySign(hold, now);
 
-export const peersOf = (index: number, scope: AskScope): number[] => {
-  const blind = scope.added && index === 0;
-  return Array.from({ length: blind ? scope.nodes - 1 : scope.nodes }, (_, at) => at).filter(
-    (at) => at !== index,
-  );
+export const listPeers = (index: number, scope: AskScope): number[] => {
+  const omitsLastNode = scope.added && index === 0;
+  return Array.from(
+    { length: omitsLastNode ? scope.nodes - 1 : scope.nodes },
+    (_, position) => position,
+  ).filter((position) => position !== index);
 };
 
-export const startedMs = (scope: AskScope): SteadyMs =>
+export const getInitialPromiseMs = (scope: AskScope): SteadyMs =>
   scope.broken === 'forgets'
     ? now
     : assumePromisesAtStart(
-        { before: undefined, ended: true, timing, promiseMs: timesOf(scope).promiseMs },
+        { before: undefined, ended: true, timing, promiseMs: getTiming(scope).promiseMs },
         now,
       ).untilMs;
 
-/** The first node holds term 1 and has just read so; the others stand by. */
+/** The first node holds term 1 and has just read the lease. The others are standbys. */
 const newNode = (index: number, scope: AskScope): Node => {
-  const known = { relinquished: 0, highestTermSeen: 1 };
+  const persisted = { relinquished: 0, highestTermSeen: 1 };
   const held = index === 0 ? { term: t(1), deadlineMs: steadyMs(timing.leaseMs) } : {};
-  const asks =
+  const declaration =
     index === 0
-      ? { armedTerm: t(1), asks: peersOf(index, scope).map(idOf) }
+      ? { armedTerm: t(1), asks: listPeers(index, scope).map(getNodeId) }
       : { armedTerm: 0 as Term };
   return {
     up: true,
-    hold: { ...createHoldState(idOf(index), known), ...held },
+    hold: { ...createHoldState(getNodeId(index), persisted), ...held },
     slack: index === 0 ? 1 : 0,
     gate: index === 0 ? t(1) : null,
     owed: null,
@@ -143,13 +148,13 @@ const newNode = (index: number, scope: AskScope): Node => {
     promises: { untilMs: now },
     haste: 0,
     report: reportOf({
-      node: idOf(index),
+      node: getNodeId(index),
       sequence: 0,
       armed: true,
       leaseMs: timing.leaseMs,
       floor: 1,
       promised: false,
-      ...asks,
+      ...declaration,
     }),
     wrote: true,
     posted: null,

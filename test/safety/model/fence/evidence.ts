@@ -13,12 +13,12 @@ import {
 } from '../../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { alex, makeFenceOutput, recordOf, reportOf, robin, run } from '../../../support/core.ts';
-import type { Kind, Step } from '../explorer.ts';
-import { once, replaced } from '../intern.ts';
-import { cannotSign, crashed } from './guard.ts';
+import type { StepKind, Step } from '../explorer.ts';
+import { memoize, replaceAt } from '../intern.ts';
+import { cannotSign, crash } from './guard.ts';
 import {
-  idOf,
-  indexOf,
+  getNodeId,
+  getNodeIndex,
   lapsedMs,
   nodeNames,
   timing,
@@ -29,21 +29,21 @@ import {
 } from './world.ts';
 
 /**
- * What becomes of the fence: commands, power, people; and what of it an execution may take as
- * proof.
+ * The effects of fence commands, power-offs and attestations, and which of them an execution
+ * accepts as proof.
  */
 
-const outputOf = (lease: Lease): Record<string, unknown> =>
+const buildFenceOutput = (lease: Lease): Record<string, unknown> =>
   makeFenceOutput({ validator: lease.validator, term: lease.term, nonce: deriveFenceNonce(lease) });
 
-const stated = (by: string): Decision => ({
+const attestationBy = (by: string): Decision => ({
   by,
   answer: 'approve',
   statement: 'I pulled the plug.',
   atMs: 0,
 });
 
-const recordFor = (
+const buildAttestation = (
   world: World,
   execution: Execution,
   term: Execution['attested'][number],
@@ -54,42 +54,56 @@ const recordFor = (
     term,
     node: world.lease.holder,
     execution: execution.claim,
-    decisions: [stated(alex)],
+    decisions: [attestationBy(alex)],
   });
 
 /**
- * What EC2 says of an instance: what it shows, which may be old, and what it answers to an order,
- * which is of now.
+ * EC2's description of an instance, which may be stale, and its response to a stop request, which
+ * is current.
  */
-const ec2Says = (
+const buildEc2Reading = (
   node: NodeId,
-  of: { state: string; answered?: string | null; hibernates?: boolean },
+  options: { state: string; answered?: string | null; hibernates?: boolean },
 ): PowerReading => ({
   kind: 'ec2',
   node,
-  instance: { state: of.state, hibernates: of.hibernates ?? false, reason: '', spot: false },
-  stopResponse: of.answered === undefined ? of.state : of.answered,
+  instance: {
+    state: options.state,
+    hibernates: options.hibernates ?? false,
+    reason: '',
+    spot: false,
+  },
+  stopResponse: options.answered === undefined ? options.state : options.answered,
 });
 
-const proofByEc2 = (lease: Lease, node: NodeId, of: Parameters<typeof ec2Says>[1]): Proof => {
+const proveByEc2 = (
+  lease: Lease,
+  node: NodeId,
+  options: Parameters<typeof buildEc2Reading>[1],
+): Proof => {
   const ask = {
     validator: lease.validator,
     node,
     term: lease.term,
     power: { kind: 'ec2' },
   } as const;
-  return provePoweredOff(lease, { ask, ordered: true, said: ec2Says(node, of), atMs: 0 });
+  return provePoweredOff(lease, {
+    ask,
+    ordered: true,
+    said: buildEc2Reading(node, options),
+    atMs: 0,
+  });
 };
 
 const uuid = '38947555-7742-3448-3784-823347823834';
 
 /**
- * A controller that called a running machine off before it was asked, as one does that has just
- * started anew itself.
+ * A controller that reported a running machine as off before any request, as one does just after
+ * its own restart.
  */
-const proofByMistake = (
+const proveByFaultyController = (
   lease: Lease,
-  of: { chassis: string | null; report: NodeReport | undefined },
+  options: { chassis: string | null; report: NodeReport | undefined },
 ): Proof => {
   const power = {
     kind: 'redfish',
@@ -98,7 +112,7 @@ const proofByMistake = (
     uuid,
     parameter: 'amber',
   } as const;
-  const said = {
+  const reading = {
     kind: 'redfish',
     node: lease.holder,
     host: '10.0.0.9',
@@ -111,9 +125,9 @@ const proofByMistake = (
   return provePoweredOff(lease, {
     ask,
     ordered: true,
-    said: { ...said, chassis: of.chassis },
+    said: { ...reading, chassis: options.chassis },
     atMs: 0,
-    report: of.report,
+    report: options.report,
   });
 };
 
@@ -127,21 +141,21 @@ const unverified = [
 ];
 
 /**
- * What core takes of all that is no proof, though somebody says it: a standby that lies about
- * itself, a command that ran elsewhere or did not verify, a machine that is only on its way down,
- * people who may not attest. It is on offer in every state, so one that is taken is found.
+ * Offers false evidence to the kernel and returns whatever it accepts: a standby's report about
+ * itself, a command that ran elsewhere or failed its checks, a machine that is still stopping,
+ * operators who may not attest. This runs in every state, so any acceptance is found.
  */
-const hearsayOf = once((lease: Lease): Evidence[] => {
-  const others = [0, 1, 2].map(idOf).filter((id) => id !== lease.holder);
-  const report = (of: Partial<NodeReport>): NodeReport =>
-    reportOf({ leaseMs: timing.leaseMs, armedTerm: lease.releasedTerm, ...of });
+const listAcceptedFalseProofs = memoize((lease: Lease): Evidence[] => {
+  const others = [0, 1, 2].map(getNodeId).filter((id) => id !== lease.holder);
+  const report = (fields: Partial<NodeReport>): NodeReport =>
+    reportOf({ leaseMs: timing.leaseMs, armedTerm: lease.releasedTerm, ...fields });
   const stop = (instance: NodeId, nonce: string, output: unknown): Proof =>
     proveStopped(
       lease,
       { instance, nonce, commandId: 'c', output, report: undefined, atMs: 0 },
       deriveFenceNonce,
     );
-  const attest = (of: Partial<ApprovalRecord>): Proof =>
+  const attest = (fields: Partial<ApprovalRecord>): Proof =>
     proveAttested(
       lease,
       recordOf({
@@ -150,8 +164,8 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
         term: lease.term,
         node: lease.holder,
         execution: lease.claim,
-        decisions: [stated(alex)],
-        ...of,
+        decisions: [attestationBy(alex)],
+        ...fields,
       }),
       { atMs: 0 },
     );
@@ -165,8 +179,8 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
         { atMs: 0 },
       ),
       proveLapsed(lease, report({ node }), { waitedMs: lapsedMs, timing, atMs: 0 }),
-      proofByEc2(lease, node, { state: 'stopped' }),
-      stop(node, nonce, outputOf(lease)),
+      proveByEc2(lease, node, { state: 'stopped' }),
+      stop(node, nonce, buildFenceOutput(lease)),
       attest({ node }),
     ]),
     proveLapsed(lease, report({ node: lease.holder, armed: false }), {
@@ -180,47 +194,53 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
       { waitedMs: lapsedMs, timing, atMs: 0 },
     ),
     ...['pending', 'running', 'stopping', 'shutting-down', 'unknown'].map((state) =>
-      proofByEc2(lease, lease.holder, { state }),
+      proveByEc2(lease, lease.holder, { state }),
     ),
-    ...['running', 'stopping', 'unknown', null].map((answered) =>
-      proofByEc2(lease, lease.holder, { state: 'stopped', answered }),
+    ...['running', 'stopping', 'unknown', null].map((stopResponse) =>
+      proveByEc2(lease, lease.holder, { state: 'stopped', answered: stopResponse }),
     ),
-    proofByEc2(lease, lease.holder, { state: 'stopped', hibernates: true }),
+    proveByEc2(lease, lease.holder, { state: 'stopped', hibernates: true }),
     ...['On', null].map((chassis) =>
-      proofByMistake(lease, { chassis, report: report({ node: lease.holder }) }),
+      proveByFaultyController(lease, { chassis, report: report({ node: lease.holder }) }),
     ),
     ...[undefined, report({ node: lease.holder, floor: lease.term })].map((last) =>
-      proofByMistake(lease, { chassis: 'Off', report: last }),
+      proveByFaultyController(lease, { chassis: 'Off', report: last }),
     ),
-    ...unverified.map((of) => stop(lease.holder, nonce, { ...outputOf(lease), ...of })),
+    ...unverified.map((fields) =>
+      stop(lease.holder, nonce, { ...buildFenceOutput(lease), ...fields }),
+    ),
     ...[undefined, null, {}, 'TimedOut'].map((output) => stop(lease.holder, nonce, output)),
-    stop(lease.holder, deriveFenceNonce(earlier), outputOf(earlier)),
-    attest({ decisions: [stated(robin)] }),
-    attest({ decisions: [stated(robin.replace('requester', 'approver'))] }),
+    stop(lease.holder, deriveFenceNonce(earlier), buildFenceOutput(earlier)),
+    attest({ decisions: [attestationBy(robin)] }),
+    attest({ decisions: [attestationBy(robin.replace('requester', 'approver'))] }),
     attest({ decisions: [{ by: alex, answer: 'approve', atMs: 0 }] }),
-    attest({ decisions: [{ ...stated(alex), answer: 'deny' }], state: 'denied' }),
+    attest({ decisions: [{ ...attestationBy(alex), answer: 'deny' }], state: 'denied' }),
     attest({ state: 'pending' }),
     attest({ purpose: 'approval' }),
     attest({ quorum: 2 }),
-    attest({ quorum: 2, decisions: [stated(alex), stated(alex.replace('approver', 'admin'))] }),
+    attest({
+      quorum: 2,
+      decisions: [attestationBy(alex), attestationBy(alex.replace('approver', 'admin'))],
+    }),
     attest({ term: earlier.term, execution: run('earlier') }),
     attest({ execution: run('another') }),
   ];
   return offered.flatMap((proof) => (proof.outcome === 'proof' ? [proof.evidence] : []));
 });
 
-/** Off, with all that was in its memory on the disk: it goes on where it was. */
+/** Hibernated: powered off, but able to resume with its memory. */
 const keepsMemory = (node: Node): boolean => !node.on && (node.up || node.gate !== null);
 
 /**
- * Every proof that core takes now. All reports, all command results and all power states are
- * offered, also those of other nodes, terms and executions: it is core that has to refuse them.
+ * Every proof that the kernel accepts now. All reports, command results and power states are
+ * offered, including those of other nodes, terms and executions, because the kernel must reject
+ * them.
  */
-export const proofsOf = (world: World, execution: Execution, scope: Scope): Evidence[] => {
+export const listProofs = (world: World, execution: Execution, scope: Scope): Evidence[] => {
   const { lease } = world;
   const found: Evidence[] = [];
   const take = (kind: EvidenceKind, proof: () => Proof): void => {
-    if (!scope.accepts.includes(kind) || found.some((one) => one.kind === kind)) return;
+    if (!scope.accepts.includes(kind) || found.some((evidence) => evidence.kind === kind)) return;
     const outcome = proof();
     if (outcome.outcome === 'proof') found.push(outcome.evidence);
   };
@@ -233,76 +253,82 @@ export const proofsOf = (world: World, execution: Execution, scope: Scope): Evid
       !node.on ||
       scope.broken.includes('powered-off-view') ||
       (scope.broken.includes('powered-off') && node.switchedOff);
-    // What is shown may be of any time: the worst is on offer.
-    const said = {
+    // A description may be arbitrarily stale, so the worst case is offered.
+    const reading = {
       state: 'stopped',
       answered: off ? 'stopped' : 'stopping',
       hibernates: keepsMemory(node),
     };
     take('powered-off', () =>
-      proofByEc2(
+      proveByEc2(
         lease,
-        idOf(index),
-        scope.broken.includes('powered-off-memory') ? { ...said, hibernates: false } : said,
+        getNodeId(index),
+        scope.broken.includes('powered-off-memory') ? { ...reading, hibernates: false } : reading,
       ),
     );
     for (const command of node.commands) {
-      const said = command.ran || scope.broken.includes('stopped');
-      const by = {
-        instance: idOf(index),
+      const reportsSuccess = command.ran || scope.broken.includes('stopped');
+      const options = {
+        instance: getNodeId(index),
         nonce: deriveFenceNonce(command.lease),
         commandId: 'c',
         report: node.report,
         atMs: 0,
       };
-      if (said) {
+      if (reportsSuccess) {
         take('stopped', () =>
-          proveStopped(lease, { ...by, output: outputOf(command.lease) }, deriveFenceNonce),
+          proveStopped(
+            lease,
+            { ...options, output: buildFenceOutput(command.lease) },
+            deriveFenceNonce,
+          ),
         );
       }
     }
   }
-  found.push(...hearsayOf(lease).filter(({ kind }) => scope.accepts.includes(kind)));
+  found.push(...listAcceptedFalseProofs(lease).filter(({ kind }) => scope.accepts.includes(kind)));
   for (const term of execution.attested) {
-    take('attested', () => proveAttested(lease, recordFor(world, execution, term), { atMs: 0 }));
+    take('attested', () =>
+      proveAttested(lease, buildAttestation(world, execution, term), { atMs: 0 }),
+    );
   }
   return found;
 };
 
-const asks = (world: World, execution: Execution): boolean =>
+const isFencing = (world: World, execution: Execution): boolean =>
   execution.at === 'Fence' &&
   world.lease.term === execution.term &&
   world.lease.claim === execution.claim &&
   world.lease.phase === 'FENCING';
 
-const sent = (node: Node, world: World): boolean =>
+const hasSentCommand = (node: Node, world: World): boolean =>
   node.commands.some(
     ({ lease }) => lease.term === world.lease.term && lease.claim === world.lease.claim,
   );
 
-/** What executions set off outside the table. */
-const askSteps = (world: World, scope: Scope, steps: Step<World>[]): void => {
+/** The actions that executions start outside the table. */
+const fenceActionSteps = (world: World, scope: Scope, steps: Step<World>[]): void => {
   for (const [slot, execution] of world.executions.entries()) {
-    if (!asks(world, execution)) continue;
-    const index = indexOf(world.lease.holder);
+    if (!isFencing(world, execution)) continue;
+    const index = getNodeIndex(world.lease.holder);
     const node = world.nodes[index];
     if (!node) continue;
     const name = nodeNames[index] ?? '';
     const withNode = (after: Node): World => ({
       ...world,
-      nodes: replaced(world.nodes, index, after),
+      nodes: replaceAt(world.nodes, index, after),
     });
-    if (scope.accepts.includes('stopped') && !sent(node, world)) {
-      // Of older commands one is kept: its result, and its late arrival, must not count.
+    if (scope.accepts.includes('stopped') && !hasSentCommand(node, world)) {
+      // One older command is kept, because neither its result nor its late arrival may count.
       const commands = [...node.commands.slice(-1), { lease: world.lease, ran: false }];
       steps.push({
-        say: () => `Execution ${execution.claim} sends the fence command to ${name}.`,
+        describe: () => `Execution ${execution.claim} sends the fence command to ${name}.`,
         to: withNode({ ...node, commands }),
       });
     }
     if (scope.accepts.includes('powered-off') && !node.switchedOff) {
       steps.push({
-        say: () => `Execution ${execution.claim} tells EC2 to power ${name} off.`,
+        describe: () => `Execution ${execution.claim} tells EC2 to power ${name} off.`,
         to: withNode({ ...node, switchedOff: true }),
         kind: 'trouble',
       });
@@ -315,36 +341,32 @@ const askSteps = (world: World, scope: Scope, steps: Step<World>[]): void => {
       term !== null &&
       !execution.attested.includes(term)
     ) {
-      const executions = replaced(world.executions, slot, {
+      const executions = replaceAt(world.executions, slot, {
         ...execution,
         attested: [...execution.attested, term],
       });
       steps.push({
-        say: () => `A person attests in term ${term} that ${name} cannot sign.`,
+        describe: () => `A person attests in term ${term} that ${name} cannot sign.`,
         to: { ...world, executions },
       });
     }
   }
 };
 
-/**
- * Only who takes a power-off for proof can be misled by it: elsewhere it is one more way to stand
- * still.
- */
-const hibernates = ({ accepts }: Scope): boolean => accepts.includes('powered-off');
+/** Hibernation matters only if a power-off counts as proof. Otherwise it is just another stall. */
+const canHibernate = ({ accepts }: Scope): boolean => accepts.includes('powered-off');
 
-/** What happens to machines. */
 const machineSteps = (world: World, scope: Scope, steps: Step<World>[]): void => {
   for (const [index, node] of world.nodes.entries()) {
     const name = nodeNames[index] ?? '';
-    const add = (say: string, after: Node, kind: Kind = 'itself'): void => {
+    const add = (description: string, after: Node, kind: StepKind = 'itself'): void => {
       steps.push({
-        say: () => say,
-        to: { ...world, nodes: replaced(world.nodes, index, after) },
+        describe: () => description,
+        to: { ...world, nodes: replaceAt(world.nodes, index, after) },
         kind,
       });
     };
-    const off: Node = { ...crashed(node), on: false, frozen: false, switchedOff: false };
+    const off: Node = { ...crash(node), on: false, frozen: false, switchedOff: false };
     if (node.on && node.switchedOff) add(`EC2 powers ${name} off.`, off, 'trouble');
     if (!node.on) {
       add(
@@ -353,17 +375,17 @@ const machineSteps = (world: World, scope: Scope, steps: Step<World>[]): void =>
       );
     }
     if (!node.on || node.frozen) continue;
-    // With a closed gate it is a machine that stands still.
-    if (hibernates(scope) && node.gate !== null) {
+    // With a closed gate, hibernation is the same as a stall.
+    if (canHibernate(scope) && node.gate !== null) {
       add(`${name} hibernates.`, { ...node, on: false, switchedOff: false }, 'trouble');
     }
-    for (const [at, command] of node.commands.entries()) {
+    for (const [commandIndex, command] of node.commands.entries()) {
       if (command.ran) continue;
-      const commands = replaced(node.commands, at, { ...command, ran: true });
+      const commands = replaceAt(node.commands, commandIndex, { ...command, ran: true });
       add(
         `The fence command of term ${command.lease.term} runs on ${name}: unit stopped, guard stopped, key wiped.`,
         {
-          ...crashed(node),
+          ...crash(node),
           commands,
         },
       );
@@ -373,7 +395,7 @@ const machineSteps = (world: World, scope: Scope, steps: Step<World>[]): void =>
 
 export const evidenceSteps = (world: World, scope: Scope): Step<World>[] => {
   const steps: Step<World>[] = [];
-  askSteps(world, scope, steps);
+  fenceActionSteps(world, scope, steps);
   machineSteps(world, scope, steps);
   return steps;
 };

@@ -15,49 +15,49 @@ import {
   type WriteOutcome,
 } from '../../../../core/safety/lease.ts';
 import { attempt, run } from '../../../support/core.ts';
-import type { Kind, Step } from '../explorer.ts';
-import { replaced } from '../intern.ts';
-import { proofsOf } from './evidence.ts';
+import type { StepKind, Step } from '../explorer.ts';
+import { replaceAt } from '../intern.ts';
+import { listProofs } from './evidence.ts';
 import { canSign } from './guard.ts';
-import { wrongReply, wrongWrite } from './judge.ts';
+import { checkResponse, checkWrite } from './judge.ts';
 import {
   ends,
-  idOf,
-  indexOf,
-  nameOf,
+  getNodeId,
+  getNodeIndex,
+  getNodeName,
   newExecution,
   sealedFor,
-  timed,
+  isTimed,
   type Execution,
   type Scope,
   type World,
 } from './world.ts';
 
 /**
- * One execution of the workflow, in the order of statemachines/failover.asl.json. A write is sent
- * once and may from then on take effect at any time, any number of times; its reply may be lost.
- * That an execution stalls for ever needs no step of its own: any step may be the last.
+ * One execution of the workflow, in the order of statemachines/failover.asl.json. Once sent, a
+ * write may take effect at any time and any number of times, and its response may be lost. A
+ * stalled execution needs no step of its own, because any step may be its last.
  */
 
-const drivenBy = (execution: Execution, world: World, term: Term): TermOwner => ({
+const getOwner = (execution: Execution, world: World, term: Term): TermOwner => ({
   validator: world.lease.validator,
   term,
   claim: execution.claim,
 });
 
-const order: readonly Phase[] = ['FENCING', 'FENCED', 'RELEASED', 'HELD'];
+const phaseOrder: readonly Phase[] = ['FENCING', 'FENCED', 'RELEASED', 'HELD'];
 
 /**
- * False once this write can never take effect again: within a term the phase only goes forward, and
- * the term never falls. It is core that is asked about each lease that may yet come, so that a
- * condition which is too lax is not hidden by what is left out here.
+ * False once this write can never take effect: the term never falls, and within a term the phase
+ * only advances. The kernel evaluates the condition on every possible future lease, so that this
+ * pruning cannot hide a condition that is too lax.
  */
-const alive = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
+const canStillApply = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
   if (write.expect.absent) return false;
-  const now = order.indexOf(lease.phase);
+  const now = phaseOrder.indexOf(lease.phase);
   const { claim = lease.claim } = write.expect;
   for (let term = lease.term; term <= scope.terms; term = nextTerm(term)) {
-    for (const phase of term === lease.term ? order.slice(now) : order) {
+    for (const phase of term === lease.term ? phaseOrder.slice(now) : phaseOrder) {
       if (
         meetsExpectation({ ...lease, term, phase }, write.expect) ||
         meetsExpectation({ ...lease, term, phase, claim }, write.expect)
@@ -69,21 +69,24 @@ const alive = (write: LeaseWrite, lease: Lease, scope: Scope): boolean => {
   return false;
 };
 
-/** Without the writes that can do nothing any more and whose reply nobody waits for. */
-const pruned = (execution: Execution, lease: Lease, scope: Scope): Execution => {
+/**
+ * Drops the writes that can no longer take effect, and whose response the execution is not waiting
+ * for.
+ */
+const pruneWrites = (execution: Execution, lease: Lease, scope: Scope): Execution => {
   const sent = execution.sent.filter(
     (write) =>
-      alive(write, lease, scope) ||
-      (isOwn(execution, write) && waitsFor[write.transition] === execution.at),
+      canStillApply(write, lease, scope) ||
+      (isOwn(execution, write) && waitingState[write.transition] === execution.at),
   );
   return sent.length === execution.sent.length ? execution : { ...execution, sent };
 };
 
-/** A slot outlives its executions: writes of earlier ones may still be on their way. */
+/** A slot outlives its executions, so writes of earlier ones may still be in flight. */
 const isOwn = (execution: Execution, write: LeaseWrite): boolean =>
   write.attempt.startsWith(`${execution.claim}/`);
 
-const sentWith = (execution: Execution, write: LeaseWrite): readonly LeaseWrite[] => [
+const addSent = (execution: Execution, write: LeaseWrite): readonly LeaseWrite[] => [
   ...execution.sent.filter(({ attempt: known }) => known !== write.attempt),
   write,
 ];
@@ -106,7 +109,7 @@ const afterReply = (
         term: lease.term,
         holder: lease.holder,
         waitedMs: 0,
-        haste: timed(scope) ? 1 : 0,
+        haste: isTimed(scope) ? 1 : 0,
       };
     case 'RecordProof':
       return { ...execution, at: 'ReleaseKey', from: 'ReleaseKey' };
@@ -123,8 +126,8 @@ const afterReply = (
   }
 };
 
-/** Who waits for the reply to this write. */
-const waitsFor: Readonly<Record<LeaseWrite['transition'], Execution['at'] | null>> = {
+/** The state in which an execution waits for the response to each write. */
+const waitingState: Readonly<Record<LeaseWrite['transition'], Execution['at'] | null>> = {
   Enrol: null,
   RaiseFloor: null,
   End: null,
@@ -135,52 +138,61 @@ const waitsFor: Readonly<Record<LeaseWrite['transition'], Execution['at'] | null
   Reinstate: 'Reinstate',
 };
 
-interface More {
+interface StepOptions {
   readonly lease?: Lease;
   readonly wrong?: string | null;
-  readonly kind?: Kind;
+  readonly kind?: StepKind;
 }
-type Add = (say: string, execution: Execution, more?: More) => void;
+type AddStep = (description: string, execution: Execution, options?: StepOptions) => void;
 
-const writeSteps = (world: World, execution: Execution, scope: Scope, add: Add): void => {
+const writeSteps = (world: World, execution: Execution, scope: Scope, add: AddStep): void => {
   for (const write of execution.sent) {
     const outcome = applyWrite(world.lease, write);
     const after = outcome.outcome === 'done' ? outcome.lease : world.lease;
     const changed = outcome.outcome === 'done' && !outcome.earlier;
-    const wrong = changed
-      ? wrongWrite(world.lease, after, write, scope)
-      : wrongReply(world.lease, write, outcome);
-    const told = `${write.transition} of execution ${execution.claim}`;
-    if (isOwn(execution, write) && waitsFor[write.transition] === execution.at) {
-      const what = changed
+    const violation = changed
+      ? checkWrite(world.lease, after, write, scope)
+      : checkResponse(world.lease, write, outcome);
+    const writeLabel = `${write.transition} of execution ${execution.claim}`;
+    if (isOwn(execution, write) && waitingState[write.transition] === execution.at) {
+      const result = changed
         ? 'is written'
         : outcome.outcome === 'done'
           ? 'was written before'
           : 'is refused';
       add(
-        `${told} ${what}, and it knows: term ${after.term}, ${after.phase}.`,
+        `${writeLabel} ${result}, and it knows: term ${after.term}, ${after.phase}.`,
         afterReply(execution, write, outcome, scope),
         {
           lease: after,
-          wrong,
+          wrong: violation,
         },
       );
     }
     if (changed && (scope.blind || !scope.calm)) {
-      add(`${told} is written: term ${after.term}, ${after.phase}; its reply is lost.`, execution, {
-        lease: after,
-        wrong,
-        kind: 'trouble',
-      });
+      add(
+        `${writeLabel} is written: term ${after.term}, ${after.phase}; its reply is lost.`,
+        execution,
+        {
+          lease: after,
+          wrong: violation,
+          kind: 'trouble',
+        },
+      );
     }
   }
 };
 
-const send = (execution: Execution, write: LeaseWrite, add: Add, more?: More): void => {
+const send = (
+  execution: Execution,
+  write: LeaseWrite,
+  add: AddStep,
+  options?: StepOptions,
+): void => {
   add(
     `Execution ${execution.claim} sends ${write.transition}.`,
-    { ...execution, sent: sentWith(execution, write) },
-    more,
+    { ...execution, sent: addSent(execution, write) },
+    options,
   );
 };
 
@@ -189,13 +201,19 @@ const hasSent = (execution: Execution, transition: LeaseWrite['transition']): bo
 
 const slots = ['one', 'two'] as const;
 
-const assess = (world: World, execution: Execution, slot: number, scope: Scope, add: Add): void => {
+const assess = (
+  world: World,
+  execution: Execution,
+  slot: number,
+  scope: Scope,
+  add: AddStep,
+): void => {
   if (world.lease.term >= scope.terms) return;
   for (const index of world.nodes.keys()) {
     const { lease } = world;
-    const candidate = idOf(index);
+    const candidate = getNodeId(index);
     if (candidate === lease.holder) continue;
-    // A name is used once: within a slot no two executions can plan from the same term and phase.
+    // A name is used only once: no two executions of a slot can plan from the same term and phase.
     const claim = run(`${slots[slot] ?? ''}.t${lease.term}.${lease.phase}`);
     const plan = takeTerm(lease, {
       claim,
@@ -203,7 +221,7 @@ const assess = (world: World, execution: Execution, slot: number, scope: Scope, 
       attempt: attempt(`${claim}/TakeTerm/${lease.term}`),
     });
     add(
-      `Execution ${claim} plans to move from ${nameOf(lease.holder)} to ${nameOf(candidate)}, and sends TakeTerm for term ${lease.term + 1}.`,
+      `Execution ${claim} plans to move from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}, and sends TakeTerm for term ${lease.term + 1}.`,
       {
         ...newExecution(),
         claim,
@@ -216,39 +234,46 @@ const assess = (world: World, execution: Execution, slot: number, scope: Scope, 
   }
 };
 
-const sendProof = (execution: Execution, driven: TermOwner, evidence: Evidence, add: Add): void => {
-  const write = recordProof(driven, {
+const sendProof = (
+  execution: Execution,
+  owner: TermOwner,
+  evidence: Evidence,
+  add: AddStep,
+): void => {
+  const write = recordProof(owner, {
     evidence,
-    attempt: attempt(`${execution.claim}/RecordProof/${driven.term}`),
+    attempt: attempt(`${execution.claim}/RecordProof/${owner.term}`),
   });
   add(
-    `Execution ${execution.claim} takes as proof that ${nameOf(evidence.node)} is fenced: ${evidence.kind}; it sends RecordProof.`,
+    `Execution ${execution.claim} takes as proof that ${getNodeName(evidence.node)} is fenced: ${evidence.kind}; it sends RecordProof.`,
     {
       ...execution,
-      sent: sentWith(execution, write),
+      sent: addSent(execution, write),
     },
   );
 };
 
-/**
- * An execution that acts on what it knew long ago: nothing but the conditions of its writes holds
- * it back.
- */
-const blind = (world: World, execution: Execution, scope: Scope, add: Add): void => {
+/** An execution that acts on stale knowledge. Only the conditions of its writes hold it back. */
+const sendBlindWrites = (world: World, execution: Execution, scope: Scope, add: AddStep): void => {
   if (!scope.blind || execution.term === null || execution.holder === null) return;
-  const driven = drivenBy(execution, world, execution.term);
-  const named = (what: string) => attempt(`${execution.claim}/${what}/${driven.term}`);
-  const candidate = idOf(1 - indexOf(execution.holder));
-  const [now, next] = [driven.term, nextTerm(driven.term)];
+  const owner = getOwner(execution, world, execution.term);
+  const attemptFor = (transition: string) =>
+    attempt(`${execution.claim}/${transition}/${owner.term}`);
+  const candidate = getNodeId(1 - getNodeIndex(execution.holder));
+  const [now, next] = [owner.term, nextTerm(owner.term)];
   const writes = [
-    release(driven, { candidate, sealed: sealedFor(candidate, now), attempt: named('Release') }),
-    settle(driven, { attempt: named('Settle') }),
+    release(owner, {
+      candidate,
+      sealed: sealedFor(candidate, now),
+      attempt: attemptFor('Release'),
+    }),
+    settle(owner, { attempt: attemptFor('Settle') }),
     ...(now < scope.terms
       ? [
-          reinstate(driven, {
+          reinstate(owner, {
             holder: execution.holder,
             sealed: sealedFor(execution.holder, next),
-            attempt: named('Reinstate'),
+            attempt: attemptFor('Reinstate'),
           }),
         ]
       : []),
@@ -258,13 +283,13 @@ const blind = (world: World, execution: Execution, scope: Scope, add: Add): void
   }
 };
 
-const fence = (world: World, execution: Execution, scope: Scope, add: Add): void => {
+const fence = (world: World, execution: Execution, scope: Scope, add: AddStep): void => {
   const { lease } = world;
   if (execution.term === null || execution.holder === null) return;
-  const driven = drivenBy(execution, world, execution.term);
-  blind(world, execution, scope, add);
-  if (lease.term !== driven.term || lease.claim !== driven.claim) {
-    add(`Execution ${execution.claim} reads that term ${driven.term} is over.`, {
+  const owner = getOwner(execution, world, execution.term);
+  sendBlindWrites(world, execution, scope, add);
+  if (lease.term !== owner.term || lease.claim !== owner.claim) {
+    add(`Execution ${execution.claim} reads that term ${owner.term} is over.`, {
       ...execution,
       at: 'StaleTerm',
     });
@@ -278,8 +303,8 @@ const fence = (world: World, execution: Execution, scope: Scope, add: Add): void
     });
     return;
   }
-  for (const evidence of proofsOf(world, execution, scope)) {
-    sendProof(execution, driven, evidence, add);
+  for (const evidence of listProofs(world, execution, scope)) {
+    sendProof(execution, owner, evidence, add);
   }
   add(
     `Execution ${execution.claim} gives up fencing: no proof is to be had.`,
@@ -287,22 +312,22 @@ const fence = (world: World, execution: Execution, scope: Scope, add: Add): void
     { kind: 'trouble' },
   );
   if (lease.term < scope.terms) {
-    const next = nextTerm(driven.term);
-    const by = {
+    const next = nextTerm(owner.term);
+    const options = {
       holder: execution.holder,
       sealed: sealedFor(execution.holder, next),
-      attempt: attempt(`${execution.claim}/Reinstate/${driven.term}`),
+      attempt: attempt(`${execution.claim}/Reinstate/${owner.term}`),
     };
-    send({ ...execution, at: 'Reinstate' }, reinstate(driven, by), add, { kind: 'resort' });
+    send({ ...execution, at: 'Reinstate' }, reinstate(owner, options), add, { kind: 'resort' });
   }
 };
 
-const releaseKey = (world: World, execution: Execution, add: Add): void => {
+const releaseKey = (world: World, execution: Execution, add: AddStep): void => {
   const { lease } = world;
   if (execution.term === null) return;
-  const driven = drivenBy(execution, world, execution.term);
-  if (lease.term !== driven.term || lease.claim !== driven.claim) {
-    add(`Execution ${execution.claim} reads that term ${driven.term} is over.`, {
+  const owner = getOwner(execution, world, execution.term);
+  if (lease.term !== owner.term || lease.claim !== owner.claim) {
+    add(`Execution ${execution.claim} reads that term ${owner.term} is over.`, {
       ...execution,
       at: 'StaleTerm',
     });
@@ -325,15 +350,15 @@ const releaseKey = (world: World, execution: Execution, add: Add): void => {
     return;
   }
   if (hasSent(execution, 'Release')) return;
-  const by = {
+  const options = {
     candidate: lease.candidate,
-    sealed: sealedFor(lease.candidate, driven.term),
-    attempt: attempt(`${execution.claim}/Release/${driven.term}`),
+    sealed: sealedFor(lease.candidate, owner.term),
+    attempt: attempt(`${execution.claim}/Release/${owner.term}`),
   };
-  send(execution, release(driven, by), add);
+  send(execution, release(owner, options), add);
 };
 
-const verify = (world: World, execution: Execution, scope: Scope, add: Add): void => {
+const verify = (world: World, execution: Execution, scope: Scope, add: AddStep): void => {
   const { lease } = world;
   if (execution.term === null || execution.holder === null) return;
   if (lease.term !== execution.term || lease.claim !== execution.claim) {
@@ -344,15 +369,15 @@ const verify = (world: World, execution: Execution, scope: Scope, add: Add): voi
     return;
   }
   add(
-    `Execution ${execution.claim} does not see ${nameOf(execution.holder)} sign in time.`,
+    `Execution ${execution.claim} does not see ${getNodeName(execution.holder)} sign in time.`,
     { ...execution, at: 'NotSigning' },
     { kind: 'trouble' },
   );
-  const node = world.nodes[indexOf(execution.holder)];
+  const node = world.nodes[getNodeIndex(execution.holder)];
   if (!node || !canSign(scope, node) || hasSent(execution, 'Settle')) return;
   send(
     execution,
-    settle(drivenBy(execution, world, execution.term), {
+    settle(getOwner(execution, world, execution.term), {
       attempt: attempt(`${execution.claim}/Settle/${execution.term}`),
     }),
     add,
@@ -361,13 +386,13 @@ const verify = (world: World, execution: Execution, scope: Scope, add: Add): voi
 
 export const isEnd = (at: Execution['at']): boolean => (ends as readonly string[]).includes(at);
 
-/** Step Functions goes on at the state that failed, with what it knew then. */
-const redriven = (execution: Execution): Execution => ({
+/** Step Functions resumes at the failed state, with the input that it had then. */
+const redrive = (execution: Execution): Execution => ({
   ...execution,
   at: execution.from,
   sent:
     execution.from === 'TakeTerm' && execution.plan
-      ? sentWith(execution, execution.plan)
+      ? addSent(execution, execution.plan)
       : execution.sent,
 });
 
@@ -375,11 +400,20 @@ const redriven = (execution: Execution): Execution => ({
 export const executionSteps = (world: World, scope: Scope): Step<World>[] => {
   const steps: Step<World>[] = [];
   for (const [index, execution] of world.executions.entries()) {
-    const add: Add = (say, after, { lease = world.lease, wrong = null, kind = 'itself' } = {}) => {
-      const executions = replaced(world.executions, index, after).map((one) =>
-        pruned(one, lease, scope),
+    const add: AddStep = (
+      description,
+      after,
+      { lease = world.lease, wrong: violation = null, kind = 'itself' } = {},
+    ) => {
+      const executions = replaceAt(world.executions, index, after).map((other) =>
+        pruneWrites(other, lease, scope),
       );
-      steps.push({ say: () => say, to: { ...world, lease, executions }, wrong, kind });
+      steps.push({
+        describe: () => description,
+        to: { ...world, lease, executions },
+        wrong: violation,
+        kind,
+      });
     };
     writeSteps(world, execution, scope, add);
     if (execution.at === 'Assess' || isEnd(execution.at)) {
@@ -389,7 +423,7 @@ export const executionSteps = (world: World, scope: Scope): Step<World>[] => {
     if (execution.at === 'ReleaseKey') releaseKey(world, execution, add);
     if (execution.at === 'Verify') verify(world, execution, scope, add);
     if (isEnd(execution.at) && execution.at !== 'Done') {
-      add(`Execution ${execution.claim} is redriven from ${execution.from}.`, redriven(execution), {
+      add(`Execution ${execution.claim} is redriven from ${execution.from}.`, redrive(execution), {
         kind: 'trouble',
       });
     }

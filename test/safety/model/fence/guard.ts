@@ -7,13 +7,13 @@ import {
   createHoldState,
 } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../../../core/safety/time.ts';
-import type { Kind, Step } from '../explorer.ts';
-import { replaced } from '../intern.ts';
+import type { StepKind, Step } from '../explorer.ts';
+import { replaceAt } from '../intern.ts';
 import {
-  blank,
+  blankGuard,
   daemonStopMs,
   nodeNames,
-  timed,
+  isTimed,
   timing,
   type Node,
   type Read,
@@ -22,8 +22,8 @@ import {
 } from './world.ts';
 
 /**
- * The guard as guard/guard.ts runs it, each of its steps by itself: between any two of them
- * everything else may happen.
+ * The guard of guard/guard.ts, split into single steps. Anything else may happen between any two of
+ * them.
  */
 
 const now = steadyMs(0);
@@ -43,27 +43,27 @@ export const canSign = (scope: Scope, node: Node): boolean => {
 };
 
 /**
- * True when nothing of it could sign, whatever it does next without reading the lease anew: what a
- * person who attests looks at.
+ * True if the node cannot sign without reading the lease again. This is what a truthful attester
+ * checks.
  */
 export const cannotSign = (node: Node): boolean =>
   !node.on || (!node.up && node.gate === null && !node.loose);
 
-/** The gate closes at once; a daemon is told to stop, which takes its time. */
-const closed = (scope: Scope, node: Node): Node =>
+/** The gate closes immediately. A daemon is sent a stop request, which takes time. */
+const closeGate = (scope: Scope, node: Node): Node =>
   scope.driver === 'daemon' && node.gate !== null
     ? { ...node, stopping: true, opening: null }
     : { ...node, gate: null, stopping: false, opening: null, loose: false };
 
-/** The process is gone, and what it knew. The daemon goes with its guard (BindsTo). */
-export const crashed = (node: Node): Node => ({
+/** The process and its memory are gone. The daemon stops with its guard (BindsTo). */
+export const crash = (node: Node): Node => ({
   ...node,
-  ...blank,
+  ...blankGuard,
   up: false,
   hold: createHoldState(node.hold.node, { relinquished: 0, highestTermSeen: 0 }),
 });
 
-export const started = (node: Node): Node => ({
+export const start = (node: Node): Node => ({
   ...node,
   up: true,
   hold: createHoldState(node.hold.node, {
@@ -72,7 +72,7 @@ export const started = (node: Node): Node => ({
   }),
 });
 
-const arrived = (scope: Scope, node: Node, read: Read): Node => {
+const applyRead = (scope: Scope, node: Node, read: Read): Node => {
   const { lease } = read;
   const step = onRead(node.hold, { sentMs: steadyMs(-read.ageMs), lease }, holdTiming(scope));
   const renewed = step.state.deadlineMs !== null && step.state.deadlineMs !== node.hold.deadlineMs;
@@ -81,34 +81,33 @@ const arrived = (scope: Scope, node: Node, read: Read): Node => {
     hold: step.state,
     slack: step.state.deadlineMs === null ? 0 : renewed ? read.slack : node.slack,
   };
-  if (step.action === 'close') next = closed(scope, next);
+  if (step.action === 'close') next = closeGate(scope, next);
   const { term } = step.state;
   const openable = lease.sealed?.node === node.hold.node && lease.sealed.term === lease.term;
   if (step.action === 'open' && term !== null) {
-    // A key that is not there cannot be opened: nothing is held, the next read tries again.
+    // Without a key for this node and term, it drops the term, and the next read tries again.
     next = openable
-      ? { ...next, opening: { term, declared: !timed(scope) } }
+      ? { ...next, opening: { term, declared: !isTimed(scope) } }
       : { ...next, hold: { ...next.hold, term: null, deadlineMs: null }, slack: 0 };
   }
   return step.relinquish === null ? next : { ...next, owed: step.relinquish };
 };
 
-const post = (node: Node, word: Partial<NodeReport>): Node => ({
+const sendReport = (node: Node, fields: Partial<NodeReport>): Node => ({
   ...node,
-  posted: { ...node.report, ...word, floor: node.hold.highestTermSeen, sequence: 0 },
+  posted: { ...node.report, ...fields, floor: node.hold.highestTermSeen, sequence: 0 },
 });
 
 /**
- * The write lands. Whatever else of this item was on its way has a sequence that is no longer the
- * next one.
+ * The write is stored. Any other write of this report in flight now has a stale sequence number.
  */
-const landed = (node: Node): Node =>
+const storeReport = (node: Node): Node =>
   node.posted ? { ...node, report: node.posted, posted: null } : node;
 
-const acknowledged = (node: Node): Node => {
+const acknowledgeReport = (node: Node): Node => {
   const { posted } = node;
-  if (!posted || !node.up) return landed(node);
-  const next = landed(node);
+  if (!posted || !node.up) return storeReport(node);
+  const next = storeReport(node);
   if (next.opening && posted.armedTerm === next.opening.term) {
     return { ...next, opening: { ...next.opening, declared: true } };
   }
@@ -118,7 +117,7 @@ const acknowledged = (node: Node): Node => {
   return next;
 };
 
-const activated = (scope: Scope, node: Node): Node => {
+const activate = (scope: Scope, node: Node): Node => {
   const { opening, hold } = node;
   if (!opening) return node;
   if (hold.term === opening.term && mayHold(scope, node)) {
@@ -134,85 +133,85 @@ const activated = (scope: Scope, node: Node): Node => {
 };
 
 /**
- * A read is sent and answered in one step: a longer way to the table only makes its deadline
- * earlier. A lost read is one that never arrives; the next one takes its place.
+ * A read is sent and served in one step, because a delay on the way to the table only makes its
+ * deadline earlier. A lost read is one whose response never arrives, and the next read replaces it.
  */
-type Add = (say: string, node: Node, kind?: Kind) => void;
+type AddStep = (description: string, node: Node, kind?: StepKind) => void;
 
-const answered = (world: World, scope: Scope): Read => ({
+const readLease = (world: World, scope: Scope): Read => ({
   ageMs: 0,
-  slack: timed(scope) ? 1 : 0,
+  slack: isTimed(scope) ? 1 : 0,
   lease: world.lease,
 });
 
-const readSteps = (world: World, index: number, scope: Scope, step: Add): void => {
+const readSteps = (world: World, index: number, scope: Scope, add: AddStep): void => {
   const node = world.nodes[index];
   if (!node?.on || !node.up || node.frozen) return;
   const name = nodeNames[index] ?? '';
-  step(
+  add(
     `${name} asks for the lease; the table answers: term ${world.lease.term}, ${world.lease.phase}.`,
     {
       ...node,
-      reads: [...node.reads, answered(world, scope)].slice(-scope.reads),
+      reads: [...node.reads, readLease(world, scope)].slice(-scope.reads),
     },
     'trouble',
   );
-  for (const [at, read] of node.reads.entries()) {
-    const without = { ...node, reads: node.reads.filter((_, other) => other !== at) };
-    const age = timed(scope) ? `, ${read.ageMs} ticks old` : '';
-    step(
+  for (const [readIndex, read] of node.reads.entries()) {
+    const without = { ...node, reads: node.reads.filter((_, other) => other !== readIndex) };
+    const age = isTimed(scope) ? `, ${read.ageMs} ticks old` : '';
+    add(
       `${name} takes in what it read: term ${read.lease.term}, ${read.lease.phase}${age}.`,
-      arrived(scope, without, read),
+      applyRead(scope, without, read),
     );
   }
 };
 
-const actSteps = (world: World, index: number, scope: Scope, step: Add): void => {
+const actionSteps = (world: World, index: number, scope: Scope, add: AddStep): void => {
   const node = world.nodes[index];
   if (!node) return;
   const name = nodeNames[index] ?? '';
-  const works = node.on && node.up && !node.frozen;
-  if (node.posted && works) {
-    step(`The item of ${name} is written, and it knows.`, acknowledged(node));
+  const isRunning = node.on && node.up && !node.frozen;
+  if (node.posted && isRunning) {
+    add(`The item of ${name} is written, and it knows.`, acknowledgeReport(node));
   }
   if (node.posted && !scope.calm) {
-    step(`The item of ${name} is written; it has not heard so.`, landed(node), 'trouble');
+    add(`The item of ${name} is written; it has not heard so.`, storeReport(node), 'trouble');
   }
-  if (!works) return;
+  if (!isRunning) return;
   if (node.hold.term !== null && !mayHold(scope, node)) {
-    step(
+    add(
       `The deadline of ${name} has passed: it closes.`,
-      closed(scope, { ...node, hold: onDeadline(node.hold, now).state, slack: 0 }),
+      closeGate(scope, { ...node, hold: onDeadline(node.hold, now).state, slack: 0 }),
     );
   }
   if (node.stopping) {
-    step(`The daemon of ${name} has stopped.`, { ...node, gate: null, stopping: false });
+    add(`The daemon of ${name} has stopped.`, { ...node, gate: null, stopping: false });
   }
   if (node.opening) {
     if (!node.opening.declared) {
-      step(
+      add(
         `${name} declares term ${node.opening.term}.`,
-        post(node, {
+        sendReport(node, {
           armedTerm: node.opening.term,
           armed: scope.armed,
           leaseMs: durationMs(timing.leaseMs),
         }),
       );
     } else if (!node.stopping) {
-      step(`${name} opens its gate in term ${node.opening.term}.`, activated(scope, node));
+      add(`${name} opens its gate in term ${node.opening.term}.`, activate(scope, node));
     }
   }
   const lies = scope.broken.includes('relinquished') && node.owed !== null;
   if (node.owed !== null && ((node.gate === null && node.opening === null) || lies)) {
-    step(
+    add(
       `${name} writes that it relinquishes term ${node.owed}.`,
-      post(lies ? { ...node, gate: node.owed, loose: true } : node, {
+      sendReport(lies ? { ...node, gate: node.owed, loose: true } : node, {
         relinquished: { term: node.owed, watermark: null },
       }),
     );
   }
   if (scope.broken.includes('lapsed-pause') && canSign(scope, node) && !node.loose) {
-    step(
+    add(
       `${name} checks that it may sign, and pauses before the signature leaves.`,
       { ...node, loose: true },
       'trouble',
@@ -220,16 +219,16 @@ const actSteps = (world: World, index: number, scope: Scope, step: Add): void =>
   }
 };
 
-/** The node has read the lease anew and taken it in; whatever it read before is lost. */
-export const polled = (world: World, index: number, scope: Scope): World => {
+/** The node reads the lease and applies it. Earlier reads in flight are lost. */
+export const poll = (world: World, index: number, scope: Scope): World => {
   const node = world.nodes[index];
   if (!node?.on || !node.up || node.frozen) return world;
   return {
     ...world,
-    nodes: replaced(
+    nodes: replaceAt(
       world.nodes,
       index,
-      arrived(scope, { ...node, reads: [] }, answered(world, scope)),
+      applyRead(scope, { ...node, reads: [] }, readLease(world, scope)),
     ),
   };
 };
@@ -238,15 +237,15 @@ export const polled = (world: World, index: number, scope: Scope): World => {
 export const guardSteps = (world: World, scope: Scope): Step<World>[] => {
   const steps: Step<World>[] = [];
   for (const index of world.nodes.keys()) {
-    const add: Add = (say, node, kind = 'itself') => {
+    const add: AddStep = (description, node, kind = 'itself') => {
       steps.push({
-        say: () => say,
-        to: { ...world, nodes: replaced(world.nodes, index, node) },
+        describe: () => description,
+        to: { ...world, nodes: replaceAt(world.nodes, index, node) },
         kind,
       });
     };
     readSteps(world, index, scope, add);
-    actSteps(world, index, scope, add);
+    actionSteps(world, index, scope, add);
   }
   return steps;
 };

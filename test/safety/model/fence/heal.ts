@@ -1,24 +1,21 @@
 import type { Step } from '../explorer.ts';
 import { evidenceSteps } from './evidence.ts';
 import { executionSteps, isEnd } from './execution.ts';
-import { faultSteps, ticked } from './faults.ts';
-import { canSign, guardSteps, polled } from './guard.ts';
-import { indexOf, lapsedMs, timed, type Scope, type World } from './world.ts';
+import { faultSteps, tick } from './faults.ts';
+import { canSign, guardSteps, poll } from './guard.ts';
+import { getNodeIndex, lapsedMs, isTimed, type Scope, type World } from './world.ts';
 
 /**
- * Liveness: from here on there is no more trouble. Machines are started, what is on its way
- * arrives, guards read the lease, and when nothing drives it any more an operator starts a
- * failover, as the named ends say. Then the lease must soon be held by one that signs.
+ * Liveness. From the given state on there are no more faults: machines start, messages arrive,
+ * guards read the lease, and an operator starts a failover if no execution is running. The lease
+ * must then soon be HELD by a node that signs.
  */
 
-/**
- * Steps that happen of themselves between two reads of a guard: more would mean that they go round
- * in circles.
- */
-const maxAtOnce = 60;
+/** The automatic steps between two reads of a guard. More would mean a livelock. */
+const maxStepsPerRound = 60;
 
-const settled = (world: World, scope: Scope): boolean => {
-  const holder = world.nodes[indexOf(world.lease.holder)];
+const isSettled = (world: World, scope: Scope): boolean => {
+  const holder = world.nodes[getNodeIndex(world.lease.holder)];
   const ended = world.executions.every(({ at }) => at === 'Assess' || isEnd(at));
   return ended && world.lease.phase === 'HELD' && holder !== undefined && canSign(scope, holder);
 };
@@ -30,46 +27,47 @@ const allSteps = (world: World, scope: Scope): Step<World>[] => [
   ...faultSteps(world, scope),
 ];
 
-const firstOf = (
+const takeFirstStep = (
   world: World,
   scope: Scope,
   kind: 'itself' | 'operator' | 'resort',
 ): World | null => allSteps(world, scope).find((step) => step.kind === kind)?.to ?? null;
 
-const round = (from: World, scope: Scope): World => {
+const runRound = (from: World, scope: Scope): World => {
   let world = from;
-  for (const index of world.nodes.keys()) world = polled(world, index, scope);
+  for (const index of world.nodes.keys()) world = poll(world, index, scope);
   let next: World | null = world;
-  for (let step = 0; step < maxAtOnce && next !== null; step += 1) {
+  for (let step = 0; step < maxStepsPerRound && next !== null; step += 1) {
     world = next;
-    next = firstOf(world, scope, 'itself');
+    next = takeFirstStep(world, scope, 'itself');
   }
-  if (timed(scope)) world = ticked(world, scope);
-  if (settled(world, scope)) return world;
+  if (isTimed(scope)) world = tick(world, scope);
+  if (isSettled(world, scope)) return world;
   const idle = world.executions.every(({ at }) => at === 'Assess' || isEnd(at));
-  return idle ? (firstOf(world, scope, 'operator') ?? world) : world;
+  return idle ? (takeFirstStep(world, scope, 'operator') ?? world) : world;
 };
 
 /**
- * Rounds without a change of the lease after which Fence gives up and reinstates the holder, which
- * is alive.
+ * After this many rounds without a change of the lease, Fence gives up and reinstates the live
+ * holder.
  */
-const patience = lapsedMs + 2;
+const maxStalledRounds = lapsedMs + 2;
 
 /**
- * How many rounds it takes until one node signs and the lease is held; null when that is more than
- * `within`.
+ * The number of rounds until the lease is HELD and its holder signs, or null if that takes more
+ * than `within`.
  */
-export const roundsToHeal = (from: World, bounds: Scope, within: number): number | null => {
-  // What is stuck takes more terms to mend: the bound of the search is no bound of the world.
+export const countRoundsToHeal = (from: World, bounds: Scope, within: number): number | null => {
+  // Recovery may need more terms. The search's bound does not apply to the real system.
   const scope: Scope = { ...bounds, terms: bounds.terms + 4 };
   let world = from;
-  let still = 0;
+  let stalledRounds = 0;
   for (let rounds = 0; rounds <= within; rounds += 1) {
-    if (settled(world, scope)) return rounds;
-    const next = round(world, scope);
-    still = next.lease === world.lease ? still + 1 : 0;
-    world = still > patience ? (firstOf(next, scope, 'resort') ?? next) : next;
+    if (isSettled(world, scope)) return rounds;
+    const next = runRound(world, scope);
+    stalledRounds = next.lease === world.lease ? stalledRounds + 1 : 0;
+    world =
+      stalledRounds > maxStalledRounds ? (takeFirstStep(next, scope, 'resort') ?? next) : next;
   }
   return null;
 };

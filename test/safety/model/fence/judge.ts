@@ -1,12 +1,12 @@
 import type { Lease, LeaseWrite, WriteOutcome } from '../../../../core/safety/lease.ts';
-import { nameOf, type Scope } from './world.ts';
+import { getNodeName, type Scope } from './world.ts';
 
 /**
- * What no write, and no reply to one, may ever do: judged by the plain meaning of the words, not by
+ * The invariants of every write and its response. This is an independent oracle: it does not use
  * the functions under test.
  */
 
-const wrongRelease = (before: Lease, after: Lease, scope: Scope): string | null => {
+const checkRelease = (before: Lease, after: Lease, scope: Scope): string | null => {
   if (before.holder === after.holder) return null;
   const { evidence } = before;
   if (before.phase !== 'FENCED' || !evidence) return `A key was released from ${before.phase}.`;
@@ -15,25 +15,23 @@ const wrongRelease = (before: Lease, after: Lease, scope: Scope): string | null 
     evidence.term !== before.term ||
     !scope.accepts.includes(evidence.kind)
   ) {
-    return `A key was released on evidence ${evidence.kind} about ${nameOf(evidence.node)} in term ${evidence.term}.`;
+    return `A key was released on evidence ${evidence.kind} about ${getNodeName(evidence.node)} in term ${evidence.term}.`;
   }
   return null;
 };
 
-/** What no write may ever do, whatever else happens. */
-export const wrongWrite = (
+export const checkWrite = (
   before: Lease,
   after: Lease,
   write: LeaseWrite,
   scope: Scope,
 ): string | null => {
-  const risen = after.term - before.term;
-  const rises = write.transition === 'TakeTerm' || write.transition === 'Reinstate';
-  if (risen !== (rises ? 1 : 0)) {
+  const termIncrease = after.term - before.term;
+  const raisesTerm = write.transition === 'TakeTerm' || write.transition === 'Reinstate';
+  if (termIncrease !== (raisesTerm ? 1 : 0)) {
     return `${write.transition} took the term from ${before.term} to ${after.term}.`;
   }
-  // The name of an execution tells the term and phase that it planned from, and that people
-  // approved.
+  // An execution's name contains the term and phase that it planned from, and that were approved.
   if (
     write.transition === 'TakeTerm' &&
     !after.claim.endsWith(`.t${before.term}.${before.phase}`)
@@ -43,11 +41,11 @@ export const wrongWrite = (
   if (after.version !== before.version + 1) {
     return `${write.transition} left the version at ${after.version}.`;
   }
-  return wrongRelease(before, after, scope);
+  return checkRelease(before, after, scope);
 };
 
-/** A reply must tell what became of this very write. */
-export const wrongReply = (
+/** A response must report the result of exactly this write. */
+export const checkResponse = (
   stored: Lease,
   write: LeaseWrite,
   outcome: WriteOutcome,

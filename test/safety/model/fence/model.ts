@@ -1,18 +1,21 @@
 import type { Lease, LeaseWrite } from '../../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import type { Model, Step } from '../explorer.ts';
-import { Codes, once } from '../intern.ts';
+import { Codes, memoize } from '../intern.ts';
 import { evidenceSteps } from './evidence.ts';
 import { executionSteps } from './execution.ts';
 import { faultSteps } from './faults.ts';
 import { canSign, guardSteps } from './guard.ts';
 import { newWorld, nodeNames, type Execution, type Node, type Scope, type World } from './world.ts';
 
-/** Fence and release: at most one node may sign, whatever stalls, is lost, comes late or twice. */
+/**
+ * Fence and release: at most one node may sign, even if anything stalls, is lost, or arrives late
+ * or twice.
+ */
 
-// What never changes, or is told by something else that is written, is left out: it cannot make two
-// states differ.
-const leaseText = once((lease: Lease): string =>
+// The encodings omit whatever is constant or implied by another field, because it cannot
+// distinguish two states.
+const encodeLease = memoize((lease: Lease): string =>
   [
     lease.term,
     lease.holder,
@@ -26,7 +29,7 @@ const leaseText = once((lease: Lease): string =>
   ].join(','),
 );
 
-const writeText = (write: LeaseWrite): string =>
+const encodeWrite = (write: LeaseWrite): string =>
   [
     write.attempt,
     write.expect.absent ? '' : write.expect.phases.join('/'),
@@ -35,32 +38,32 @@ const writeText = (write: LeaseWrite): string =>
     write.set.holder ?? '',
   ].join(',');
 
-// Templates and loops, not arrays and `join`: these run for every step, and took a third of the time.
-const reportText = ({ armedTerm, armed, leaseMs, relinquished, floor }: NodeReport): string =>
+// Templates and loops instead of arrays and `join`, which took a third of the run time.
+const encodeReport = ({ armedTerm, armed, leaseMs, relinquished, floor }: NodeReport): string =>
   `${armedTerm ?? 0},${armed},${leaseMs},${relinquished?.term ?? 0},${floor}`;
 
-const nodeText = (node: Node): string => {
+const encodeNode = (node: Node): string => {
   const { hold, opening, posted } = node;
   const flags = `${+node.on}${+node.frozen}${+node.up}${+node.stopping}${+node.switchedOff}${+node.loose}`;
   let text = `${hold.node};${flags};${hold.highestTermSeen};${hold.relinquished};${hold.term};${hold.deadlineMs}`;
   text += `;${node.slack};${node.gate};${node.owed};${opening ? `${opening.term}/${opening.declared}` : ''}`;
-  text += `;${reportText(node.report)};${posted ? reportText(posted) : ''};`;
-  for (const read of node.reads) text += `${read.ageMs}/${read.slack}/${leaseText(read.lease)}+`;
+  text += `;${encodeReport(node.report)};${posted ? encodeReport(posted) : ''};`;
+  for (const read of node.reads) text += `${read.ageMs}/${read.slack}/${encodeLease(read.lease)}+`;
   text += ';';
   for (const { lease, ran } of node.commands) text += `${lease.term}/${lease.claim}/${ran}+`;
   return text;
 };
 
-const executionText = (execution: Execution): string => {
+const encodeExecution = (execution: Execution): string => {
   const { claim, at, from, term, holder, waitedMs, haste, plan, sent, attested } = execution;
-  const writes = `${plan ? writeText(plan) : ''};${sent.map(writeText).sort().join('+')}`;
+  const writes = `${plan ? encodeWrite(plan) : ''};${sent.map(encodeWrite).sort().join('+')}`;
   return `${claim};${at};${from};${term};${holder};${waitedMs};${haste};${writes};${attested.join('+')}`;
 };
 
 export const fenceModel = (name: string, scope: Scope): Model<World> => {
-  const leases = new Codes<Lease>(leaseText);
-  const nodes = new Codes<Node>(nodeText);
-  const executions = new Codes<Execution>(executionText);
+  const leases = new Codes<Lease>(encodeLease);
+  const nodes = new Codes<Node>(encodeNode);
+  const executions = new Codes<Execution>(encodeExecution);
   return {
     name,
     initial: newWorld(scope),

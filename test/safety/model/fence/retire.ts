@@ -9,18 +9,18 @@ import {
 } from '../../../../core/safety/lease.ts';
 import { attempt, proof } from '../../../support/core.ts';
 import type { Model, Step } from '../explorer.ts';
-import { proofsOf } from './evidence.ts';
+import { listProofs } from './evidence.ts';
 import { canSign } from './guard.ts';
 import { fenceModel } from './model.ts';
-import { nameOf, newExecution, type Scope, type World } from './world.ts';
+import { getNodeName, newExecution, type Scope, type World } from './world.ts';
 
 /**
- * An operator ends the lease (cli/shared/end-lease.ts) beside running executions. The key may then leave
- * the stack, so nobody may sign, and only a new term may revive the lease.
+ * An operator ends the lease (cli/shared/end-lease.ts) while executions run. The key may then leave
+ * the stack, so no node may sign, and only a new term may revive the lease.
  */
 
 export interface RetireScope extends Scope {
-  /** The control: the operator records a proof that nobody has. */
+  /** The control: the operator records a proof that does not exist. */
   readonly skipsProof: boolean;
 }
 
@@ -32,17 +32,17 @@ interface RetireWorld {
 
 const planWrites = (world: World, scope: RetireScope): LeaseWrite[] => {
   const { lease } = world;
-  const by = { attempt: attempt(`${endClaim}/${lease.term}/${lease.phase}`) };
+  const options = { attempt: attempt(`${endClaim}/${lease.term}/${lease.phase}`) };
   if (isEnded(lease)) return [];
-  if (lease.phase === 'FENCED') return [end(lease, by)];
+  if (lease.phase === 'FENCED') return [end(lease, options)];
   if (lease.claim !== endClaim) {
-    const write = takeTerm(lease, { ...by, claim: endClaim, candidate: lease.holder });
+    const write = takeTerm(lease, { ...options, claim: endClaim, candidate: lease.holder });
     return lease.term < scope.terms ? [write] : [];
   }
   const proofs = scope.skipsProof
     ? [proof({ node: lease.holder, term: lease.term })]
-    : proofsOf(world, newExecution(), scope);
-  return proofs.map((evidence) => recordProof(lease, { ...by, evidence }));
+    : listProofs(world, newExecution(), scope);
+  return proofs.map((evidence) => recordProof(lease, { ...options, evidence }));
 };
 
 const operatorSteps = (
@@ -59,7 +59,7 @@ const operatorSteps = (
   const lease = result.outcome === 'done' ? result.lease : world.lease;
   return [
     {
-      say: () => `The operator's ${pending.transition} is ${result.outcome}.`,
+      describe: () => `The operator's ${pending.transition} is ${result.outcome}.`,
       to: { world: { ...world, lease }, pending: null },
     },
   ];
@@ -75,15 +75,17 @@ export const retireModel = (name: string, scope: RetireScope): Model<RetireWorld
         const { lease } = step.to;
         const isRevived =
           isEnded(state.world.lease) && !['FENCING', 'FENCED'].includes(lease.phase);
-        const wrong = isRevived ? `An ended lease became ${lease.phase}.` : (step.wrong ?? null);
-        return { ...step, to: { world: step.to, pending: state.pending }, wrong };
+        const violation = isRevived
+          ? `An ended lease became ${lease.phase}.`
+          : (step.wrong ?? null);
+        return { ...step, to: { world: step.to, pending: state.pending }, wrong: violation };
       }),
       ...operatorSteps(state, scope),
     ],
     wrong: ({ world }) => {
       const signer = world.nodes.find((node) => canSign(scope, node));
       return signer && isEnded(world.lease)
-        ? `The lease has ended, and ${nameOf(signer.hold.node)} can still sign.`
+        ? `The lease has ended, and ${getNodeName(signer.hold.node)} can still sign.`
         : failover.wrong(world);
     },
     encode: ({ world, pending }) =>

@@ -8,14 +8,14 @@ import { lapseMs } from '../../../../core/safety/timing.ts';
 import { amber, birch, cedar, makeLease, run, t } from '../../../support/core.ts';
 
 /**
- * The world of a failover in small: one lease, N nodes with their guards, M executions. Time is
- * counted in ticks, and every instant is kept relative to now, so that the same situation a minute
- * later is the same state.
+ * A small model of a failover: one lease, N nodes with their guards, and M executions. Time is
+ * counted in ticks, and every instant is relative to now, so that the same situation a minute later
+ * is the same state.
  */
 
 /**
- * What the evidence rests on (design, section 5). Each can be broken by itself: then two signers
- * must be found.
+ * The assumptions behind the kinds of evidence. Each can be broken separately, and the explorer
+ * must then find two signers.
  */
 export const assumptions = [
   'relinquished',
@@ -34,37 +34,38 @@ export interface Scope {
   readonly executions: 1 | 2;
   readonly terms: number;
   /**
-   * `signer`: the guard signs and asks the hold rule each time. `daemon`: it signs by itself until
-   * it is stopped.
+   * `signer`: the guard signs, and checks `maySign` each time. `daemon`: the validator signs on its
+   * own until it is stopped.
    */
   readonly driver: 'signer' | 'daemon';
   readonly accepts: readonly EvidenceKind[];
-  /** Whether the guards stop by themselves when they cannot read the lease. */
+  /** Whether the guards stop when they cannot read the lease. */
   readonly armed: boolean;
-  /** Reads of one guard that may be under way at once. */
+  /** How many reads of one guard may be in flight. */
   readonly reads: 1 | 2;
-  /** No reply is lost and no guard dies: what stalls and comes late still does. */
+  /** No response is lost and no guard crashes. Stalls and delays still happen. */
   readonly calm: boolean;
-  /** Executions also write what they should not by what stands in the lease. */
+  /** Executions also send writes that the current lease does not justify. */
   readonly blind: boolean;
   readonly broken: readonly Assumption[];
 }
 
 export const nodeNames = ['amber', 'birch', 'cedar'] as const;
 const nodeIds = [amber, birch, cedar] as const;
-export const idOf = (index: number): NodeId => nodeIds[index] ?? amber;
-export const indexOf = (id: NodeId): number => nodeIds.indexOf(id);
-export const nameOf = (id: NodeId): string => nodeNames[indexOf(id)] ?? id;
+export const getNodeId = (index: number): NodeId => nodeIds[index] ?? amber;
+export const getNodeIndex = (id: NodeId): number => nodeIds.indexOf(id);
+export const getNodeName = (id: NodeId): string => nodeNames[getNodeIndex(id)] ?? id;
 
 /**
- * Time matters only where something is measured by it: elsewhere a step that waits is a step that
- * has not been taken yet.
+ * Time is modelled only if something measures it. Otherwise a delay is just a step that has not
+ * been taken yet.
  */
-export const timed = (scope: Scope): boolean => scope.accepts.includes('lapsed');
+export const isTimed = (scope: Scope): boolean => scope.accepts.includes('lapsed');
 
 /**
- * Two ticks of lease. A slow guard may lose one of three; a fast function may count one of three
- * twice, so that four are counted when three have passed: lapsed after ⌈2 × 1.33 ÷ 0.67⌉ = 4.
+ * The lease lasts two ticks. A slow guard may miss one tick in three. A fast function may count one
+ * in three twice, and so count four when three have passed. The lease has lapsed after ⌈2 × 1.33 ÷
+ * 0.67⌉ = 4.
  */
 export const timing = {
   leaseMs: durationMs(2),
@@ -72,14 +73,14 @@ export const timing = {
   drift: 0.33,
   marginMs: durationMs(0),
 } as const;
-/** A daemon is given one tick to stop in. */
+/** A daemon has one tick to stop. */
 export const daemonStopMs = durationMs(1);
 export const lapsedMs: DurationMs = lapseMs(timing.leaseMs, timing);
 
-/** An answer of the table on its way to a guard. */
+/** A response from the table, in flight to a guard. */
 export interface Read {
   readonly ageMs: number;
-  /** Ticks that this node's clock may still lose within this read's window. */
+  /** The ticks that this node's clock may still miss within this read's window. */
   readonly slack: number;
   readonly lease: Lease;
 }
@@ -104,19 +105,19 @@ export interface Node {
   readonly slack: number;
   /** The term for which the gate is open (signer) or the daemon runs (daemon). */
   readonly gate: Term | null;
-  /** The daemon has been told to stop and has not stopped yet. */
+  /** The daemon has been sent a stop request, and has not stopped yet. */
   readonly stopping: boolean;
   readonly opening: Opening | null;
   readonly owed: Term | null;
   readonly reads: readonly Read[];
-  /** This node's own item in the table. */
+  /** This node's report in the table. */
   readonly report: NodeReport;
-  /** A write of it that is on its way. */
+  /** A write of the report that is in flight. */
   readonly posted: NodeReport | null;
   readonly commands: readonly Command[];
-  /** EC2 was told to power it off. */
+  /** EC2 has been sent a power-off request. */
   readonly switchedOff: boolean;
-  /** A signature can leave it whatever the rule says by now. Only with an assumption broken. */
+  /** A signature can leave regardless of `maySign`. Only with a broken assumption. */
   readonly loose: boolean;
 }
 
@@ -127,19 +128,19 @@ export interface Execution {
   readonly claim: ExecutionName;
   /** The write of TakeTerm as it was planned, for a redrive; null once the term is taken. */
   readonly plan: LeaseWrite | null;
-  /** What it does next, or the named end it came to. */
+  /** Its next state, or its final one. */
   readonly at: 'Assess' | 'TakeTerm' | 'Fence' | 'ReleaseKey' | 'Verify' | 'Reinstate' | End;
-  /** Where a redrive begins again. */
+  /** The state at which a redrive resumes. */
   readonly from: 'TakeTerm' | 'Fence' | 'ReleaseKey' | 'Verify';
   readonly term: Term | null;
   readonly holder: NodeId | null;
   /** Measured since TakeTerm was acknowledged. */
   readonly waitedMs: number;
-  /** Ticks that the clocks which measure it may still count twice. */
+  /** The ticks that the measuring clock may still count twice. */
   readonly haste: number;
   /** Writes that were sent and may still take effect, once, twice or never. */
   readonly sent: readonly LeaseWrite[];
-  /** Terms for which a person has attested that the node cannot sign. */
+  /** The terms for which an operator has attested that the node cannot sign. */
   readonly attested: readonly Term[];
 }
 
@@ -172,8 +173,8 @@ const newReport = (node: NodeId, leaseMs: number): NodeReport => ({
   diskFreeBytes: 1,
 });
 
-/** A guard that knows nothing yet, or that is gone with what it knew. */
-export const blank = {
+/** The state of a guard that has just started or has crashed. */
+export const blankGuard = {
   slack: 0,
   gate: null,
   stopping: false,
@@ -184,12 +185,12 @@ export const blank = {
 } as const satisfies Partial<Node>;
 
 export const newNode = (index: number): Node => ({
-  ...blank,
+  ...blankGuard,
   on: true,
   frozen: false,
   up: true,
-  hold: createHoldState(idOf(index), { relinquished: 0, highestTermSeen: 0 }),
-  report: newReport(idOf(index), timing.leaseMs),
+  hold: createHoldState(getNodeId(index), { relinquished: 0, highestTermSeen: 0 }),
+  report: newReport(getNodeId(index), timing.leaseMs),
   posted: null,
   commands: [],
   switchedOff: false,
