@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { explore, formatCounterexample, type Model } from './explorer.ts';
-import { countRoundsToHeal } from './fence/heal.ts';
+import { countRoundsToHeal } from './fence/liveness.ts';
 import { newWorld, type Scope as FenceScope } from './fence/world.ts';
 import { controls, healsWithin, quickScopes } from './scopes.ts';
 

@@ -4,7 +4,7 @@ import { askModel } from './ask/model.ts';
 import type { AskBreak, AskScope } from './ask/world.ts';
 import { cloneModel, type CloneScope } from './clone.ts';
 import type { Model } from './explorer.ts';
-import { countRoundsToHeal } from './fence/heal.ts';
+import { countRoundsToHeal } from './fence/liveness.ts';
 import { fenceModel } from './fence/model.ts';
 import { retireModel } from './fence/retire.ts';
 import type { Assumption, Scope as FenceScope, World } from './fence/world.ts';

@@ -19,7 +19,7 @@ import type { StepKind, Step } from '../explorer.ts';
 import { replaceAt } from '../intern.ts';
 import { listProofs } from './evidence.ts';
 import { canSign } from './guard.ts';
-import { checkResponse, checkWrite } from './judge.ts';
+import { checkResponse, checkWrite } from './invariants.ts';
 import {
   ends,
   getNodeId,
