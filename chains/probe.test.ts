@@ -238,7 +238,7 @@ describe('cometbft', () => {
       },
     ],
     [
-      'answering a height that is none',
+      'returning an invalid height',
       () => {
         world.head = Number.NaN;
       },

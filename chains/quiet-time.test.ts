@@ -6,9 +6,9 @@ const limits = { head: 100, within: 1_000, enough: 300 };
 
 describe('the best window', () => {
   test.each<[string, [number, number][], { start: number; end: number } | null]>([
-    ['is none of none', [], null],
+    ['is null without windows', [], null],
     [
-      'is none that is over, empty, or begins too late',
+      'is never one that is over, empty, or begins too late',
       [
         [0, 100],
         [200, 200],

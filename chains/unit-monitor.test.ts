@@ -9,12 +9,12 @@ const loops = 'keeps restarting';
 test.each<[string, (number | string)[], (string | null)[]]>([
   ['it runs, after old restarts', [7, 7], [null, null]],
   ['it was restarted once', [0, 1, 1], [null, null, null]],
-  ['it is active at each look, and restarted in between', [0, 1, 2], [null, null, loops]],
+  ['it is active at each poll, and restarted in between', [0, 1, 2], [null, null, loops]],
   ['it has stopped crashing', [0, 2, 2, 2, 2], [null, loops, loops, loops, null]],
   ['its restarts lie far apart', [0, 1, 1, 1, 2], [null, null, null, null, null]],
   ['a start by hand has reset the count', [9, 0, 2], [null, null, loops]],
   ['it is down', ['ActiveState=failed\nNRestarts=5'], ['is failed']],
-  ['systemd gives no answer', ['', 4], ['is unknown', null]],
+  ['systemd does not respond', ['', 4], ['is unknown', null]],
 ])('findDistress: %s', async (_, polls, expected) => {
   let properties = '';
   let nowMs = 0;
@@ -39,11 +39,11 @@ const runs = (restarts: number): string => unit('active', 'running', restarts);
 test.each<[string, (string | null)[], boolean[]]>([
   ['systemd has given up', [unit('failed', 'failed', 0), runs(0), null], [true, true, false]],
   ['it dies again', [waits(7), runs(8), waits(8)], [false, false, true]],
-  ['it dies faster than it is looked at', [runs(1), runs(3)], [false, true]],
+  ['it crashes faster than it is polled', [runs(1), runs(3)], [false, true]],
   ['it starts slowly', [waits(7), runs(8), runs(8)], [false, false, false]],
   ['it came back in between', [waits(0), null, waits(1)], [false, false, false]],
-  ['a person stopped it', [unit('inactive', 'dead', 0)], [false]],
-  ['systemd gives no answer', ['', waits(4), ''], [false, false, false]],
+  ['an operator stopped it', [unit('inactive', 'dead', 0)], [false]],
+  ['systemd does not respond', ['', waits(4), ''], [false, false, false]],
 ])('isDead: %s', async (_, polls, expected) => {
   let properties = '';
   const systemctl = { properties: async () => parseProperties(properties) };

@@ -262,7 +262,7 @@ describe('the parameter', () => {
     ['a short routing key', [{ ...pagerduty, routingKey: 'short' }]],
     ['an API key with a line end', [{ ...opsgenie, apiKey: `${apiKey}\n` }]],
     ['a token with a path', [{ ...telegram, token: `${botToken}/../x` }]],
-    ['a chat that is none', [{ ...telegram, chat: 'me' }]],
+    ['an invalid chat', [{ ...telegram, chat: 'me' }]],
     ['no secret', [{ ...webhook, secrets: [] }]],
     ['three secrets', [{ ...webhook, secrets: [hookSecret, oldHookSecret, hookSecret] }]],
     ['a secret without its prefix', [{ ...webhook, secrets: [hookSecret.slice(6)] }]],

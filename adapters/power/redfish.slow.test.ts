@@ -187,14 +187,14 @@ describe('a fence', () => {
       });
     });
     test.each<[string, () => void]>([
-      ['tells no power', () => (bmc.chassis = null)],
+      ['reports no power state', () => (bmc.chassis = null)],
       [
         'holds other systems too, and so has power of its own',
         () => (bmc.neighbours = ['/redfish/v1/Systems/2']),
       ],
       ['is not named', () => (bmc.system = { Links: {} })],
       [
-        'lies elsewhere',
+        'is on another host',
         () => (bmc.system = { Links: { Chassis: [{ '@odata.id': 'https://evil.example/' }] } }),
       ],
       ['is not there', () => bmc.instead.set(`GET ${chassisPath}`, { status: 404 })],
@@ -444,7 +444,7 @@ describe('a redirect', () => {
     ['another path', 308, '/redfish/v1/Sessions/'],
     ['the same path and a question', 307, `${sessions}/?to=1`],
     ['nowhere', 301, ''],
-    ['the same path with a slash, as an answer to read', 303, `${sessions}/`],
+    ['the same path with a slash, to be fetched with GET', 303, `${sessions}/`],
   ])('to %s never receives the password', async (_, status, location) => {
     bmc.instead.set(`POST ${sessions}`, { status, headers: { location } });
     const reported = await client().state(powerRequest(), never);

@@ -153,8 +153,8 @@ describe('the state is unknown', () => {
     ['of another validator', { validator: 'hub-2' }],
     ['of another term', { term: 1 }],
     ['of another question', { nonce: 'f'.repeat(32) }],
-    ['with a word of its own', { state: 'OFF' }],
-    ['that is a question', { type: 'fence.state' }],
+    ['with an unknown state', { state: 'OFF' }],
+    ['that is an echoed request', { type: 'fence.state' }],
     ['with more than it should have', { more: 1 }],
   ])('for a response %s', async (_, change) => {
     expect(await offWith((response) => ({ ...response, ...change }))).toMatchObject({

@@ -91,7 +91,7 @@ export const memberSigner = (of: {
       state: new StateFile(join(of.folder, 'watermark.json')),
       isOpen: () => true,
       claim: of.claim,
-      look: of.look,
+      readArbiter: of.look,
       clock: systemClock,
     },
   });

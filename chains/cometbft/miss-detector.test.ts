@@ -27,7 +27,7 @@ const detect = async (commits: string, step = 1): Promise<string> => {
 
 test.each([
   ['three misses are a doubt', 's--s----', '......!!'],
-  ['a validator that never signed is none', '-----', '.....'],
+  ['a validator that never signed misses nothing', '-----', '.....'],
   ['a doubt that passed raises the bar', 's---s-----', '...!.....!'],
   ['the bar falls after an hour', 's---sh---', '...!....!'],
   ['an error is no miss', 'seeee', '.....'],

@@ -90,10 +90,10 @@ describe('a starting watermark that two approvers lower', () => {
     expect(again.signs(vote())).toBe(true);
   });
   test.each<[string, typeof order | undefined]>([
-    ['without an order: a table that was put back has a lower floor too', undefined],
+    ['without an order, because a restored table also has a lower watermark', undefined],
     ['by the order of another term', { ...order, term: 3 }],
-    ['from another floor', { ...order, from: at(9, 0, 3) }],
-    ['to another floor than the one of the lease', { ...order, to: at(4, 0, 3) }],
+    ['from another watermark', { ...order, from: at(9, 0, 3) }],
+    ['to a watermark other than that of the lease', { ...order, to: at(4, 0, 3) }],
   ])('does not fall %s', async (_, given) => {
     const { open, signs } = signer();
     await open(2, high);

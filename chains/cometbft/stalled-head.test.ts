@@ -123,8 +123,8 @@ describe('a stalled head', () => {
       'sees too few votes of others: it may be cut off',
       { ...waits, prevotes: voterAddresses.slice(0, 1) },
     ],
-    ['does not tell the round', null],
-    ['tells a round of another height', { ...waits, height: 15 }],
+    ['does not report the round', null],
+    ['reports a round of another height', { ...waits, height: 15 }],
   ])('is only a halt if the vantage %s', async (_, round) => {
     const found = await probeAfterStall(30_000, round);
     expect(found.observation).toBe('halted');

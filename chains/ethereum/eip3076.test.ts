@@ -30,7 +30,7 @@ describe('blocks', () => {
     ['the same message', { slot: 4, signingRoot: one }, 4, one, 'repeat'],
     ['another one for the slot', { slot: 4, signingRoot: one }, 4, two, 'refuse'],
     [
-      'one for a slot of which nobody knows what was signed',
+      'one for a slot whose signed content is unknown',
       { slot: 4, signingRoot: null },
       4,
       one,
@@ -57,7 +57,7 @@ describe('votes', () => {
     ['a lower target', before, [4, 5, one], 'refuse'],
     ['a source above its target', before, [8, 7, one], 'refuse'],
     [
-      'one for a target of which nobody knows what was voted',
+      'one for a target whose signed vote is unknown',
       { ...before, signingRoot: null },
       [4, 6, one],
       'refuse',

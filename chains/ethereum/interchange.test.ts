@@ -108,7 +108,7 @@ describe('an export is read', () => {
       'data.0.signed_attestations.2',
     ],
     [
-      'a key that is none',
+      'an invalid key',
       withPart(({ data }) =>
         data.push({ pubkey: '0x12', signed_blocks: [], signed_attestations: [] }),
       ),
@@ -141,9 +141,9 @@ describe('the watermark from a client’s export after deletion', () => {
     ['empty', exportFor({}), 'says nothing whole'],
     ['of one key of two', exportFor({ [first]: floor }), `says nothing whole of ${second}`],
     [
-      'below the floor',
+      'below the starting watermark',
       exportFor({ [first]: floor, [second]: { ...floor, target: 1 } }),
-      'below the floor',
+      'below the starting watermark',
     ],
     ['null', 'null', 'has no valid content'],
   ])('fails if the export is %s', (_, text, message) => {

@@ -177,7 +177,7 @@ describe('a probe', () => {
       () => (ownValidator().num_produced_blocks = 1_000),
       'It says that 10354 of 9441 was done.',
     ],
-    ['with a count that is none', () => (ownValidator().num_produced_blocks = -1), 'ZodError'],
+    ['with an invalid count', () => (ownValidator().num_produced_blocks = -1), 'ZodError'],
     [
       'with a height as text',
       () => Object.assign(replies.status.sync_info, { latest_block_height: '5' }),
@@ -312,7 +312,7 @@ describe('the delay until a quiet window', () => {
       ],
       60_000,
     ],
-    ['nobody knows, without a window that is near', [[1_001, 5_000]], null],
+    ['is unknown without a nearby window', [[1_001, 5_000]], null],
   ])('%s', async (_, windows, expected) => {
     setWindows(...windows);
     expect(await getQuietDelay()).toBe(expected);

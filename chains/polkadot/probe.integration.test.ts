@@ -196,7 +196,7 @@ describe('a probe', () => {
     ['without peers', () => (world.replies.system_health.peers = 0), 'it has no peers'],
     ['with a broken line of parents', () => (world.broken = true), 'the parent of'],
     [
-      'with a digest that is none',
+      'with an invalid digest',
       () => (
         world.mine.add(real),
         (world.replies.chain_getHeader.digest.logs = ['0x0642414245fe'])
@@ -204,7 +204,7 @@ describe('a probe', () => {
       'Error',
     ],
     [
-      'with a height that is none',
+      'with an invalid height',
       () => (world.mine.add(real), (world.replies.chain_getHeader.number = '789629')),
       'ZodError',
     ],

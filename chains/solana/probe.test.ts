@@ -172,13 +172,13 @@ describe('a probe', () => {
       '-32005: Node is behind by 42 slots',
     ],
     [
-      'that says it is well in other words',
+      'with an unexpected health response',
       () => Object.assign(replies, { getHealth: 'fine' }),
       'ZodError',
     ],
-    ['with a slot that is none', () => (replies.getSlot = -1), 'ZodError'],
+    ['with an invalid slot', () => (replies.getSlot = -1), 'ZodError'],
     ['with a slot as text', () => Object.assign(replies, { getSlot: '148' }), 'ZodError'],
-    ['with a vote that is none', () => (account().lastVote = 1.5), 'ZodError'],
+    ['with an invalid vote', () => (account().lastVote = 1.5), 'ZodError'],
   ])('a vantage %s is unobservable', async (_, change, message) => {
     change();
     const { result } = await probe();

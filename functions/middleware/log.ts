@@ -1,7 +1,18 @@
 import { Logger } from '@aws-lambda-powertools/logger';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { createFailureLog, setFailureLog } from '../../adapters/os/failure-log.ts';
 import type { LogFailure } from '../../core/errors.ts';
 
 export const logger = new Logger();
+
+const adapterLog = createFailureLog(systemClock, (message) => {
+  logger.warn(message);
+});
+
+/** Sends the failures that chains and adapters survive to this function's log. */
+export const enableAdapterLog = (): void => {
+  setFailureLog(adapterLog);
+};
 
 const describe = (error: unknown): string =>
   error instanceof Error ? `${error.name}: ${error.message}` : String(error);

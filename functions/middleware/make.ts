@@ -32,7 +32,7 @@ import * as destinations from '../../adapters/alerts/index.ts';
 import * as runtime from '../../adapters/os/clock.ts';
 import type { Relay, Settings } from './deps.ts';
 import { readEnv } from './environment.ts';
-import { logFailure } from './log.ts';
+import { enableAdapterLog, logFailure } from './log.ts';
 import { createEmfRecorder, suppressZeros, type MetricsRecorder } from './metrics.ts';
 
 /**
@@ -95,6 +95,7 @@ export const power = (purpose: ReachPurpose): Power =>
     logFailure,
   });
 export const remotePower = (): RemoteSwitches => {
+  enableAdapterLog();
   const path = readEnv('BATON_POWER_PATH');
   const loopback = readEnv('BATON_RELAY_REACH') === 'loopback';
   const sightings = new PowerSightings(table());
@@ -153,11 +154,15 @@ export const slack = (): Slack =>
 export const slackThreads = (): SlackThreads =>
   new SlackThreads({ table: table(), randomHex: runtime.randomHex });
 export const stateMachine = (): string => readEnv('BATON_STATE_MACHINE');
-export const chains = (): everyChain.Chains => everyChain.chains;
+export const chains = (): everyChain.Chains => {
+  enableAdapterLog();
+  return everyChain.chains;
+};
 export const tableCheck = (): TableCheck => new TableCheck(table(), clock(), logFailure);
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {
+  enableAdapterLog();
   const name = readEnv('BATON_RELAY_PARAMETER');
   const reach = readEnv('BATON_RELAY_REACH');
   const fix = 'Put the parameter again as docs/alerts.md says.';

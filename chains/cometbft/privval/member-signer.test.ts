@@ -305,7 +305,7 @@ describe('during a claim', () => {
   test.each<[string, (signer: MemberSigner, open: { now: boolean }) => void]>([
     ['the key was taken away', (signer) => signer.unload()],
     [
-      'the key was taken away and given anew',
+      'the key was unloaded and loaded again',
       (signer) => (signer.unload(), signer.load(Buffer.from(seed))),
     ],
     ['the gate was closed', (_, open) => (open.now = false)],

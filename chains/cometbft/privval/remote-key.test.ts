@@ -145,7 +145,7 @@ describe('a failing key', () => {
 describe('while KMS is signing', () => {
   test.each<[string, (of: ReturnType<typeof setUp>) => void]>([
     ['the key was taken away', ({ signer }) => signer.unload()],
-    ['it was given anew', ({ signer, key }) => (signer.unload(), signer.load(key))],
+    ['the key was loaded again', ({ signer, key }) => (signer.unload(), signer.load(key))],
     ['the gate was closed', ({ open }) => (open.now = false)],
   ])('nothing is saved or claimed when %s', async (_, act) => {
     const of = setUp();

@@ -73,7 +73,7 @@ const signVotes = async (): Promise<void> => {
 test.each<[string, () => void, 'exact' | 'raised']>([
   ['nothing', () => undefined, 'exact'],
   ['the record of the keys', () => restore('signed.jsonl'), 'raised'],
-  ['the one mark', () => restore('watermark.json'), 'exact'],
+  ['the watermark', () => restore('watermark.json'), 'exact'],
   ['both files', () => restore('signed.jsonl', 'watermark.json'), 'raised'],
   [
     'all of it, over what is there,',

@@ -61,7 +61,7 @@ describe('the signer', () => {
     ['a vote that is surrounded', makeVoteRequest(1, 6), makeVoteRequest(2, 5)],
     ['a second block of a slot', makeBlockRequest(20), makeBlockRequest(20, '09')],
     ['a lower block', makeBlockRequest(20), makeBlockRequest(19)],
-    ['a vote at the floor', makeVoteRequest(1, 3), makeVoteRequest(1, 2)],
+    ['a vote at the starting watermark', makeVoteRequest(1, 3), makeVoteRequest(1, 2)],
   ])('refuses %s', async (_, earlier, later) => {
     const signer = await createLoadedSigner();
     expect(trySign(signer, earlier)).toBe(200);

@@ -1,5 +1,5 @@
 #!/bin/sh
-# `healthCommand` of an lnd node: how far its own bitcoind is, on active and standby alike (lnd itself is down on a standby).
+# `healthCommand` of an lnd node: the sync state of its bitcoind, on both holder and standby (lnd itself is down on a standby).
 set -eu
 info=$(bitcoin-cli getblockchaininfo)
 printf '%s' "$info" | jq -ec '{synced: (.initialblockdownload | not), height: .blocks}'

@@ -1,7 +1,7 @@
 #!/bin/sh
-# The state check of an lnd node (`stateCheckCommand`): exits 0 only where a second lnd on the same channels cannot lose funds.
+# The state check of an lnd node (`stateCheckCommand`): exits 0 only if a second lnd on the same channels cannot lose funds.
 # usage: lnd-state-check.sh GUARD_FILE LND_CONF [UNIT [ETCD_CLUSTER_ID]]
-# Needs jq, systemctl, etcdctl, and psql where the state is in postgres. Reads only. Answers within the stop time of the guard, or is killed: no answer is no.
+# Needs jq, systemctl, etcdctl, and psql if the state is in postgres. It only reads. If it outlasts the guard's stop time, it is killed and counts as failed.
 set -eu
 
 refuse() {
@@ -20,7 +20,7 @@ option() {
 }
 is_on() { [ "$(option "$1")" = true ] || [ "$(option "$1")" = 1 ]; }
 
-# What moves is the wallet's password; the state stays in a store that all nodes share. Two signers at once are never right here.
+# Only the wallet's password moves; the state stays in a store that all nodes share. Two concurrent signers are never safe here.
 kind=$(jq -er '.chain.kind' "$guard") || refuse "$guard names no chain"
 [ "$kind" = systemd ] || refuse "chain.kind is $kind: expected systemd"
 custody=$(jq -r '.custody // "release"' "$guard")
@@ -29,7 +29,7 @@ key_dir=$(jq -er '.paths.keyDir' "$guard") || refuse "$guard names no folder of 
 password=$(option wallet-unlock-password-file)
 [ "$password" = "$key_dir/key" ] || refuse "wallet-unlock-password-file is ${password:-not set}: expected $key_dir/key, or a node unlocks its wallet without the guard"
 
-# What is typed in the unit wins over lnd.conf.
+# Options in the unit override lnd.conf.
 started=$(systemctl show -p ExecStart "$unit") || refuse "systemd does not tell of $unit"
 case $started in
   *--db.* | *--cluster.* | *--wallet-unlock* | *--noseedbackup*) refuse "$unit passes options of db, cluster or wallet: write them into $conf" ;;
@@ -48,7 +48,7 @@ left=$(find "${lnd_dir:-$(dirname "$conf")}" \( -name channel.db -o -name channe
 
 is_on cluster.enable-leader-election || refuse 'cluster.enable-leader-election is not set: lnd itself must refuse to be the second one'
 
-# lnd elects by etcd only, wherever its state is.
+# lnd elects its leader only through etcd, wherever its state is.
 host=$(option db.etcd.host)
 [ -n "$host" ] || refuse 'db.etcd.host is not set: lnd elects its leader in etcd'
 if is_on db.etcd.disabletls; then

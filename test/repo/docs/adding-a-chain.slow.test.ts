@@ -92,7 +92,7 @@ test('it can be configured, probed, activated and demoted with no other change',
     guard: 'tally',
     opened: true,
     closed: { kind: 'slot', slot: 12 },
-    refused: 'it still counts',
+    refused: 'the daemon is still counting',
   });
 });
 
