@@ -24,7 +24,7 @@ const selectParts = (args: readonly string[]): readonly CiPart[] => {
 
 const run = async (parts: readonly CiPart[]): Promise<number> => {
   const npmMs = Number(process.env['BATON_CI_NPM_SECONDS'] ?? 0) * 1_000;
-  const startMs = systemClock.steadyMs() - npmMs;
+  const startMs = systemClock.monotonicMs() - npmMs;
   const interrupt = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupt.abort());
   const options = {
@@ -50,7 +50,10 @@ const run = async (parts: readonly CiPart[]): Promise<number> => {
     process.stderr.write('Interrupted.\n');
     return 130;
   }
-  const { ok, lines } = summarize(finished, { npmMs, totalMs: systemClock.steadyMs() - startMs });
+  const { ok, lines } = summarize(finished, {
+    npmMs,
+    totalMs: systemClock.monotonicMs() - startMs,
+  });
   print(lines.join('\n'));
   return ok ? 0 : 1;
 };

@@ -42,9 +42,9 @@ export const runParts = async (
   mkdirSync(logFolder, { recursive: true });
   const finish = async (part: string, job: CiJob, index: number): Promise<FinishedJob> => {
     const path = join(logFolder, `${part}-${index + 1}`);
-    const startMs = systemClock.steadyMs();
+    const startMs = systemClock.monotonicMs();
     const result = await runJob(job, { path, timeoutSeconds, signal });
-    const endMs = systemClock.steadyMs();
+    const endMs = systemClock.monotonicMs();
     const status = result.failed === 0 ? 'ok' : 'FAILED';
     print(`== ${part}: ${job.command}: ${status}, ${formatTime(endMs - startMs)}`);
     const lines = result.output.trimEnd().split('\n');

@@ -101,9 +101,9 @@ const timed = (act: () => unknown): number => {
   act();
   return median(
     Array.from({ length: runs }, () => {
-      const startedMs = systemClock.steadyMs();
+      const startedMs = systemClock.monotonicMs();
       act();
-      return systemClock.steadyMs() - startedMs;
+      return systemClock.monotonicMs() - startedMs;
     }),
   );
 };

@@ -24,10 +24,10 @@ import { names, nodeUnit, startWorld, type World } from './gate/world.ts';
  */
 
 const clock = systemClock;
-const startedMs = clock.steadyMs();
+const startedMs = clock.monotonicMs();
 const tell = (line: string): void => {
   process.stderr.write(
-    `${(elapsedMs(startedMs, clock.steadyMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
+    `${(elapsedMs(startedMs, clock.monotonicMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
   );
 };
 
@@ -54,7 +54,7 @@ const storyOf = ({ recorder }: World, height: number): string[] => {
   const asked = recorder.answers
     .filter((one) => one.height === height)
     .toSorted((a, b) => a.atMs - b.atMs);
-  const first = asked[0]?.atMs ?? clock.steadyMs();
+  const first = asked[0]?.atMs ?? clock.monotonicMs();
   return [
     `missed ${height}:`,
     ...asked.map(({ name, duty, atMs, tookMs, signature, reason }) => {
@@ -210,7 +210,7 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
               (world.signatures() - signedBefore) / Math.max(1, to - from),
             ),
           }),
-      seconds: Math.round(elapsedMs(startedMs, clock.steadyMs()) / 1_000),
+      seconds: Math.round(elapsedMs(startedMs, clock.monotonicMs()) / 1_000),
       rows: rows.map(({ spared: _, ...row }) => row),
     };
     process.stdout.write(`${table(rows)}\n${JSON.stringify(figures)}\n`);
@@ -262,7 +262,7 @@ const control = async (): Promise<boolean> => {
       },
       control: { timeoutMs: controlMs, fired: (count) => count > 0 },
     });
-    const seconds = Math.round(elapsedMs(faultMs, clock.steadyMs()) / 1_000);
+    const seconds = Math.round(elapsedMs(faultMs, clock.monotonicMs()) / 1_000);
     process.stdout.write(
       `${JSON.stringify({ bench: 'gate-chain-control', signers: net.own.length, evidence, head: await net.head(), seconds })}\n`,
     );

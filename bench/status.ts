@@ -58,13 +58,13 @@ const medianMs = async (count: number): Promise<number> => {
   for (let run = 0; run < runs; run += 1) {
     items = makeLargeFleet(count, clock.epochMs());
     Object.assign(counts, { calls: 0, keys: 0 });
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [join(root, 'cli', 'bin.js'), 'status'],
       { env },
     );
-    times.push(clock.steadyMs() - startedMs);
+    times.push(clock.monotonicMs() - startedMs);
     if (!stdout.startsWith(count === 1 ? 'hub-1 is down' : `12 of ${count}`)) {
       throw new Error(stdout);
     }

@@ -2,7 +2,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { logFailure, logUnlessMissing } from '../adapters/os/failure-log.ts';
-import { addMs, durationMs, steadyMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import {
+  addMs,
+  durationMs,
+  monotonicMs,
+  type Clock,
+  type MonotonicMs,
+} from '../core/safety/time.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import type { Disk } from './watermark-file.ts';
 
@@ -24,11 +30,11 @@ export const clearArbiterVersions = (stateDir: string, disk: Pick<Disk, 'rmSync'
 
 export class ArbiterVersions {
   readonly #file: string;
-  readonly #clock: Pick<Clock, 'steadyMs'>;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   #loaded: Map<string, number> | undefined;
-  #nextSaveMs: SteadyMs = steadyMs(0);
+  #nextSaveMs: MonotonicMs = monotonicMs(0);
 
-  constructor(options: { readonly stateDir: string; readonly clock: Pick<Clock, 'steadyMs'> }) {
+  constructor(options: { readonly stateDir: string; readonly clock: Pick<Clock, 'monotonicMs'> }) {
     this.#file = versionsPath(options.stateDir);
     this.#clock = options.clock;
   }
@@ -70,7 +76,7 @@ export class ArbiterVersions {
   }
 
   #save(): void {
-    const nowMs = this.#clock.steadyMs();
+    const nowMs = this.#clock.monotonicMs();
     if (nowMs < this.#nextSaveMs) return;
     this.#nextSaveMs = addMs(nowMs, saveIntervalMs);
     const text = JSON.stringify(Object.fromEntries(this.#versions));

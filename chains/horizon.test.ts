@@ -1,12 +1,12 @@
 import { expect, test, vi } from 'vitest';
-import { steadyMs } from '../core/safety/time.ts';
+import { monotonicMs } from '../core/safety/time.ts';
 import { Horizon, type HorizonOptions } from './horizon.ts';
 
 const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
   const node = { head, nowMs: 0 };
   const readHead = vi.fn(async () => node.head ?? Promise.reject(new Error('down')));
   const clock = {
-    steadyMs: () => steadyMs(node.nowMs),
+    steadyMs: () => monotonicMs(node.nowMs),
     timeout: () => new AbortController().signal,
   };
   const horizon = new Horizon({

@@ -1,5 +1,5 @@
 import { logAndReturn } from '../adapters/os/failure-log.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 
 /**
  * Limits how far ahead of the head a signer signs. A watermark never falls, so one duty from the
@@ -10,7 +10,7 @@ import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety
 const readTimeoutMs = durationMs(1_000);
 
 export interface HorizonOptions {
-  readonly clock: Pick<Clock, 'steadyMs' | 'timeout'>;
+  readonly clock: Pick<Clock, 'monotonicMs' | 'timeout'>;
   /** How many heights or slots a duty may be above the head. */
   readonly slack: number;
   /** The shortest block time of any network of this kind. */
@@ -26,12 +26,12 @@ export interface HorizonOptions {
 export class Horizon {
   readonly #options: HorizonOptions;
   #head: number | null = null;
-  #sinceMs: SteadyMs;
+  #sinceMs: MonotonicMs;
   #pendingRead: Promise<void> | null = null;
 
   constructor(options: HorizonOptions) {
     this.#options = options;
-    this.#sinceMs = options.clock.steadyMs();
+    this.#sinceMs = options.clock.monotonicMs();
   }
 
   recordHead(head: number | null): void {
@@ -40,7 +40,7 @@ export class Horizon {
     // A resyncing beacon node reports an old head, while the client may be using another node.
     if (passesWithoutBlocks && this.#head !== null && head <= this.#head) return;
     this.#head = head;
-    this.#sinceMs = clock.steadyMs();
+    this.#sinceMs = clock.monotonicMs();
   }
 
   /**
@@ -60,7 +60,7 @@ export class Horizon {
 
   #limit(): number {
     const { clock, slack, minBlockMs } = this.#options;
-    return (this.#head ?? 0) + slack + elapsedMs(this.#sinceMs, clock.steadyMs()) / minBlockMs;
+    return (this.#head ?? 0) + slack + elapsedMs(this.#sinceMs, clock.monotonicMs()) / minBlockMs;
   }
 
   async #refreshHead(): Promise<void> {

@@ -5,7 +5,7 @@ import {
   elapsedMs,
   type Clock,
   type DurationMs,
-  type SteadyMs,
+  type MonotonicMs,
 } from '../core/safety/time.ts';
 import { runCommand } from '../adapters/os/commands.ts';
 import type { Activation, DriverOptions } from './driver.ts';
@@ -115,7 +115,7 @@ export const ensureStopped = async ({
 }: Pick<NodeDeps, 'unit' | 'stopMs' | 'clock'> & {
   readonly units: Pick<Units, 'stop' | 'kill' | 'isDown'>;
 }): Promise<void> => {
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   if (await units.isDown(unit)) return;
   await Promise.race([units.stop(unit), clock.sleep(durationMs(stopMs / 2))]);
   if (!(await units.isDown(unit))) {
@@ -125,9 +125,9 @@ export const ensureStopped = async ({
   }
   while (
     !(await units.isDown(unit)) &&
-    elapsedMs(startedMs, clock.steadyMs()) < stopMs * stopOverrunFactor
+    elapsedMs(startedMs, clock.monotonicMs()) < stopMs * stopOverrunFactor
   ) {
-    if (elapsedMs(startedMs, clock.steadyMs()) > stopMs) await units.kill(unit);
+    if (elapsedMs(startedMs, clock.monotonicMs()) > stopMs) await units.kill(unit);
     await clock.sleep(pollMs);
   }
   if (!(await units.isDown(unit))) throw new Error(`${unit} does not stop`);
@@ -257,11 +257,11 @@ const maxWaitMs = 30_000;
  */
 export class StartupDelay {
   readonly #clock: Clock;
-  readonly #endMs: SteadyMs;
+  readonly #endMs: MonotonicMs;
 
   constructor(clock: Clock, lengthMs: DurationMs) {
     this.#clock = clock;
-    this.#endMs = addMs(clock.steadyMs(), lengthMs);
+    this.#endMs = addMs(clock.monotonicMs(), lengthMs);
   }
 
   /**
@@ -270,7 +270,7 @@ export class StartupDelay {
    */
   async wait(isClosing: () => boolean, signal: AbortSignal): Promise<void> {
     const clock = this.#clock;
-    const leftMs = (): number => this.#endMs - clock.steadyMs();
+    const leftMs = (): number => this.#endMs - clock.monotonicMs();
     const ended = await pollUntil({ clock, timeoutMs: maxWaitMs, signal }, async () => {
       if (isClosing()) throw new Error('closed before it was started');
       return leftMs() <= 0;
@@ -288,10 +288,10 @@ export const pollUntil = async (
   options: { clock: Clock; timeoutMs: number; signal: AbortSignal; intervalMs?: DurationMs },
   condition: () => Promise<boolean>,
 ): Promise<boolean> => {
-  const startedMs = options.clock.steadyMs();
+  const startedMs = options.clock.monotonicMs();
   while (!options.signal.aborted) {
     if (await condition()) return true;
-    if (elapsedMs(startedMs, options.clock.steadyMs()) >= options.timeoutMs) return false;
+    if (elapsedMs(startedMs, options.clock.monotonicMs()) >= options.timeoutMs) return false;
     await options.clock.sleep(options.intervalMs ?? pollMs, options.signal).catch(() => undefined);
   }
   return false;

@@ -3,7 +3,7 @@ import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
-import { configOf } from '../test/support/core.ts';
+import { makeConfig } from '../test/support/core.ts';
 import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
 import type { PreviousProbe, ProbeReading } from './probe.ts';
@@ -80,7 +80,7 @@ beforeAll(async () => {
       .end(JSON.stringify(reply(pathname, searchParams)));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  config = configOf((one) => {
+  config = makeConfig((one) => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     one['vantages'] = [
       { name: 'east', url },

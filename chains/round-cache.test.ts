@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
-import { configOf } from '../test/support/core.ts';
+import { makeConfig } from '../test/support/core.ts';
 import { toAddress } from './cometbft/probe.ts';
 import { chains, RoundCache } from './index.ts';
 
@@ -53,7 +53,7 @@ beforeEach(() => {
 });
 
 const validatorWith = (key: string | undefined, chainId = 'hub') =>
-  configOf((one) => {
+  makeConfig((one) => {
     one['chain'] = { kind: 'cometbft', chainId, publicKey: key };
     one['vantages'] = [
       { name: 'east', url: urls[0] },
@@ -124,7 +124,7 @@ test('a hanging endpoint does not delay another', async () => {
   );
   await once(hole, 'listening');
   const url = `http://127.0.0.1:${(hole.address() as { port: number }).port}`;
-  const stuck = configOf((one) => {
+  const stuck = makeConfig((one) => {
     one['chain'] = {
       kind: 'systemd',
       headPath: '/h',

@@ -5,7 +5,7 @@ import { durationMs } from '../core/safety/time.ts';
 import type { Baselines, SigningCheck } from '../core/watch/still-signing.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
-import { configOf } from '../test/support/core.ts';
+import { makeConfig } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
@@ -76,12 +76,12 @@ const probeStates = async (
 describe('a validator that signs each block', () => {
   test('counts as signing until three blocks lack its signature', async () => {
     expect(
-      await probeStates(configOf(), 6, [{}, { head: 11 }, { head: 12 }, { head: 13 }]),
+      await probeStates(makeConfig(), 6, [{}, { head: 11 }, { head: 12 }, { head: 13 }]),
     ).toEqual(['signs', 'open', 'open', 'stopped']);
   });
   test('is never cleared while it keeps signing', async () => {
     const heads = [10, 12, 15, 40, 41].map((head) => ({ head, until: head - 1 }));
-    expect(await probeStates(configOf(), 6, heads)).toEqual([
+    expect(await probeStates(makeConfig(), 6, heads)).toEqual([
       'signs',
       'signs',
       'signs',
@@ -90,14 +90,12 @@ describe('a validator that signs each block', () => {
     ]);
   });
   test('is not considered stopped after two missed blocks', async () => {
-    expect(await probeStates(configOf(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual([
-      'signs',
-      'open',
-      'signs',
-    ]);
+    expect(await probeStates(makeConfig(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual(
+      ['signs', 'open', 'signs'],
+    );
   });
   test('is never cleared while the chain is stalled', async () => {
-    expect(await probeStates(configOf(), 31, [{}, {}, {}])).toEqual(['signs', 'signs', 'still']);
+    expect(await probeStates(makeConfig(), 31, [{}, {}, {}])).toEqual(['signs', 'signs', 'still']);
   });
 });
 
@@ -110,7 +108,7 @@ describe('a daemon that only publishes its progress', () => {
     headPointer: '/height',
   };
   test('must be silent for as long as Watch takes to call it failing', async () => {
-    const config = configOf((one) => void (one['chain'] = chain));
+    const config = makeConfig((one) => void (one['chain'] = chain));
     const slow = [
       {},
       { head: 20 },

@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { makeBeaconState, serveBeacon } from '../test/support/beacon.ts';
-import { configOf } from '../test/support/core.ts';
+import { makeConfig } from '../test/support/core.ts';
 import { chainRoot, publicKeys } from '../test/support/ethereum.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { chains } from './index.ts';
@@ -21,7 +21,7 @@ let config: ValidatorConfig;
 beforeAll(async () => {
   const served = await serveBeacon(world);
   close = served.close;
-  config = configOf((one) => {
+  config = makeConfig((one) => {
     one['chain'] = {
       kind: 'ethereum',
       mode: 'signer',
@@ -80,7 +80,7 @@ describe('a vote once per epoch', () => {
 
 describe('the required silence', () => {
   test('is three blocks if every block is signed, or else the time that Watch takes to call it failing', () => {
-    expect(getRequiredSilence(configOf())).toEqual({ blocks: 3, ms: 0 });
+    expect(getRequiredSilence(makeConfig())).toEqual({ blocks: 3, ms: 0 });
     expect(getRequiredSilence(config)).toEqual({ blocks: 1, ms: 0 });
     const paths = {
       progressPath: '/own',
@@ -89,7 +89,7 @@ describe('the required silence', () => {
       headPointer: '/height',
     };
     expect(
-      getRequiredSilence(configOf((one) => void (one['chain'] = { kind: 'systemd', ...paths }))),
+      getRequiredSilence(makeConfig((one) => void (one['chain'] = { kind: 'systemd', ...paths }))),
     ).toEqual({ blocks: 1, ms: 15_000 });
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { steadyMs } from '../core/safety/time.ts';
+import { monotonicMs } from '../core/safety/time.ts';
 import { parseProperties } from '../adapters/os/commands.ts';
 import { UnitMonitor } from './unit-monitor.ts';
 
@@ -19,7 +19,9 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   let properties = '';
   let nowMs = 0;
   const systemctl = { properties: async () => parseProperties(properties) };
-  const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(nowMs) });
+  const monitor = new UnitMonitor(systemctl, 'a.service', {
+    monotonicMs: () => monotonicMs(nowMs),
+  });
   const found = [];
   for (const poll of polls) {
     properties = typeof poll === 'string' ? poll : `ActiveState=active\nNRestarts=${poll}`;
@@ -47,7 +49,7 @@ test.each<[string, (string | null)[], boolean[]]>([
 ])('isDead: %s', async (_, polls, expected) => {
   let properties = '';
   const systemctl = { properties: async () => parseProperties(properties) };
-  const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(0) });
+  const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
   const found = [];
   for (const poll of polls) {
     properties = poll ?? '';

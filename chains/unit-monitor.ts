@@ -1,6 +1,6 @@
 import type { Systemctl } from '../adapters/os/commands.ts';
 import type { Distress } from '../core/guard/distress.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 
 const windowMs = 15_000;
 const minCrashes = 2;
@@ -16,15 +16,15 @@ interface UnitStatus {
 export class UnitMonitor {
   readonly #systemctl: Pick<Systemctl, 'properties'>;
   readonly #unit: string;
-  readonly #clock: Pick<Clock, 'steadyMs'>;
-  #samples: readonly { readonly atMs: SteadyMs; readonly restarts: number }[] = [];
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  #samples: readonly { readonly atMs: MonotonicMs; readonly restarts: number }[] = [];
   #restartsWhenLost: number | null = null;
   #isDead = false;
 
   constructor(
     systemctl: Pick<Systemctl, 'properties'>,
     unit: string,
-    clock: Pick<Clock, 'steadyMs'>,
+    clock: Pick<Clock, 'monotonicMs'>,
   ) {
     this.#systemctl = systemctl;
     this.#unit = unit;
@@ -47,7 +47,7 @@ export class UnitMonitor {
    */
   async findDistress(): Promise<Distress | null> {
     const { state, restarts } = await this.#read();
-    const nowMs = this.#clock.steadyMs();
+    const nowMs = this.#clock.monotonicMs();
     const recent = this.#samples.filter(({ atMs }) => elapsedMs(atMs, nowMs) <= windowMs);
     this.#samples = [...recent, { atMs: nowMs, restarts }];
 

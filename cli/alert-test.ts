@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { AlertTest } from '../adapters/aws/alert-test.ts';
 import { parseWith } from '../core/parse.ts';
-import { durationMs, utcOf } from '../core/safety/time.ts';
+import { durationMs, formatUtc } from '../core/safety/time.ts';
 import type { Context } from './shared/context.ts';
 import { exitCodes } from './shared/exit-codes.ts';
 import type { CommandResult } from './shared/output.ts';
@@ -71,13 +71,13 @@ const showStatus = async (context: Context): Promise<CommandResult<'alert-test'>
   const acknowledgement = acknowledged?.code === code ? acknowledged : undefined;
   return {
     lines: [
-      `The newest alert test was sent at ${utcOf(sentAtMs)} by ${by}.`,
+      `The newest alert test was sent at ${formatUtc(sentAtMs)} by ${by}.`,
       acknowledgement
-        ? `It was acknowledged at ${utcOf(acknowledgement.atMs)} by ${acknowledgement.by}.`
+        ? `It was acknowledged at ${formatUtc(acknowledgement.atMs)} by ${acknowledgement.by}.`
         : 'Nobody has acknowledged it.',
       ...(acknowledged && !acknowledgement
         ? [
-            `The last one that was acknowledged: at ${utcOf(acknowledged.atMs)} by ${acknowledged.by}.`,
+            `The last one that was acknowledged: at ${formatUtc(acknowledged.atMs)} by ${acknowledged.by}.`,
           ]
         : []),
       ...(relays ? formatRelayResults(relays) : ['  No relay has reported on it.']),

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { hashJson } from '../core/canonical.ts';
 import { BatonError } from '../core/errors.ts';
 import type { DecisionResponse, DecisionRequest } from '../core/approvals/answer.ts';
-import { configOf, recordOf, run, v } from '../test/support/core.ts';
+import { makeConfig, makeApproval, run, v } from '../test/support/core.ts';
 import { contextFromEnvironment, type Context } from './shared/context.ts';
 import { createOutput } from './shared/output.ts';
 import { submitDecision, type DecisionOptions } from './approve.ts';
@@ -23,18 +23,18 @@ const setUp = (
     reply?: Partial<DecisionResponse>;
     failure?: Error;
     typed?: string;
-    waiting?: ReturnType<typeof recordOf> | null;
+    waiting?: ReturnType<typeof makeApproval> | null;
   } = {},
 ) => {
   const sent: DecisionRequest[] = [];
   const observed = { waiting: 0, shown: [] as string[] };
-  const config = configOf();
+  const config = makeConfig();
   const context = {
     records: { readConfig: async () => ({ config, hash: hashJson(config) }) },
     approvals: {
       waiting: async () => {
         observed.waiting += 1;
-        return of.waiting === null ? undefined : (of.waiting ?? recordOf());
+        return of.waiting === null ? undefined : (of.waiting ?? makeApproval());
       },
     },
     ask: async () => of.typed ?? null,
@@ -86,14 +86,16 @@ describe('a decision', () => {
     },
   );
   test('without --plan applies only to the pending plan, which is shown', async () => {
-    const { context, sent, observed } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
+    const { context, sent, observed } = setUp({
+      waiting: makeApproval({ planHash: 'ab'.repeat(32) }),
+    });
     await submitDecision(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
     expect(observed.shown).toEqual([
       `Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`,
-      `Execution: ${recordOf().execution}`,
+      `Execution: ${makeApproval().execution}`,
     ]);
   });
   test('without --plan needs confirmation at a terminal', async () => {
@@ -106,20 +108,20 @@ describe('a decision', () => {
     await submitDecision(yes.context, 'hub-1', unnamed);
     expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);
   });
-  test.each<[string, DecisionOptions, ReturnType<typeof recordOf> | null, string]>([
-    ['too few digits', { ...approval, plan: 'fffffff' }, recordOf(), 'PlanChanged'],
-    ['digits that are none', { ...approval, plan: 'F'.repeat(12) }, recordOf(), 'PlanChanged'],
+  test.each<[string, DecisionOptions, ReturnType<typeof makeApproval> | null, string]>([
+    ['too few digits', { ...approval, plan: 'fffffff' }, makeApproval(), 'PlanChanged'],
+    ['digits that are none', { ...approval, plan: 'F'.repeat(12) }, makeApproval(), 'PlanChanged'],
     ['nothing that waits', { answer: 'approve', purpose: 'approval' }, null, 'ApprovalUnknown'],
     [
       'something else that waits',
       { answer: 'approve', purpose: 'attestation', statement: 'x' },
-      recordOf(),
+      makeApproval(),
       'ApprovalUnknown',
     ],
     [
       'a statement without end',
       { ...approval, statement: 'x'.repeat(1_001) },
-      recordOf(),
+      makeApproval(),
       'InputInvalid',
     ],
   ])('on %s is not sent', async (_, options, waiting, code) => {

@@ -11,7 +11,7 @@ import { parseAttestedNode } from '../core/legacy-text.ts';
 import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { atStake } from '../core/watch/still-signing.ts';
+import { falseAttestationWarning } from '../core/watch/still-signing.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
@@ -65,7 +65,9 @@ const resolvePlanHash = (
 const promptStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
   const names = parseAttestedNode(record);
   context.output.progress(record.sentence);
-  context.output.progress(`${atStake} Attest only to what you did and checked yourself.`);
+  context.output.progress(
+    `${falseAttestationWarning} Attest only to what you did and checked yourself.`,
+  );
   const action = await context.ask('What did you do?');
   const typed =
     action === null ? null : await context.ask('Type the name of the node that you stopped:');

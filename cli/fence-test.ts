@@ -6,7 +6,7 @@ import {
   type FenceResult,
 } from '../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
-import { utcOf } from '../core/safety/time.ts';
+import { formatUtc } from '../core/safety/time.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from './shared/context.ts';
 import { exitCodes } from './shared/exit-codes.ts';
@@ -37,7 +37,7 @@ const summarize = async (context: Context, validator: ValidatorId): Promise<Fenc
   const results = record?.results ?? [];
   const lines = results.map(({ node, kind, code, how, atMs }) => {
     const result = code === 'works' ? 'works' : `FAILED ${code}`;
-    return `  ${nodeLabel(config, node)} ${kind}: ${result} at ${utcOf(atMs)}. ${how}`;
+    return `  ${nodeLabel(config, node)} ${kind}: ${result} at ${formatUtc(atMs)}. ${how}`;
   });
   const failed = listFailedFences(listRequiredFences(config), record).length > 0;
   return {

@@ -5,7 +5,7 @@ import { reportsDistress } from '../core/legacy-text.ts';
 import { isAdmitted } from '../core/safety/member-table.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { dutyOf } from '../core/safety/watermark.ts';
+import { formatDuty } from '../core/safety/watermark.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { checkExistingKeys, requireSilentKeys } from './shared/admission/admit.ts';
 import { explainsSignatures } from './shared/admission/own-signer.ts';
@@ -90,7 +90,7 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
       : `claimed by ${nodeLabel(config, arbiter.claimed.signer)}`;
   return {
     lines: [
-      `${config.id}: the arbiter is ${arbiter.phase}; ${dutyOf(arbiter.watermark)}, ${source}`,
+      `${config.id}: the arbiter is ${arbiter.phase}; ${formatDuty(arbiter.watermark)}, ${source}`,
       ...(far ? [`  ${far.sentence} See docs/far-record.md.`] : []),
       ...nodes.map(
         ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${describeMember(member, report)}`,
@@ -270,7 +270,7 @@ const close = async (
   const { watermark, earlier } = await closeLanes(context, config);
   return {
     lines: [
-      `${config.id}: the arbiter is closed${earlier ? ' already' : ''}. Nothing above ${dutyOf(watermark)} was or will be signed through it.`,
+      `${config.id}: the arbiter is closed${earlier ? ' already' : ''}. Nothing above ${formatDuty(watermark)} was or will be signed through it.`,
       `  next: baton gate remove ${config.id} NODE, for each member, so that no machine keeps the key`,
     ],
     json: { validator: config.id, closed: true, watermark },

@@ -4,7 +4,7 @@ import { findEvidenceKind } from '../core/failover/history.ts';
 import { parseWith } from '../core/parse.ts';
 import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { executionName } from '../core/safety/ids.ts';
-import { utcOf } from '../core/safety/time.ts';
+import { formatUtc } from '../core/safety/time.ts';
 import { formatAttempt } from '../core/view/attempt.ts';
 import { findEnding } from '../core/view/standing.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
@@ -68,7 +68,7 @@ const readMove = async (
 };
 
 const formatMove = (move: Move): string[] => {
-  const at = utcOf(move.settledMs);
+  const at = formatUtc(move.settledMs);
   if (move.status === null)
     return [`${at}  ${move.execution}: Step Functions no longer has its history`];
   const parts = [
@@ -120,8 +120,9 @@ export const history = async (
     const move = moves.find(
       ({ execution, status }) => execution === attempt.execution && status !== null,
     );
-    const [head = `${utcOf(attempt.startedMs)}  ${attempt.execution}: ${attempts[index]?.end}`] =
-      move ? formatMove(move) : [];
+    const [
+      head = `${formatUtc(attempt.startedMs)}  ${attempt.execution}: ${attempts[index]?.end}`,
+    ] = move ? formatMove(move) : [];
     return {
       atMs: move?.settledMs ?? attempt.startedMs,
       lines: [head, ...formatAttempt(attempt).map((line) => `    ${line}`)],

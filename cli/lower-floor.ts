@@ -1,6 +1,6 @@
 import { BatonError } from '../core/errors.ts';
 import { failoverName } from '../core/failover/execution-names.ts';
-import { dutyOf } from '../core/safety/watermark.ts';
+import { formatDuty } from '../core/safety/watermark.ts';
 import { randomHex } from '../adapters/os/clock.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import {
@@ -38,7 +38,7 @@ export const lowerFloor = async (
       fix: 'baton apply validators.yaml',
     });
   }
-  const floor = lease.watermark ? dutyOf(lease.watermark) : 'none';
+  const floor = lease.watermark ? formatDuty(lease.watermark) : 'none';
   const question = [
     `${nodeLabel(config, lease.holder)} signs nothing up to its floor: ${floor}.`,
     'The previous holder may have signed one more vote that nobody has seen.',

@@ -1,5 +1,5 @@
 import { parseDuration, type Pause } from '../core/failover/pause.ts';
-import { utcOf } from '../core/safety/time.ts';
+import { formatUtc } from '../core/safety/time.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
@@ -11,7 +11,7 @@ export interface PauseOptions {
 }
 
 export const formatPauseEnd = ({ untilMs }: Pick<Pause, 'untilMs'>): string =>
-  untilMs === undefined ? 'until resume' : `until ${utcOf(untilMs)}`;
+  untilMs === undefined ? 'until resume' : `until ${formatUtc(untilMs)}`;
 
 /**
  * `baton pause`: Baton keeps watching but starts no failover until `resume` or the given time.

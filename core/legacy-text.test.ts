@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, reportOf } from '../test/support/core.ts';
+import { amber, birch, makeReport } from '../test/support/core.ts';
 import { formatDistress, unitDead } from './guard/distress.ts';
 import {
   findVoidNodes,
@@ -39,11 +39,11 @@ describe('distress', () => {
 
   test('only TableReplaced voids a membership', () => {
     const reports = {
-      [amber]: reportOf({ distress: 'ValidatorDown: 5 s.' }),
-      [birch]: reportOf({ node: birch, distress: 'TableReplaced: it is void.' }),
+      [amber]: makeReport({ distress: 'ValidatorDown: 5 s.' }),
+      [birch]: makeReport({ node: birch, distress: 'TableReplaced: it is void.' }),
     };
     expect(findVoidNodes(reports)).toEqual([birch]);
-    expect(findVoidNodes({ [amber]: undefined, [birch]: reportOf() })).toEqual([]);
+    expect(findVoidNodes({ [amber]: undefined, [birch]: makeReport() })).toEqual([]);
   });
 
   test('is cut to the length that a report allows, and keeps its code', () => {

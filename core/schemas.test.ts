@@ -5,8 +5,8 @@ import {
   makeFenceOutput,
   makeLease,
   proof,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   run,
   t,
 } from '../test/support/core.ts';
@@ -132,7 +132,7 @@ describe('evidence', () => {
 });
 
 describe('node report', () => {
-  testSchemaRows(nodeReport, reportOf, [
+  testSchemaRows(nodeReport, makeReport, [
     ['validator', ['hub-2'], ['']],
     ['node', [birch], ['']],
     ['sequence', [0, 1], [-1, 0.5]],
@@ -153,7 +153,7 @@ describe('node report', () => {
     ],
   ]);
   test('an unknown field is refused', () => {
-    expect(nodeReport.safeParse({ ...reportOf(), holder: amber }).success).toBe(false);
+    expect(nodeReport.safeParse({ ...makeReport(), holder: amber }).success).toBe(false);
   });
 });
 
@@ -188,7 +188,7 @@ describe('lease', () => {
 const decision = { by: 'x', answer: 'approve', atMs: 1 };
 
 describe('approval record', () => {
-  testSchemaRows(approvalRecord, () => ({ ...recordOf(), decisions: [decision] }), [
+  testSchemaRows(approvalRecord, () => ({ ...makeApproval(), decisions: [decision] }), [
     [
       'id',
       ['0123456789abcdef0123456789abcdef'],
@@ -219,17 +219,19 @@ describe('approval record', () => {
 
 describe('its public forms', () => {
   test('operators see everything but the token, which the schema rejects', () => {
-    const { token: _token, ...shown } = recordOf();
+    const { token: _token, ...shown } = makeApproval();
     expect(waitingRecord.parse(shown)).toEqual(shown);
-    expect(waitingRecord.safeParse(recordOf()).success).toBe(false);
+    expect(waitingRecord.safeParse(makeApproval()).success).toBe(false);
   });
   test('the Slack message gets everything but the token, and is the only reader of the evidence', () => {
-    const { token: _token, ...shown } = recordOf({ accepts: ['relinquished'] });
+    const { token: _token, ...shown } = makeApproval({ accepts: ['relinquished'] });
     expect(displayRecord.parse(shown)).toEqual(shown);
-    expect(displayRecord.safeParse(recordOf()).success).toBe(false);
+    expect(displayRecord.safeParse(makeApproval()).success).toBe(false);
     expect(waitingRecord.safeParse(shown).success).toBe(false);
-    expect(approvalRecord.safeParse({ ...recordOf(), accepts: ['guessed'] }).success).toBe(false);
-    expect(approvalRecord.parse(recordOf({ accepts: ['stopped', 'lapsed'] })).accepts).toEqual([
+    expect(approvalRecord.safeParse({ ...makeApproval(), accepts: ['guessed'] }).success).toBe(
+      false,
+    );
+    expect(approvalRecord.parse(makeApproval({ accepts: ['stopped', 'lapsed'] })).accepts).toEqual([
       'stopped',
       'lapsed',
     ]);

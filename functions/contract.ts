@@ -11,7 +11,7 @@ import { operatorRequest, requestResponse } from '../core/failover/request.ts';
 import { decisionResponse, decisionRequest } from '../core/approvals/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
-import { oneLine } from '../core/safety/text.ts';
+import { toOneLine } from '../core/safety/text.ts';
 import { watermark } from '../core/safety/watermark.ts';
 import { isValidShard, shardFields } from '../core/watch/shard.ts';
 
@@ -20,7 +20,7 @@ import { isValidShard, shardFields } from '../core/watch/shard.ts';
  * the handlers are checked against these schemas.
  */
 
-const sentence = z.string().overwrite(oneLine).min(1).max(2_000);
+const sentence = z.string().overwrite(toOneLine).min(1).max(2_000);
 const planHash = z.string().regex(/^[a-f0-9]{64}$/);
 const token = z.string().min(1).max(2_048);
 /** The fields that every task after TakeTerm receives. */
@@ -225,7 +225,7 @@ export const conclude = {
     end: z.string().min(1).max(40),
     /** The code with which Assess refused, else null. Earlier definitions omit it. */
     refusal: z.string().max(80).nullable().optional(),
-    what: z.string().overwrite(oneLine),
+    what: z.string().overwrite(toOneLine),
     /** The error that a state caught, as Step Functions reported it. */
     thrown: z.strictObject({ state: z.string(), error: z.string(), cause: z.string() }).nullable(),
     /** The command to run next, unless the validator needs something else first. */

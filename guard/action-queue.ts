@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 
 /**
  * Runs a guard's actions on its node one at a time, while its reads and its deadline checks
@@ -8,13 +8,13 @@ import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 const maxQueued = 20;
 
 export class ActionQueue {
-  readonly #clock: Pick<Clock, 'steadyMs'>;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #log: (message: string) => void;
   #queue: Promise<void> = Promise.resolve();
   #queued = 0;
-  #sinceMs: SteadyMs | null = null;
+  #sinceMs: MonotonicMs | null = null;
 
-  constructor(clock: Pick<Clock, 'steadyMs'>, log: (message: string) => void) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, log: (message: string) => void) {
     this.#clock = clock;
     this.#log = log;
   }
@@ -37,7 +37,7 @@ export class ActionQueue {
   ): Promise<void> {
     try {
       await previous;
-      this.#sinceMs = this.#clock.steadyMs();
+      this.#sinceMs = this.#clock.monotonicMs();
       await action();
     } catch (error) {
       this.#log(`${name} failed: ${(error as Error).message}`);
@@ -59,6 +59,6 @@ export class ActionQueue {
 
   /** An action that hangs blocks all later ones, including a close. */
   isStuck(maxMs: number): boolean {
-    return this.#sinceMs !== null && elapsedMs(this.#sinceMs, this.#clock.steadyMs()) > maxMs;
+    return this.#sinceMs !== null && elapsedMs(this.#sinceMs, this.#clock.monotonicMs()) > maxMs;
   }
 }

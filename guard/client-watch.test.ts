@@ -7,7 +7,7 @@ import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
 import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
 import { checkClients } from '../cli/doctor/check-client.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
-import { amber, configOf } from '../test/support/core.ts';
+import { amber, makeConfig } from '../test/support/core.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-client-'));
@@ -105,7 +105,7 @@ test('doctor fails with the fix when the node cannot prove a stop, and passes on
   ];
   const findings: unknown[] = [];
   const stop = new AbortController();
-  const config = { ...configOf(), chain: { kind: 'systemd' } };
+  const config = { ...makeConfig(), chain: { kind: 'systemd' } };
   await watchClient(
     {
       chain: config.chain,

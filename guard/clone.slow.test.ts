@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
-import { birch, fencing, makeLease, reportOf, t } from '../test/support/core.ts';
+import { birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** Two guards with one node identity, on two machines. */
@@ -9,7 +9,7 @@ const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && may
 const me = 'a'.repeat(32);
 const other = 'b'.repeat(32);
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
-  reportOf({ writer: other, sequence: 7, after: 6, ...of });
+  makeReport({ writer: other, sequence: 7, after: 6, ...of });
 /** The other guard writes its next report. */
 const writeRivalReport = (harness: GuardHarness): void => {
   harness.stored = stored({

@@ -33,12 +33,12 @@ const createHarness = () => {
   /** The key that the SDK would sign with after this time, and how long it waited for it. */
   const after = async (seconds: number) => {
     await clock.run(clock.sleep(durationMs(seconds * 1_000)));
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     const key = await clock.run(client.config.credentials()).then(
       ({ accessKeyId }) => accessKeyId,
       () => null,
     );
-    return [key, clock.steadyMs() - startedMs];
+    return [key, clock.monotonicMs() - startedMs];
   };
   return { sts, after };
 };

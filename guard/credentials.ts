@@ -35,15 +35,15 @@ export const createRenewingProvider = ({
   const renew = async (): Promise<void> => {
     try {
       current = await fetch();
-      dueMs = clock.steadyMs() + renewMs;
+      dueMs = clock.monotonicMs() + renewMs;
     } catch (error) {
-      dueMs = clock.steadyMs() + retryMs;
+      dueMs = clock.monotonicMs() + retryMs;
       log(`AWS gives no credentials: ${(error as Error).name}.`);
     }
     renewal = undefined;
   };
   return async () => {
-    if (clock.steadyMs() >= dueMs) renewal ??= renew();
+    if (clock.monotonicMs() >= dueMs) renewal ??= renew();
     if (renewal && (!current || (current.expiration?.getTime() ?? Infinity) <= clock.epochMs())) {
       const stopWaiting = new AbortController();
       await Promise.race([renewal, clock.sleep(waitMs, stopWaiting.signal).catch(() => undefined)]);

@@ -71,7 +71,7 @@ export class Guard {
   #maySignNow(): boolean {
     if (this.#options.reporter.explainUnproven() !== null) return false;
     if (this.#options.config.onControlPlaneLoss === 'hold') return this.#hold.term !== null;
-    return maySign(this.#hold, this.#options.clock.steadyMs());
+    return maySign(this.#hold, this.#options.clock.monotonicMs());
   }
 
   #view(): GuardView {
@@ -81,7 +81,7 @@ export class Guard {
       idle: () => !this.#isOpen && this.#actions.idle,
       readFailed: () => this.#readFailed,
       extend: (round) => {
-        this.#hold = onPromises(this.#hold, round, config.timing, clock.steadyMs());
+        this.#hold = onPromises(this.#hold, round, config.timing, clock.monotonicMs());
       },
     };
   }
@@ -153,7 +153,7 @@ export class Guard {
   async #cycle(signal: AbortSignal): Promise<void> {
     const { clock, config } = this.#options;
     // The response may be as old as the request, so the deadline counts from here.
-    const sentMs = clock.steadyMs();
+    const sentMs = clock.monotonicMs();
     const readSignal = AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]);
     try {
       const isQuiet = await this.#pacer.isQuiet(this.#hold.term !== null, readSignal);
@@ -191,7 +191,7 @@ export class Guard {
     const unprovenReason = this.#options.reporter.explainUnproven();
     const step =
       unprovenReason === null
-        ? onDeadline(this.#hold, this.#options.clock.steadyMs())
+        ? onDeadline(this.#hold, this.#options.clock.monotonicMs())
         : onUnproven(this.#hold, unprovenReason);
     this.#applyStep(step, signal);
   }
@@ -408,7 +408,7 @@ export class Guard {
 
   async #reportLoop(signal: AbortSignal): Promise<void> {
     const { clock, reporter } = this.#options;
-    let lastMs = clock.steadyMs();
+    let lastMs = clock.monotonicMs();
     let lastState = '';
     let failed = false;
     while (!signal.aborted) {
@@ -424,7 +424,7 @@ export class Guard {
       const wakesWatch = this.#wakeSchedule.isDue(
         wakeReason,
         this.#pacer.lease?.call,
-        clock.steadyMs(),
+        clock.monotonicMs(),
       );
       if (wakesWatch) this.#pacer.wake();
       const holds = this.#isOpen || this.#hold.term !== null;
@@ -435,10 +435,10 @@ export class Guard {
       const state = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
       const intervalMs = this.#pacer.getReportIntervalMs(holds, failed);
       const isDue =
-        health.wantsReport === true || elapsedMs(lastMs, clock.steadyMs()) >= intervalMs;
+        health.wantsReport === true || elapsedMs(lastMs, clock.monotonicMs()) >= intervalMs;
       if (this.#pacer.takeReportRequest() || needsProof || state !== lastState || isDue) {
         lastState = state;
-        lastMs = clock.steadyMs();
+        lastMs = clock.monotonicMs();
         failed = !(await this.#tryReport(signal));
       }
       // After the report, which Watch reads first. A lost signal only costs time.

@@ -209,7 +209,7 @@ export class MemberGuard {
 
   async #reportLoop(signal: AbortSignal): Promise<void> {
     const { clock, config, reporter, onCycle } = this.#options;
-    let lastMs = clock.steadyMs();
+    let lastMs = clock.monotonicMs();
     let lastState = '';
     let failed = false;
     while (!signal.aborted) {
@@ -228,11 +228,11 @@ export class MemberGuard {
       const state = `${this.#loadedVersion ?? ''} ${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
       if (
         state !== lastState ||
-        elapsedMs(lastMs, clock.steadyMs()) >=
+        elapsedMs(lastMs, clock.monotonicMs()) >=
           getReportIntervalMs({ alert: false, holds: false, failed }, config.timing)
       ) {
         lastState = state;
-        lastMs = clock.steadyMs();
+        lastMs = clock.monotonicMs();
         failed = !(await this.#report(signal));
       }
       onCycle?.('report');

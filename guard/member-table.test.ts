@@ -6,7 +6,7 @@ import { unreachable } from '../adapters/aws/items.ts';
 import type { Member } from '../core/guard/member.ts';
 import type { MemberAdmission } from '../core/safety/member-table.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
-import { steadyMs } from '../core/safety/time.ts';
+import { monotonicMs } from '../core/safety/time.ts';
 import { timing } from '../core/safety/timing.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { never } from '../test/support/deps.ts';
@@ -37,7 +37,7 @@ const createNode = () => {
       return new MemberTable({
         stateDir,
         timing: timing.parse({}),
-        clock: { steadyMs: () => steadyMs(node.nowMs) },
+        clock: { monotonicMs: () => monotonicMs(node.nowMs) },
         readMember: async (): Promise<Member> => {
           if (node.failure !== null) throw unreachable('read', { name: node.failure });
           return { validator: v, node: amber, version: node.version, sealed, by: 'kim', atMs: 1 };

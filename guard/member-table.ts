@@ -11,7 +11,7 @@ import {
   type MemberBinding,
 } from '../core/safety/member-table.ts';
 import { adoptCommand, type TableFacts } from '../core/safety/table-identity.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import { readLastTable } from './table-file.ts';
@@ -25,7 +25,7 @@ const unknownBinding: MemberBinding = { table: 'unknown', voidVersion: 0 };
 export interface MemberTableOptions {
   readonly stateDir: string;
   readonly timing: Pick<Timing, 'pollMs'>;
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly readMember: (signal: AbortSignal) => Promise<Member | undefined>;
   readonly readAdmission: (signal: AbortSignal) => Promise<MemberAdmission | undefined>;
   /** Not cached. Null if DynamoDB does not respond. */
@@ -45,7 +45,7 @@ export class MemberTable {
   #table: TableFacts | null = null;
   #admission: MemberAdmission | undefined;
   /** When the last read from `#table` began; null once the table was missing or replaced. */
-  #readMs: SteadyMs | null = null;
+  #readMs: MonotonicMs | null = null;
   #hasFailed = false;
   #recordedTable: string | null = null;
 
@@ -60,7 +60,7 @@ export class MemberTable {
     const { clock, timing } = this.#options;
     return (
       this.#readMs !== null &&
-      elapsedMs(this.#readMs, clock.steadyMs()) < minRestoreMs + timing.pollMs
+      elapsedMs(this.#readMs, clock.monotonicMs()) < minRestoreMs + timing.pollMs
     );
   }
 
@@ -88,7 +88,7 @@ export class MemberTable {
    * identified or recorded, and whatever a failed read throws.
    */
   async read(signal: AbortSignal): Promise<Member | undefined> {
-    const startedMs = this.#options.clock.steadyMs();
+    const startedMs = this.#options.clock.monotonicMs();
     const member = await this.#noteFailure(this.#options.readMember(signal));
     const table = await this.#identify(signal);
     const binding = this.#record(table, member?.version ?? 0);

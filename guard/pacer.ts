@@ -15,7 +15,7 @@ import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 
 export interface PacerOptions {
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly config: { readonly node: NodeId; readonly timing: Timing };
   /** An eventually consistent read, which rejects if the table does not respond in time. */
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
@@ -35,7 +35,7 @@ export class Pacer {
   }
 
   get #alert(): boolean {
-    return isAlert(this.#pace, this.#lease, this.#options.clock.steadyMs());
+    return isAlert(this.#pace, this.#lease, this.#options.clock.monotonicMs());
   }
 
   /** The last successful read. */
@@ -45,14 +45,14 @@ export class Pacer {
 
   onLeaseRead(lease: Lease | undefined): void {
     const before = this.#pace;
-    this.#pace = onWakeSignal(before, lease, this.#options.clock.steadyMs());
+    this.#pace = onWakeSignal(before, lease, this.#options.clock.monotonicMs());
     if (this.#pace !== before) this.#reportRequested.abort();
     this.#lease = lease;
   }
 
   /** The guard expects a failover, so it speeds up without waiting for a wake-up signal. */
   wake(): void {
-    this.#pace = onLocalWake(this.#pace, this.#options.clock.steadyMs());
+    this.#pace = onLocalWake(this.#pace, this.#options.clock.monotonicMs());
     this.#woken.abort();
     this.#woken = new AbortController();
   }

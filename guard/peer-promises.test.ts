@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { durationMs, steadyMs } from '../core/safety/time.ts';
+import { durationMs, monotonicMs } from '../core/safety/time.ts';
 import { rawPublicKeyOf } from '../adapters/os/ed25519.ts';
-import { birch, cedar, fencing, makeLease, reportOf, t } from '../test/support/core.ts';
+import { birch, cedar, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import type { GuardView } from './peers/peers.ts';
 
@@ -39,7 +39,7 @@ class TestPeers {
   promise(harness: GuardHarness): void {
     const round: PromiseRound = {
       term: t(1),
-      sentMs: harness.clock.steadyMs(),
+      sentMs: harness.clock.monotonicMs(),
       promiseMs: durationMs(15_000),
       requests: [],
     };
@@ -48,7 +48,7 @@ class TestPeers {
 }
 
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
-  reportOf({
+  makeReport({
     writer: 'b'.repeat(32),
     sequence: 7,
     after: 6,
@@ -182,7 +182,9 @@ describe('a standby', () => {
       await harness.during(72_000);
       expect(peers.view?.idle()).toBe(true);
       expect(harness.reporter?.writer.mode).toBe('writer');
-      harness.reporter?.recordPromises({ untilMs: steadyMs(harness.clock.steadyMs() + 10_000) });
+      harness.reporter?.recordPromises({
+        untilMs: monotonicMs(harness.clock.monotonicMs() + 10_000),
+      });
       await harness.during(9_500);
       expect(harness.stored).toMatchObject({ promised: true });
       await harness.during(12_000);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeLease, reportOf, t } from '../test/support/core.ts';
+import { makeLease, makeReport, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-harness.ts';
 
 /**
@@ -8,7 +8,7 @@ import { withGuard } from '../test/support/guard-harness.ts';
  */
 
 const recordAgainFlags = async (
-  stored: Parameters<typeof reportOf>[0] | null,
+  stored: Parameters<typeof makeReport>[0] | null,
   reopens = false,
 ): Promise<(boolean | undefined)[]> => {
   const flags: (boolean | undefined)[] = [];
@@ -26,7 +26,7 @@ const recordAgainFlags = async (
     },
     stored === null
       ? {}
-      : { stored: reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
+      : { stored: makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
   );
   return flags;
 };

@@ -31,7 +31,7 @@ import {
   type WriterState,
 } from '../core/safety/sole-writer.ts';
 import { findAbandonedTerm } from '../core/safety/table-identity.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
 import type { LogFailure } from '../adapters/os/failure-log.ts';
 import type { HomeTable } from './table-file.ts';
@@ -49,7 +49,7 @@ export type ReportFields = Pick<
 
 export interface ReporterOptions {
   readonly config: GuardConfig;
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   /** This process's random id: 32 hex digits. */
   readonly writer: string;
   readonly read: (signal: AbortSignal) => Promise<NodeReport | undefined>;
@@ -110,7 +110,7 @@ export class Reporter {
   #state: WriterState;
   #writeQueue: Promise<void> = Promise.resolve();
   #promises: Promises | null = null;
-  #rival: { readonly id: string; readonly atMs: SteadyMs } | null = null;
+  #rival: { readonly id: string; readonly atMs: MonotonicMs } | null = null;
   #home: HomeTable | null = null;
   /** This guard never opens the gate for a term up to this one. */
   #abandonedTerm = 0;
@@ -160,7 +160,7 @@ export class Reporter {
    * may hold a term.
    */
   explainUnproven(): string | null {
-    if (isProvenWriter(this.#state, this.#options.clock.steadyMs(), this.#writerTiming))
+    if (isProvenWriter(this.#state, this.#options.clock.monotonicMs(), this.#writerTiming))
       return null;
     return (
       this.#checkTakeover() ??
@@ -180,7 +180,7 @@ export class Reporter {
   #checkTakeover(): string | null {
     const { config, clock } = this.#options;
     return checkTakeover(this.#state, {
-      nowMs: clock.steadyMs(),
+      nowMs: clock.monotonicMs(),
       timing: config.timing,
       idleReportMs: maxReportIntervalMs,
       lease: this.lease,
@@ -209,7 +209,7 @@ export class Reporter {
         // Read after the report, so that a lease that is older than the report must have been
         // restored.
         const lease = await readLease(signal);
-        this.#state = onReportRead(this.#state, stored, clock.steadyMs());
+        this.#state = onReportRead(this.#state, stored, clock.monotonicMs());
         const highestTermSeen = Math.max(stored?.floor ?? 0, readHighestTerm());
         this.#abandonedTerm = findAbandonedTerm({
           node: config.node,
@@ -261,7 +261,7 @@ export class Reporter {
     const takeover = this.isAwaitingTakeover
       ? { before: this.lastReport, ended: this.#hasPreviousEnded(), timing: config.timing }
       : null;
-    const sentMs = clock.steadyMs();
+    const sentMs = clock.monotonicMs();
     // The previous guard's record is needed until this one has taken over.
     if (!this.isAwaitingTakeover)
       memory.save({ writer: next.writer, acked: next.after, sent: next.sequence });
@@ -273,13 +273,13 @@ export class Reporter {
       return;
     }
     this.#state = onAcknowledged(this.#state, next, { ...this.#writerTiming, sentMs });
-    if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.steadyMs());
+    if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.monotonicMs());
     memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.commit();
     // A rival named in a restored table is out of date.
     const copied = takeover !== null && this.#home?.moved === true;
     if (reply.rival !== null && reply.rival !== this.#state.me && !copied) {
-      this.#rival = { id: reply.rival, atMs: clock.steadyMs() };
+      this.#rival = { id: reply.rival, atMs: clock.monotonicMs() };
     }
   }
 
@@ -296,7 +296,7 @@ export class Reporter {
    */
   async #onWriteRefused(stored: NodeReport | undefined): Promise<never> {
     const { clock, markRival, timeout } = this.#options;
-    this.#state = onRefused(this.#state, stored, clock.steadyMs());
+    this.#state = onRefused(this.#state, stored, clock.monotonicMs());
     if (this.#state.tableRolledBack) this.#options.onTableRolledBack?.();
     else if (stored) {
       await markRival(stored, this.#state.me, timeout()).catch((error: unknown) => {
@@ -311,7 +311,7 @@ export class Reporter {
   #distress(): Distress | null {
     const { clock } = this.#options;
     const rival = this.#rival;
-    if (rival !== null && elapsedMs(rival.atMs, clock.steadyMs()) < rivalShownMs) {
+    if (rival !== null && elapsedMs(rival.atMs, clock.monotonicMs()) < rivalShownMs) {
       return {
         code: 'NodeCloned',
         message: `another guard with this node's identity wants to write here (${rival.id}): find the copied machine and take it down.`,
@@ -329,7 +329,7 @@ export class Reporter {
     const highestTermSeen = Math.max(changes.floor ?? 0, last?.floor ?? 0);
     const termFields =
       config.onControlPlaneLoss === 'ask'
-        ? buildPromiseFields({ highestTermSeen }, this.#promises, clock.steadyMs())
+        ? buildPromiseFields({ highestTermSeen }, this.#promises, clock.monotonicMs())
         : { floor: highestTermSeen };
     return {
       validator: config.validator,

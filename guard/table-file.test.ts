@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
-import { birch, makeLease, reportOf, t } from '../test/support/core.ts';
+import { birch, makeLease, makeReport, t } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
@@ -93,7 +93,7 @@ describe('the table that a guard uses', () => {
 });
 
 const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
-const stored = reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6 });
+const stored = makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6 });
 
 describe('a guard in a table that its disk has not used', () => {
   test('never opens the restored term, even if its disk matches the report, but opens the next one', async () => {
@@ -144,7 +144,7 @@ describe('a guard in a table that its disk has not used', () => {
 });
 
 test('a guard that starts under a lease older than what it has seen gives up its term', async () => {
-  const newer = reportOf({ ...stored, armedTerm: t(3), floor: 3 });
+  const newer = makeReport({ ...stored, armedTerm: t(3), floor: 3 });
   await withGuard(
     async (harness) => {
       await harness.during(3_000);

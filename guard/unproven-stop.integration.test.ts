@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fencing, reportOf, t } from '../test/support/core.ts';
+import { fencing, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard } from '../test/support/guard-harness.ts';
 
 /** A guard whose unit may have left something running. */
@@ -42,7 +42,7 @@ test('signs and closes as usual, and relinquishes only once the stop is confirme
 
 test('gives up the term of a lost record only once the stop is confirmed', async () => {
   const { state, unit } = unprovenUnit();
-  const stored = reportOf({ armedTerm: t(1), writer: 'b'.repeat(32) });
+  const stored = makeReport({ armedTerm: t(1), writer: 'b'.repeat(32) });
   await withGuard(
     async (harness) => {
       await harness.during(600_000);

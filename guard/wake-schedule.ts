@@ -1,5 +1,5 @@
 import type { Health } from '../chains/driver.ts';
-import { elapsedMs, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type MonotonicMs } from '../core/safety/time.ts';
 
 /**
  * When a guard wakes Watch: on a new suspicion, and when the holder's distress has a new code. All
@@ -20,10 +20,10 @@ export class WakeSchedule {
   #reason: string | null = null;
   #call: string | undefined;
   #attempts = 0;
-  #lastAttemptMs: SteadyMs | null = null;
+  #lastAttemptMs: MonotonicMs | null = null;
 
   /** @param call the last wake-up signal in the lease. */
-  isDue(reason: string | null, call: string | undefined, nowMs: SteadyMs): boolean {
+  isDue(reason: string | null, call: string | undefined, nowMs: MonotonicMs): boolean {
     if (reason !== this.#reason) {
       this.#reason = reason;
       this.#call = call;

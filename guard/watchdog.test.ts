@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { steadyMs } from '../core/safety/time.ts';
+import { monotonicMs } from '../core/safety/time.ts';
 import { birch, makeLease, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-harness.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
@@ -14,7 +14,7 @@ const run = (
   const fed: number[] = [];
   const logs: string[] = [];
   const watchdog = new Watchdog({
-    clock: { steadyMs: () => steadyMs(now) },
+    clock: { monotonicMs: () => monotonicMs(now) },
     limits,
     feed: () => fed.push(now),
     log: (message) => logs.push(message),

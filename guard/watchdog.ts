@@ -3,7 +3,7 @@ import {
   elapsedMs,
   type Clock,
   type DurationMs,
-  type SteadyMs,
+  type MonotonicMs,
 } from '../core/safety/time.ts';
 
 /**
@@ -36,7 +36,7 @@ export const loopLimits = (timing: {
 });
 
 export interface WatchdogOptions {
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly limits: Readonly<Record<Loop, DurationMs>>;
   readonly feed: () => void;
   readonly log: (message: string) => void;
@@ -44,8 +44,8 @@ export interface WatchdogOptions {
 
 export class Watchdog {
   readonly #options: WatchdogOptions;
-  readonly #lastBeatMs = new Map<Loop, SteadyMs>();
-  #fedMs: SteadyMs | null = null;
+  readonly #lastBeatMs = new Map<Loop, MonotonicMs>();
+  #fedMs: MonotonicMs | null = null;
   #late: Loop | null = null;
 
   constructor(options: WatchdogOptions) {
@@ -58,7 +58,7 @@ export class Watchdog {
    */
   beat(loop: Loop): void {
     const { clock, limits, log } = this.#options;
-    const now = clock.steadyMs();
+    const now = clock.monotonicMs();
     // All loops are timed from the first beat of any, so that a loop that never runs is late too.
     if (this.#lastBeatMs.size === 0) {
       for (const name of Object.keys(limits) as Loop[]) this.#lastBeatMs.set(name, now);
@@ -75,7 +75,7 @@ export class Watchdog {
 
   /** At most once a second. */
   feed(): void {
-    const now = this.#options.clock.steadyMs();
+    const now = this.#options.clock.monotonicMs();
     if (this.#fedMs !== null && elapsedMs(this.#fedMs, now) < feedEveryMs) return;
     this.#fedMs = now;
     this.#options.feed();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { durationMs, steadyMs, type Clock } from '../core/safety/time.ts';
+import { durationMs, monotonicMs, type Clock } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { countConflicts, runFault, type FaultWindow } from './fault-run.ts';
 
@@ -8,7 +8,7 @@ const createChain = () => {
   let nowMs = 0;
   const clock: Clock = {
     ...systemClock,
-    steadyMs: () => steadyMs(nowMs),
+    monotonicMs: () => monotonicMs(nowMs),
     sleep: async (lengthMs) => void (nowMs += lengthMs),
   };
   const head = (): number => Math.floor(nowMs / 1_000);
@@ -31,7 +31,7 @@ describe('runFault', () => {
       inject: () => wait(1),
       untilTakeover: async () => {
         await wait(2);
-        return { height: 7, atMs: clock.steadyMs() };
+        return { height: 7, atMs: clock.monotonicMs() };
       },
     });
     expect(gapMs).toBe(3_000);

@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 import { until } from './until.ts';
 
 /**
@@ -9,7 +9,7 @@ import { until } from './until.ts';
 export interface Signature {
   readonly height: number;
   /** When the witness showed it. */
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
 }
 
 export interface FaultWindow {
@@ -35,13 +35,13 @@ export interface FaultRun<Counts> {
   untilSigning?(): Promise<unknown>;
   inject(): Promise<unknown>;
   /** Follows the recovery to its end. Returns the first new signature, or null if it has none. */
-  untilTakeover?(fault: { from: number; faultMs: SteadyMs }): Promise<Signature | null>;
+  untilTakeover?(fault: { from: number; faultMs: MonotonicMs }): Promise<Signature | null>;
   /** A control has no safety mechanism, so it counts again until it sees two signers or times out. */
   readonly control?: { readonly timeoutMs: number; fired(counts: Counts): boolean } | undefined;
 }
 
 export interface FaultResult<Counts> extends FaultWindow {
-  readonly faultMs: SteadyMs;
+  readonly faultMs: MonotonicMs;
   /** From the fault to the takeover. */
   readonly gapMs: number | null;
   readonly counts: Counts;
@@ -64,7 +64,7 @@ export const runFault = async <Counts>(run: FaultRun<Counts>): Promise<FaultResu
   const { clock, witness } = run;
   await run.untilSigning?.();
   const from = await witness.head();
-  const faultMs = clock.steadyMs();
+  const faultMs = clock.monotonicMs();
   await run.inject();
   const takeover = (await run.untilTakeover?.({ from, faultMs })) ?? null;
   const window = { from, switchedAt: takeover?.height ?? (await witness.head()), takeover };

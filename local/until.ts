@@ -13,9 +13,9 @@ export const until = async <T>(
   what: string,
   look: () => Promise<T | null | undefined | false>,
 ): Promise<T> => {
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   let trouble: unknown;
-  while (elapsedMs(startedMs, clock.steadyMs()) < limitMs) {
+  while (elapsedMs(startedMs, clock.monotonicMs()) < limitMs) {
     // A look that fails is a look that saw nothing; the last trouble is told if it never comes.
     const found = await look().catch((error: unknown) => {
       trouble = error;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../../test/support/relay.ts';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
 import { toAlert, type Alert } from './alert.ts';
@@ -17,7 +17,7 @@ let tryMs = 5_000;
 /** Real time for the network, and no delay between retries. */
 const clock: Clock = {
   epochMs: () => epochMs(1_764_302_400_999),
-  steadyMs: () => steadyMs(0),
+  monotonicMs: () => monotonicMs(0),
   sleep: async (length, signal) => {
     signal?.throwIfAborted();
     slept.push(length);

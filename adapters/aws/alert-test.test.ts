@@ -1,7 +1,7 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { alex, robin, sam } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { AlertTests, type AlertTest } from './alert-test.ts';
 import { toItem } from './items.ts';
 
@@ -12,11 +12,11 @@ const relays = {
 };
 const acknowledged = { code: '0123abcd', atMs: 6, by: alex };
 const stored = (of: Record<string, unknown>) => toItem({ pk: 'alert-test', ...of });
-const refused = (of?: Record<string, unknown>): Answer =>
+const refused = (of?: Record<string, unknown>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
-const testsWith = (answer: Answer) => {
-  const { sent: requests, options } = wired(() => answer);
+const testsWith = (answer: FakeResponse) => {
+  const { sent: requests, options } = createWire(() => answer);
   return {
     requests,
     tests: new AlertTests({ client: new DynamoDBClient(options), table: 'baton' }),

@@ -1,18 +1,18 @@
 import { ConditionalCheckFailedException } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { oneLine } from '../../core/safety/text.ts';
-import { fromItem, keyOf, readParsed, toItem, updateItem, type Table } from './items.ts';
+import { toOneLine } from '../../core/safety/text.ts';
+import { fromItem, itemKeys, readParsed, toItem, updateItem, type Table } from './items.ts';
 
 const code = z.string().regex(/^[a-f0-9]{8}$/);
-const callerName = z.string().overwrite(oneLine).min(1).max(2_048);
+const callerName = z.string().overwrite(toOneLine).min(1).max(2_048);
 const atMs = z.number().int().min(0);
 
 /** The test's outcome at one relay destination. */
 const relayResult = z.strictObject({
-  kind: z.string().overwrite(oneLine).min(1).max(40),
+  kind: z.string().overwrite(toOneLine).min(1).max(40),
   taken: z.boolean(),
-  how: z.string().overwrite(oneLine).min(1).max(200),
+  how: z.string().overwrite(toOneLine).min(1).max(200),
   atMs,
 });
 export type RelayResult = z.infer<typeof relayResult>;
@@ -42,7 +42,7 @@ const alertTest = z.strictObject({
 export type AlertTest = z.infer<typeof alertTest>;
 export type Acknowledgement = NonNullable<AlertTest['acknowledged']>;
 
-const pk = keyOf.alertTest();
+const pk = itemKeys.alertTest();
 const isCurrentCode = '#code = :code';
 // An old message must not acknowledge a new test.
 const isUnacknowledged = '(attribute_not_exists(#acknowledged) OR #acknowledged.#code <> :code)';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { DecisionResponse, DecisionRequest } from '../../core/approvals/answer.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { run, v } from '../../test/support/core.ts';
 import { computeAuthorization } from '../../test/support/sigv4.ts';
 import { ApprovalsEndpoint, type EndpointOptions } from './approvals-endpoint.ts';
@@ -45,7 +45,7 @@ let nowMs = 0;
 
 const clock: Clock = {
   epochMs: () => epochMs(nowMs),
-  steadyMs: () => steadyMs(nowMs),
+  monotonicMs: () => monotonicMs(nowMs),
   sleep: async (length) => {
     slept.push(length);
     nowMs += length;

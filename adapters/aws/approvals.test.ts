@@ -1,19 +1,25 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import type { ApprovalRecord, Decision } from '../../core/safety/approval.ts';
-import { alex, birch, recordOf, robin, sam, t, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import { alex, birch, makeApproval, robin, sam, t, v } from '../../test/support/core.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+  type Sent,
+} from '../../test/support/wire.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 
 const id = 'a'.repeat(32);
 const approve = (by: string): Decision => ({ by, answer: 'approve', atMs: 1 });
 const stored = (record: ApprovalRecord) => toItem({ pk: `approval#${record.id}`, ...record });
-const refusedBy = (record?: ApprovalRecord): Answer =>
+const refusedBy = (record?: ApprovalRecord): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', record ? { Item: stored(record) } : {});
 
-const approvalsWith = (answer: (sent: Sent, index: number) => Answer) => {
-  const { sent, options } = wired(answer);
+const approvalsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   return {
     sent,
     approvals: new Approvals({ client: new DynamoDBClient(options), table: 'baton' }),
@@ -29,13 +35,13 @@ describe('a new record', () => {
   test('is stored if its id is new, and then the pointer is set', async () => {
     const { sent, approvals } = approvalsWith(() => ({}));
     const signal = someSignal();
-    expect(await approvals.store(recordOf(), signal)).toBe(true);
-    expect(await approvals.setLatest(recordOf(), undefined, signal)).toBe(true);
+    expect(await approvals.store(makeApproval(), signal)).toBe(true);
+    expect(await approvals.setLatest(makeApproval(), undefined, signal)).toBe(true);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
     expect(sent.map(({ input }) => input)).toEqual([
       {
         TableName: 'baton',
-        Item: stored(recordOf()),
+        Item: stored(makeApproval()),
         ConditionExpression: 'attribute_not_exists(#pk)',
         ExpressionAttributeNames: { '#pk': 'pk' },
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
@@ -48,25 +54,25 @@ describe('a new record', () => {
   });
   test('that is already pending may be pointed to again, because the first pointer write may have been lost', async () => {
     const { sent, approvals } = approvalsWith((_, index) =>
-      index === 0 ? refusedBy(recordOf({ version: 2, decisions: [approve(sam)] })) : {},
+      index === 0 ? refusedBy(makeApproval({ version: 2, decisions: [approve(sam)] })) : {},
     );
-    expect(await approvals.store(recordOf())).toBe(true);
+    expect(await approvals.store(makeApproval())).toBe(true);
     expect(getKeys(sent)).toEqual([`PutItem approval#${id}`]);
   });
   test.each<[string, ApprovalRecord | undefined]>([
-    ['approved', recordOf({ state: 'approved' })],
-    ['denied', recordOf({ state: 'denied' })],
+    ['approved', makeApproval({ state: 'approved' })],
+    ['denied', makeApproval({ state: 'denied' })],
     ['not shown', undefined],
   ])('that is %s is left unchanged, and so is the pointer', async (_, found) => {
     const { sent, approvals } = approvalsWith(() => refusedBy(found));
-    expect(await approvals.store(recordOf())).toBe(false);
+    expect(await approvals.store(makeApproval())).toBe(false);
     expect(getKeys(sent)).toEqual([`PutItem approval#${id}`]);
   });
 });
 
 describe('a record read for a Slack message', () => {
   test('has every field except the token, which is never read', async () => {
-    const { token: _token, ...shown } = recordOf({ accepts: ['stopped'] });
+    const { token: _token, ...shown } = makeApproval({ accepts: ['stopped'] });
     const { sent, approvals } = approvalsWith(() => ({
       Item: toItem({ ...shown, pk: `approval#${id}` }),
     }));
@@ -85,7 +91,7 @@ describe('a record read for a Slack message', () => {
   });
   test('is undefined if it is missing, and another record under its key is rejected', async () => {
     expect(await approvalsWith(() => ({})).approvals.readForDisplay(id)).toBeUndefined();
-    const { token: _token, ...shown } = recordOf({ id: 'b'.repeat(32) });
+    const { token: _token, ...shown } = makeApproval({ id: 'b'.repeat(32) });
     const { approvals } = approvalsWith(() => ({
       Item: toItem({ ...shown, pk: `approval#${id}` }),
     }));
@@ -96,14 +102,15 @@ describe('a record read for a Slack message', () => {
 describe('the newest record', () => {
   const pointingAt = (open: string) =>
     approvalsWith((_, index) => ({
-      Item: index === 0 ? toItem({ pk: 'approvals#hub-1', open }) : stored(recordOf({ id: open })),
+      Item:
+        index === 0 ? toItem({ pk: 'approvals#hub-1', open }) : stored(makeApproval({ id: open })),
     }));
 
   test('is found by its pointer, whatever its state', async () => {
     const open = `0123456789abcdef${'f'.repeat(16)}`;
     const { sent, approvals } = pointingAt(open);
     const signal = someSignal();
-    expect(await approvals.findOpen(v, signal)).toEqual(recordOf({ id: open }));
+    expect(await approvals.findOpen(v, signal)).toEqual(makeApproval({ id: open }));
     expect(getKeys(sent)).toEqual(['GetItem approvals#hub-1', `GetItem approval#${open}`]);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
   });
@@ -122,7 +129,9 @@ describe('the newest record', () => {
     },
   );
   test('stored under another id is not trusted', async () => {
-    const { approvals } = approvalsWith(() => ({ Item: stored(recordOf({ id: 'b'.repeat(32) })) }));
+    const { approvals } = approvalsWith(() => ({
+      Item: stored(makeApproval({ id: 'b'.repeat(32) })),
+    }));
     await expect(approvals.read(id)).rejects.toMatchObject({
       message: `approval#${id}: id is not ${id}, as its key says`,
     });
@@ -131,7 +140,7 @@ describe('the newest record', () => {
 
 describe("the operators' view of the newest record", () => {
   const open = 'b'.repeat(32);
-  const { token: _token, ...shown } = recordOf({
+  const { token: _token, ...shown } = makeApproval({
     id: open,
     createdAtMs: 5,
     term: t(2),
@@ -212,10 +221,10 @@ describe('a decision', () => {
 
   test('is recorded by one write, conditional on the version and state that were read', async () => {
     const { sent, approvals } = approvalsWith(({ action }) =>
-      action === 'GetItem' ? { Item: stored(recordOf({ version: 4, quorum: 2 })) } : {},
+      action === 'GetItem' ? { Item: stored(makeApproval({ version: 4, quorum: 2 })) } : {},
     );
     const signal = someSignal();
-    const counted = recordOf({ version: 5, quorum: 2, decisions: [approve(alex)] });
+    const counted = makeApproval({ version: 5, quorum: 2, decisions: [approve(alex)] });
     expect(await approvals.decide(id, approve(alex), signal)).toEqual(counted);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
     expect(sent[1]?.input).toEqual({
@@ -239,21 +248,21 @@ describe('a decision', () => {
   test.each<[string, ApprovalRecord, Decision, string, string]>([
     [
       'of the requester',
-      recordOf({ approvers: ['role/requester'] }),
+      makeApproval({ approvers: ['role/requester'] }),
       approve(robin),
       'ApproverNotAllowed',
       'the requester may not approve their own request',
     ],
     [
       'that comes too late',
-      recordOf({ expiresAtMs: 1 }),
+      makeApproval({ expiresAtMs: 1 }),
       approve(alex),
       'ApprovalExpired',
       'the time to answer has passed',
     ],
     [
       'that was given before',
-      recordOf({ quorum: 2, decisions: [approve(alex)] }),
+      makeApproval({ quorum: 2, decisions: [approve(alex)] }),
       approve(alex),
       'ApprovalInvalid',
       'alex has answered already',
@@ -268,20 +277,24 @@ describe('a decision', () => {
     expect(getKeys(sent)).toEqual([`GetItem approval#${id}`]);
   });
   test('that is found after a lost race was written by a request whose response was lost', async () => {
-    const both = recordOf({ quorum: 3, version: 3, decisions: [approve(sam), approve(alex)] });
-    const { sent, approvals } = losingRaces(recordOf({ quorum: 3 }), both);
+    const both = makeApproval({ quorum: 3, version: 3, decisions: [approve(sam), approve(alex)] });
+    const { sent, approvals } = losingRaces(makeApproval({ quorum: 3 }), both);
     expect(await approvals.decide(id, approve(alex))).toEqual(both);
     expect(sent.map(({ action }) => action)).toEqual(['GetItem', 'PutItem', 'GetItem']);
   });
   test('by the same approver at another time is not mistaken for this one', async () => {
-    const theirs = recordOf({ quorum: 3, version: 2, decisions: [{ ...approve(alex), atMs: 2 }] });
+    const theirs = makeApproval({
+      quorum: 3,
+      version: 2,
+      decisions: [{ ...approve(alex), atMs: 2 }],
+    });
     await expect(
-      losingRaces(recordOf({ quorum: 3 }), theirs).approvals.decide(id, approve(alex)),
+      losingRaces(makeApproval({ quorum: 3 }), theirs).approvals.decide(id, approve(alex)),
     ).rejects.toMatchObject({ code: 'ApprovalInvalid' });
   });
   test('that keeps losing races fails after 11 attempts', async () => {
     const { sent, approvals } = losingRaces(
-      recordOf({ quorum: 3, version: 2, decisions: [approve(birch)] }),
+      makeApproval({ quorum: 3, version: 2, decisions: [approve(birch)] }),
     );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
@@ -294,7 +307,7 @@ describe('a decision', () => {
     'whose %s gets no response is not reported as recorded',
     async (silent) => {
       const { approvals } = approvalsWith(({ action }) =>
-        action === silent ? new Error('socket hang up') : { Item: stored(recordOf()) },
+        action === silent ? new Error('socket hang up') : { Item: stored(makeApproval()) },
       );
       await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
         code: 'LeaseUnreachable',
@@ -314,7 +327,7 @@ describe('the baseline probes', () => {
 
   test('are stored beside the record, which earlier versions parse strictly', async () => {
     const { sent, approvals } = approvalsWith(() => ({}));
-    await approvals.keepLooks(id, probes);
+    await approvals.saveBaselines(id, probes);
     expect(sent.map(({ input }) => input)).toMatchObject([
       { Item: toItem({ pk: `looks#${id}`, looks: probes }) },
     ]);
@@ -323,7 +336,7 @@ describe('the baseline probes', () => {
     const found = (item?: Record<string, unknown>) =>
       approvalsWith(() =>
         item === undefined ? {} : { Item: toItem({ pk: `looks#${id}`, ...item }) },
-      ).approvals.looks(id);
+      ).approvals.readBaselines(id);
     expect(await found({ looks: probes })).toEqual(probes);
     expect([await found(), await found({ looks: 7 }), await found({})]).toEqual([
       undefined,

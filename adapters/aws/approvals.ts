@@ -17,7 +17,7 @@ import { baselines, type Baselines } from '../../core/watch/still-signing.ts';
 import {
   absent,
   fromItem,
-  keyOf,
+  itemKeys,
   putItem,
   readItem,
   readParsed,
@@ -64,14 +64,14 @@ export class Approvals {
   }
 
   read(id: string, signal?: AbortSignal): Promise<ApprovalRecord | undefined> {
-    return readParsed(this.#table, keyOf.approval(id), approvalRecord, signal, { id });
+    return readParsed(this.#table, itemKeys.approval(id), approvalRecord, signal, { id });
   }
 
   /** Stores a record once. Returns false if it already exists and is no longer pending. */
   async store(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
     const result = await putItem(
       this.#table,
-      keyOf.approval(record.id),
+      itemKeys.approval(record.id),
       validateRecord(record),
       absent,
       signal,
@@ -92,23 +92,23 @@ export class Approvals {
       expectedId === undefined
         ? absent
         : { text: '#open = :seen', values: { ':seen': expectedId } };
-    return putIf(this.#table, keyOf.approvals(validator), { open: id }, unchanged, signal);
+    return putIf(this.#table, itemKeys.approvals(validator), { open: id }, unchanged, signal);
   }
 
   /** The id of the validator's latest request. */
   async readLatestId(validator: ValidatorId, signal?: AbortSignal): Promise<string | undefined> {
-    return (await readParsed(this.#table, keyOf.approvals(validator), pointer, signal))?.open;
+    return (await readParsed(this.#table, itemKeys.approvals(validator), pointer, signal))?.open;
   }
 
   /** Closes a request early. Returns false if a decision came first. */
   close(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
     const closed = { ...record, state: 'expired', version: record.version + 1 };
-    return putIf(this.#table, keyOf.approval(record.id), closed, sameVersion(record), signal);
+    return putIf(this.#table, itemKeys.approval(record.id), closed, sameVersion(record), signal);
   }
 
   /** A record for a Slack message. The task token is not read. */
   async readForDisplay(id: string, signal?: AbortSignal): Promise<DisplayRecord | undefined> {
-    const pk = keyOf.approval(id);
+    const pk = itemKeys.approval(id);
     const item = await readItem(this.#table, pk, signal, { only: messageFields });
     return item && fromItem(item, displayRecord, pk, { id });
   }
@@ -130,7 +130,7 @@ export class Approvals {
 
   /** A record by id, as operators may see it. */
   async readForOperators(id: string, signal?: AbortSignal): Promise<WaitingRecord | undefined> {
-    const pk = keyOf.approval(id);
+    const pk = itemKeys.approval(id);
     const item = await readItem(this.#table, pk, signal, { only: operatorFields });
     return item && fromItem(item, waitingRecord, pk, { id });
   }
@@ -139,7 +139,7 @@ export class Approvals {
    * The baseline probes for an attestation. They are in a separate item, because earlier versions
    * reject unknown fields in the record. Undefined if they are missing or unreadable.
    */
-  async looks(id: string, signal?: AbortSignal): Promise<Baselines | undefined> {
+  async readBaselines(id: string, signal?: AbortSignal): Promise<Baselines | undefined> {
     const found = await readParsed(
       this.#table,
       baselinesKey(id),
@@ -152,7 +152,7 @@ export class Approvals {
     return found?.looks;
   }
 
-  async keepLooks(id: string, baselines: Baselines, signal?: AbortSignal): Promise<void> {
+  async saveBaselines(id: string, baselines: Baselines, signal?: AbortSignal): Promise<void> {
     await putItem(this.#table, baselinesKey(id), { looks: baselines }, null, signal);
   }
 
@@ -191,7 +191,7 @@ export class Approvals {
       };
       return { item: validateRecord(result), condition };
     };
-    await readModifyWrite(this.#table, keyOf.approval(id), prepare, {
+    await readModifyWrite(this.#table, itemKeys.approval(id), prepare, {
       signal,
       maxTries,
       formatContention: (tries) => `${tries} other answers came in between`,

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { buildClaim, type Arbiter } from '../../core/safety/arbiter.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { ArbiterStore, compileClaim, compileClosing, compileOpening } from './arbiter.ts';
 import { toItem } from './items.ts';
 
@@ -26,11 +26,11 @@ const item: Arbiter = {
   attempt: claim.attempt,
 };
 const stored = (of: Partial<Arbiter> = {}) => toItem({ pk: 'arbiter#hub-1', ...item, ...of });
-const refusal = (of?: Partial<Arbiter>): Answer =>
+const refusal = (of?: Partial<Arbiter>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
-const storeWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const storeWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   return { sent, store: new ArbiterStore({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 
@@ -139,7 +139,7 @@ describe('the outcome of a claim', () => {
       found: of && { ...item, ...of },
     });
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     ['no item', {}],
     ['an empty item', { Attributes: {} }],
     [
@@ -199,7 +199,7 @@ describe('the outcome of a claim', () => {
 describe('opening, closing and reading', () => {
   const fresh: Arbiter = { ...item, claimed: null, version: 1, attempt: opening.attempt };
   test('done, done earlier, refused, unknown', async () => {
-    const attributes = (of: Arbiter): Answer => ({
+    const attributes = (of: Arbiter): FakeResponse => ({
       Attributes: toItem({ ...of, pk: 'arbiter#hub-1' }),
     });
     expect(await storeWith(attributes(fresh)).store.open(opening)).toEqual({
@@ -285,7 +285,7 @@ describe('a separate lane', () => {
     version: 2,
     attempt: inLane.attempt,
   };
-  const response = (of: Partial<Arbiter> = {}): Answer => ({
+  const response = (of: Partial<Arbiter> = {}): FakeResponse => ({
     Attributes: toItem({ pk: `arbiter#hub-1#${lane}`, ...kept, ...of }),
   });
   test('a vote needs a higher target and no lower source, in one condition', () => {

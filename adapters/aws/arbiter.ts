@@ -23,7 +23,7 @@ import {
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { watermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Item } from './batch.ts';
-import { fromItem, keyOf, readParsed, toItem, type Table } from './items.ts';
+import { fromItem, itemKeys, readParsed, toItem, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -93,7 +93,7 @@ const compile = (
   table: string,
 ): UpdateItemCommandInput => ({
   TableName: table,
-  Key: { pk: { S: keyOf.arbiter(place.validator, place.lane) } },
+  Key: { pk: { S: itemKeys.arbiter(place.validator, place.lane) } },
   UpdateExpression: `SET ${Object.keys(set)
     .map((field) => `#${field} = :${field}`)
     .join(', ')} ADD #version :one`,
@@ -194,7 +194,7 @@ export class ArbiterStore {
 
   /** A consistent read. @throws BatonError LeaseUnreachable or LeaseInvalid. */
   read(validator: ValidatorId, signal?: AbortSignal, lane?: Lane): Promise<Arbiter | undefined> {
-    return readParsed(this.#table, keyOf.arbiter(validator, lane), arbiter, signal, {
+    return readParsed(this.#table, itemKeys.arbiter(validator, lane), arbiter, signal, {
       validator,
       lane,
     });
@@ -284,7 +284,7 @@ export class ArbiterStore {
     | UnknownOutcome
   > {
     const parse = (item: Item): Arbiter =>
-      fromItem(item, arbiter, keyOf.arbiter(validator, lane), { validator, lane });
+      fromItem(item, arbiter, itemKeys.arbiter(validator, lane), { validator, lane });
     try {
       const { Attributes } = await this.#table.client.send(
         new UpdateItemCommand(write()),

@@ -9,7 +9,7 @@ import {
   absent,
   fromItem,
   invalid,
-  keyOf,
+  itemKeys,
   putIf,
   readItem,
   readParsed,
@@ -48,7 +48,7 @@ const updateFleet = async (
   signal?: AbortSignal,
 ): Promise<void> => {
   const prepare = async (): Promise<ConditionalPut | null> => {
-    const stored = await readParsed(table, keyOf.fleet(), fleetItem, signal);
+    const stored = await readParsed(table, itemKeys.fleet(), fleetItem, signal);
     const current = stored?.validators ?? [];
     const validators = update(current);
     if (validators.length === current.length) return null;
@@ -61,7 +61,7 @@ const updateFleet = async (
           };
     return { item: { ...stored, validators }, condition };
   };
-  await readModifyWrite(table, keyOf.fleet(), prepare, {
+  await readModifyWrite(table, itemKeys.fleet(), prepare, {
     signal,
     formatContention: (tries) => `the fleet was changed ${tries} times in between`,
   });
@@ -79,7 +79,7 @@ export const configRecords = (table: Table) => {
       validator: ValidatorId,
       signal?: AbortSignal,
     ): Promise<StoredConfig | undefined> {
-      const pk = keyOf.config(validator);
+      const pk = itemKeys.config(validator);
       const item = await readItem(table, pk, signal);
       if (item === undefined || 'retired' in item) return undefined;
       return cache.get(pk, item, () => {
@@ -100,7 +100,7 @@ export const configRecords = (table: Table) => {
       validator: ValidatorId,
       signal?: AbortSignal,
     ): Promise<{ asks: string; probeMs: DurationMs } | undefined> {
-      const stored = await readParsed(table, keyOf.config(validator), shardFields, signal);
+      const stored = await readParsed(table, itemKeys.config(validator), shardFields, signal);
       return stored && { asks: getShardKey(stored.config), probeMs: stored.config.timing.probeMs };
     },
 
@@ -116,11 +116,11 @@ export const configRecords = (table: Table) => {
       const unchanged =
         over === null ? absent : { text: '#hash = :over', values: { ':over': over } };
       const item = { config, hash: hashJson(config) };
-      return putIf(table, keyOf.config(config.id), item, over === undefined ? null : unchanged);
+      return putIf(table, itemKeys.config(config.id), item, over === undefined ? null : unchanged);
     },
 
     async readFleet(signal?: AbortSignal): Promise<ValidatorId[]> {
-      return (await readParsed(table, keyOf.fleet(), fleetItem, signal))?.validators ?? [];
+      return (await readParsed(table, itemKeys.fleet(), fleetItem, signal))?.validators ?? [];
     },
 
     /** Adds validators and removes none. */

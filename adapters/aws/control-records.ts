@@ -10,13 +10,13 @@ import {
 import { pauseRecord, type Pause } from '../../core/failover/pause.ts';
 import { plannedMove, type PlannedMove } from '../../core/failover/planned-move.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
-import { absent, deleteItem, keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
+import { absent, deleteItem, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, type ConditionalPut } from './read-modify-write.ts';
 
 /** Reads the clearance first, so that the result includes a suspicion raised during the read. */
 const readBreaker = async (table: Table, signal?: AbortSignal): Promise<BreakerRecord> => ({
-  clearance: await readParsed(table, keyOf.breaker('clearance'), clearance, signal),
-  suspicions: await readParsed(table, keyOf.breaker('suspicions'), suspicions, signal),
+  clearance: await readParsed(table, itemKeys.breaker('clearance'), clearance, signal),
+  suspicions: await readParsed(table, itemKeys.breaker('suspicions'), suspicions, signal),
 });
 
 /** The items that block or schedule failovers: the breaker, pauses and planned moves. */
@@ -36,7 +36,7 @@ export const controlRecords = (table: Table) => ({
         before === undefined ? absent : { text: '#last = :before', values: { ':before': before } };
       return { item: { ...record.suspicions, ...next }, condition };
     };
-    return readModifyWrite(table, keyOf.breaker('suspicions'), prepare, {
+    return readModifyWrite(table, itemKeys.breaker('suspicions'), prepare, {
       signal,
       formatContention: (tries) => `the breaker was changed ${tries} times in between`,
     });
@@ -51,25 +51,25 @@ export const controlRecords = (table: Table) => ({
     const condition =
       before === undefined ? absent : { text: '#through = :before', values: { ':before': before } };
     const item = { ...record.clearance, ...addClearance(record, clear) };
-    return putIf(table, keyOf.breaker('clearance'), item, condition);
+    return putIf(table, itemKeys.breaker('clearance'), item, condition);
   },
 
   /** Also returns a pause that has expired. */
   readPause(validator: ValidatorId, signal?: AbortSignal): Promise<Pause | undefined> {
-    return readParsed(table, keyOf.pause(validator), pauseRecord, signal);
+    return readParsed(table, itemKeys.pause(validator), pauseRecord, signal);
   },
 
   async pause(validator: ValidatorId, record: Pause): Promise<void> {
-    await putItem(table, keyOf.pause(validator), record, null);
+    await putItem(table, itemKeys.pause(validator), record, null);
   },
 
   resume(validator: ValidatorId): Promise<void> {
-    return deleteItem(table, keyOf.pause(validator));
+    return deleteItem(table, itemKeys.pause(validator));
   },
 
   /** Also returns a move that is past or cancelled. */
   readPlanned(validator: ValidatorId, signal?: AbortSignal): Promise<PlannedMove | undefined> {
-    return readParsed(table, keyOf.planned(validator), plannedMove, signal);
+    return readParsed(table, itemKeys.planned(validator), plannedMove, signal);
   },
 
   /**
@@ -85,6 +85,6 @@ export const controlRecords = (table: Table) => ({
       replaces === undefined
         ? absent
         : { text: '#execution = :over', values: { ':over': replaces } };
-    return putIf(table, keyOf.planned(validator), move, condition);
+    return putIf(table, itemKeys.planned(validator), move, condition);
   },
 });

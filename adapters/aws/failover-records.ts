@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import type { Term, ValidatorId } from '../../core/safety/ids.ts';
-import { keyOf, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, type ConditionalPut } from './read-modify-write.ts';
 
 const fenceIntent = z.strictObject({
@@ -27,7 +27,7 @@ export const failoverRecords = (table: Table) => ({
     signal?: AbortSignal,
     attempt = 0,
   ): Promise<FenceIntent | undefined> {
-    return readParsed(table, keyOf.fence(validator, term, attempt), fenceIntent, signal);
+    return readParsed(table, itemKeys.fence(validator, term, attempt), fenceIntent, signal);
   },
 
   /**
@@ -41,7 +41,7 @@ export const failoverRecords = (table: Table) => ({
     signal?: AbortSignal,
     attempt = 0,
   ): Promise<void> {
-    const pk = keyOf.fence(validator, term, attempt);
+    const pk = itemKeys.fence(validator, term, attempt);
     const oursUnsent = '(#nonce = :nonce AND attribute_not_exists(#commandId))';
     const condition = {
       text: `attribute_not_exists(#pk) OR ${oursUnsent}`,
@@ -58,7 +58,7 @@ export const failoverRecords = (table: Table) => ({
   /** Newest first. */
   async readHistory(validator: ValidatorId, signal?: AbortSignal): Promise<History> {
     return (
-      (await readParsed(table, keyOf.history(validator), historyItem, signal))?.failovers ?? []
+      (await readParsed(table, itemKeys.history(validator), historyItem, signal))?.failovers ?? []
     );
   },
 
@@ -71,7 +71,7 @@ export const failoverRecords = (table: Table) => ({
     entry: History[number],
     signal?: AbortSignal,
   ): Promise<void> {
-    const pk = keyOf.history(validator);
+    const pk = itemKeys.history(validator);
     const prepare = async (): Promise<ConditionalPut | null> => {
       const stored = await readParsed(table, pk, historyItem, signal);
       const current = stored?.failovers ?? [];

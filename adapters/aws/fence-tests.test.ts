@@ -2,7 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import { amber, v } from '../../test/support/core.ts';
-import { someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { FenceTests } from './fence-tests.ts';
 import { toItem } from './items.ts';
 
@@ -13,8 +13,8 @@ const record: FenceTestRecord = {
   atMs: 5,
   results: [{ node: amber, kind: 'stopped', code: 'works', how: 'So.', atMs: 5, workedAtMs: 5 }],
 };
-const testsWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const testsWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   return { sent, tests: new FenceTests({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 

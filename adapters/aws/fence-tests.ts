@@ -1,6 +1,6 @@
 import { fenceTestRecord, type FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { keyOf, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, putItem, readParsed, type Table } from './items.ts';
 
 /** The results of the latest fence test, one item per validator. */
 export class FenceTests {
@@ -12,7 +12,7 @@ export class FenceTests {
 
   /** @throws BatonError LeaseUnreachable, or LeaseInvalid if the item is malformed. */
   read(validator: ValidatorId, signal?: AbortSignal): Promise<FenceTestRecord | undefined> {
-    return readParsed(this.#table, keyOf.fenceTest(validator), fenceTestRecord, signal, {
+    return readParsed(this.#table, itemKeys.fenceTest(validator), fenceTestRecord, signal, {
       validator,
     });
   }
@@ -22,6 +22,6 @@ export class FenceTests {
    * @throws BatonError LeaseUnreachable.
    */
   async write(record: FenceTestRecord, signal?: AbortSignal): Promise<void> {
-    await putItem(this.#table, keyOf.fenceTest(record.validator), record, null, signal);
+    await putItem(this.#table, itemKeys.fenceTest(record.validator), record, null, signal);
   }
 }

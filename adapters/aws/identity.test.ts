@@ -1,11 +1,11 @@
 import { STSClient } from '@aws-sdk/client-sts';
 import { expect, test } from 'vitest';
 import { alex } from '../../test/support/core.ts';
-import { Refusal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { getCallerArn } from './identity.ts';
 
-const whoAmIWith = (answer: Answer): Promise<string> =>
-  getCallerArn(new STSClient(wired(() => answer).options));
+const whoAmIWith = (answer: FakeResponse): Promise<string> =>
+  getCallerArn(new STSClient(createWire(() => answer).options));
 const identity = (inner: string): string =>
   `<GetCallerIdentityResponse><GetCallerIdentityResult>${inner}</GetCallerIdentityResult></GetCallerIdentityResponse>`;
 
@@ -13,7 +13,7 @@ test("the caller's identity comes from STS", async () => {
   expect(await whoAmIWith(identity(`<Arn>${alex}</Arn>`))).toBe(alex);
 });
 
-test.each<[string, Answer, string, object]>([
+test.each<[string, FakeResponse, string, object]>([
   ['a refusal', new Refusal('ExpiredToken'), 'ExpiredToken', { name: 'ExpiredToken' }],
   [
     'an answer that names nobody',

@@ -2,7 +2,7 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { lease } from '../../core/safety/lease.ts';
 import { nodeReport } from '../../core/safety/report.ts';
-import { makeLease, reportOf } from '../../test/support/core.ts';
+import { makeLease, makeReport } from '../../test/support/core.ts';
 import { fromItem, toItem } from './items.ts';
 
 /**
@@ -28,7 +28,7 @@ describe('an item that cannot be trusted', () => {
     );
   });
   test('fields hidden in a prototype', () => {
-    const item = toItem({ ...reportOf() });
+    const item = toItem({ ...makeReport() });
     const hidden = JSON.parse(
       '{"__proto__":{"M":{"term":{"N":"2"},"watermark":{"NULL":true}}}}',
     ) as Record<string, AttributeValue>;
@@ -44,7 +44,7 @@ describe('an item that cannot be trusted', () => {
       Number.MAX_SAFE_INTEGER,
     );
     expect(
-      fromItem(toItem({ ...reportOf({ diskFreeBytes: 0.5 }) }), nodeReport, 'x').diskFreeBytes,
+      fromItem(toItem({ ...makeReport({ diskFreeBytes: 0.5 }) }), nodeReport, 'x').diskFreeBytes,
     ).toBe(0.5);
   });
 });

@@ -2,11 +2,11 @@ import { DynamoDBClient, type AttributeValue } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import {
   fromItem,
   invalid,
-  keyOf,
+  itemKeys,
   putItem,
   readItem,
   readParsed,
@@ -14,8 +14,8 @@ import {
   unreachable,
 } from './items.ts';
 
-const tableWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const tableWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   return { sent, table: { client: new DynamoDBClient(options), table: 'baton' } };
 };
 const schema = z.strictObject({ validator: z.string(), term: z.number() });
@@ -26,7 +26,7 @@ const malformedItemFix = [
 ].join(' ');
 const checkTable =
   'Check DynamoDB in this Region and the role of the caller, then run it again: every write finds out whether it happened earlier.';
-const failures: [string, Answer, string][] = [
+const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['a throttle', new Refusal('ThrottlingException'), 'ThrottlingException'],
   ['silence', new Error('socket hang up'), 'Error'],
@@ -34,24 +34,24 @@ const failures: [string, Answer, string][] = [
 
 test('each item has its own key, prefixed with its kind', () => {
   expect({
-    lease: keyOf.lease('hub-1'),
-    node: keyOf.node('hub-1', 'i-1'),
-    rest: keyOf.rest('hub-1', 'i-1'),
-    client: keyOf.client('hub-1', 'i-1'),
-    config: keyOf.config('hub-1'),
-    fleet: keyOf.fleet(),
-    pause: keyOf.pause('hub-1'),
-    vault: keyOf.vault('hub-1'),
-    approval: keyOf.approval('id'),
-    approvals: keyOf.approvals('hub-1'),
-    fence: keyOf.fence('hub-1', 2),
-    watch: keyOf.watch('hub-1', 'home'),
-    watcher: keyOf.watcher('home'),
-    history: keyOf.history('hub-1'),
-    suspicions: keyOf.breaker('suspicions'),
-    quarantine: keyOf.quarantine('hub-1', 'i-1'),
-    clearance: keyOf.breaker('clearance'),
-    alertTest: keyOf.alertTest(),
+    lease: itemKeys.lease('hub-1'),
+    node: itemKeys.node('hub-1', 'i-1'),
+    rest: itemKeys.rest('hub-1', 'i-1'),
+    client: itemKeys.client('hub-1', 'i-1'),
+    config: itemKeys.config('hub-1'),
+    fleet: itemKeys.fleet(),
+    pause: itemKeys.pause('hub-1'),
+    vault: itemKeys.vault('hub-1'),
+    approval: itemKeys.approval('id'),
+    approvals: itemKeys.approvals('hub-1'),
+    fence: itemKeys.fence('hub-1', 2),
+    watch: itemKeys.watch('hub-1', 'home'),
+    watcher: itemKeys.watcher('home'),
+    history: itemKeys.history('hub-1'),
+    suspicions: itemKeys.breaker('suspicions'),
+    quarantine: itemKeys.quarantine('hub-1', 'i-1'),
+    clearance: itemKeys.breaker('clearance'),
+    alertTest: itemKeys.alertTest(),
   }).toEqual({
     lease: 'lease#hub-1',
     node: 'node#hub-1#i-1',

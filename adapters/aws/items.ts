@@ -29,7 +29,7 @@ export interface Table {
   readonly mayLag?: RegExp;
 }
 
-export const keyOf = {
+export const itemKeys = {
   lease: (validator: string) => `lease#${validator}`,
   /** Active-active: the item that decides each signature. */
   arbiter: (validator: string, lane?: string) =>

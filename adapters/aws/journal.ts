@@ -5,7 +5,7 @@ import { getNoteShard, surveyNote, type SurveyNote } from '../../core/fleet/surv
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { toReportRef, reportRef, type ReportRef } from '../../core/watch/holder-health.ts';
 import { outage, type Outage } from '../../core/watch/outage.ts';
-import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+import { fromItem, itemKeys, putItem, readItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
@@ -31,12 +31,13 @@ export class Journal {
   /** Newest first. */
   async readAttempts(validator: ValidatorId, signal?: AbortSignal): Promise<Attempt[]> {
     return (
-      (await readParsed(this.#table, keyOf.attempts(validator), attempts, signal))?.attempts ?? []
+      (await readParsed(this.#table, itemKeys.attempts(validator), attempts, signal))?.attempts ??
+      []
     );
   }
 
-  async noteAttempt(validator: ValidatorId, entry: Attempt, signal?: AbortSignal): Promise<void> {
-    const pk = keyOf.attempts(validator);
+  async recordAttempt(validator: ValidatorId, entry: Attempt, signal?: AbortSignal): Promise<void> {
+    const pk = itemKeys.attempts(validator);
     const prepare = async (): Promise<ConditionalPut> => {
       const stored = await readParsed(this.#table, pk, attempts, signal);
       const item = {
@@ -54,7 +55,7 @@ export class Journal {
     vantage: string,
     signal?: AbortSignal,
   ): Promise<Outage | undefined> {
-    return readParsed(this.#table, keyOf.outage(validator, vantage), outage, signal).catch(
+    return readParsed(this.#table, itemKeys.outage(validator, vantage), outage, signal).catch(
       ignoreInvalid,
     );
   }
@@ -65,22 +66,22 @@ export class Journal {
     record: Outage,
     signal?: AbortSignal,
   ): Promise<void> {
-    await putItem(this.#table, keyOf.outage(validator, vantage), record, null, signal);
+    await putItem(this.#table, itemKeys.outage(validator, vantage), record, null, signal);
   }
 
   async sendWakeUp(report: ReportRef, signal?: AbortSignal): Promise<void> {
-    await putItem(this.#table, keyOf.bell(), toReportRef(report), null, signal);
+    await putItem(this.#table, itemKeys.bell(), toReportRef(report), null, signal);
   }
 
   /** The report of the guard that sent the latest wake-up signal. */
   async readWakeUp(signal?: AbortSignal): Promise<ReportRef | undefined> {
-    const item = await readItem(this.#table, keyOf.bell(), signal, { eventual: true });
-    return item && fromItem(item, reportRef, keyOf.bell());
+    const item = await readItem(this.#table, itemKeys.bell(), signal, { eventual: true });
+    return item && fromItem(item, reportRef, itemKeys.bell());
   }
 
   /** Records that this report did not change although its guard was woken. */
   async recordSilence(report: ReportRef, vantage: string, signal?: AbortSignal): Promise<void> {
-    const pk = keyOf.silence(report.validator, vantage);
+    const pk = itemKeys.silence(report.validator, vantage);
     await putItem(this.#table, pk, toReportRef(report), null, signal);
   }
 
@@ -89,7 +90,7 @@ export class Journal {
     vantage: string,
     signal?: AbortSignal,
   ): Promise<ReportRef | undefined> {
-    return readParsed(this.#table, keyOf.silence(validator, vantage), reportRef, signal);
+    return readParsed(this.#table, itemKeys.silence(validator, vantage), reportRef, signal);
   }
 
   /** By validator. The result may include validators that were not requested. */
@@ -99,7 +100,7 @@ export class Journal {
   ): Promise<Map<string, SurveyNote>> {
     const shards = await Promise.all(
       [...new Set(validators.map(getNoteShard))].map((name) =>
-        readParsed(this.#table, keyOf.survey(name), surveyShard, signal).catch(ignoreInvalid),
+        readParsed(this.#table, itemKeys.survey(name), surveyShard, signal).catch(ignoreInvalid),
       ),
     );
     return new Map(
@@ -115,7 +116,7 @@ export class Journal {
     const shards = Map.groupBy(entries, ({ validator }) => getNoteShard(validator));
     await Promise.all(
       [...shards].map(([name, notes]) =>
-        putItem(this.#table, keyOf.survey(name), { notes }, null, signal),
+        putItem(this.#table, itemKeys.survey(name), { notes }, null, signal),
       ),
     );
   }

@@ -4,7 +4,7 @@ import { hashJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Item } from './batch.ts';
-import { absent, keyOf, readParsed, unreachable, putIf, type Table } from './items.ts';
+import { absent, itemKeys, readParsed, unreachable, putIf, type Table } from './items.ts';
 
 /** One item for each key on each network. It names the only validator that may receive the key. */
 const keyClaim = z.strictObject({
@@ -17,7 +17,7 @@ const keyClaim = z.strictObject({
 });
 export type KeyClaim = z.infer<typeof keyClaim>;
 
-const configPrefix = keyOf.config('');
+const configPrefix = itemKeys.config('');
 
 export class KeyClaims {
   readonly #table: Table;
@@ -27,7 +27,7 @@ export class KeyClaims {
   }
 
   read(key: string): Promise<KeyClaim | undefined> {
-    return readParsed(this.#table, keyOf.keyClaim(hashJson(key)), keyClaim);
+    return readParsed(this.#table, itemKeys.keyClaim(hashJson(key)), keyClaim);
   }
 
   /** @returns false if the stored claim is no longer `expected`. */
@@ -35,7 +35,7 @@ export class KeyClaims {
     const condition = expected
       ? { text: '#attempt = :attempt', values: { ':attempt': expected.attempt } }
       : absent;
-    return putIf(this.#table, keyOf.keyClaim(hashJson(key)), claim, condition);
+    return putIf(this.#table, itemKeys.keyClaim(hashJson(key)), claim, condition);
   }
 
   /**

@@ -1,7 +1,13 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { describe, expect, test } from 'vitest';
 import { birch, t, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+  type Sent,
+} from '../../test/support/wire.ts';
 import { Keys } from './keys.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -19,8 +25,8 @@ const failedFix =
 const lost = new Error('socket hang up');
 
 /** Keys over a real client. `plain` collects the data keys in its responses. */
-const keysWith = (answer: (sent: Sent) => Answer) => {
-  const { sent, options } = wired(answer);
+const keysWith = (answer: (sent: Sent) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   const client = new KMSClient(options);
   const plain: Uint8Array[] = [];
   client.middlewareStack.add(
@@ -38,7 +44,7 @@ const zeros = new Uint8Array(32);
 
 describe('sealing', () => {
   const made = { Plaintext: plainKey, CiphertextBlob: base64('data key at rest') };
-  const sealed = (answer: Answer, plaintext = Buffer.from('the key of hub-1')) => {
+  const sealed = (answer: FakeResponse, plaintext = Buffer.from('the key of hub-1')) => {
     const fixture = keysWith(() => answer);
     return { ...fixture, box: fixture.keys.seal({ validator: v, plaintext }) };
   };
@@ -88,7 +94,7 @@ describe('sealing', () => {
     });
     expect(sent).toEqual([]);
   });
-  test.each<[string, Answer, string, object]>([
+  test.each<[string, FakeResponse, string, object]>([
     [
       'a refusal',
       new Refusal('AccessDeniedException'),
@@ -123,7 +129,7 @@ describe('releasing', () => {
   const of = { vault, validator: v, node: birch, term: t(2), principal };
   const moved = { CiphertextBlob: base64('data key for birch') };
   const granted = { GrantToken: 'grant-token', GrantId: 'g' };
-  const released = (reEncrypt: Answer, createGrant: Answer) =>
+  const released = (reEncrypt: FakeResponse, createGrant: FakeResponse) =>
     keysWith(({ action }) => (action === 'ReEncrypt' ? reEncrypt : createGrant));
 
   test('binds the data key to validator, node and term, and lets exactly this principal decrypt exactly that', async () => {
@@ -176,7 +182,7 @@ describe('releasing', () => {
     await expect(keys.releaseTo(of)).rejects.toMatchObject({ code: 'KeyServiceFailed' });
     expect(sent.map(({ action }) => action)).toEqual(['ReEncrypt']);
   });
-  test.each<[string, Answer, Answer, string, object]>([
+  test.each<[string, FakeResponse, FakeResponse, string, object]>([
     [
       'a grant that is refused',
       moved,
@@ -244,7 +250,7 @@ describe('opening', () => {
     ).rejects.toThrow('does not open');
     expect(plain).toEqual([zeros, zeros]);
   });
-  test.each<[string, Answer, string, object]>([
+  test.each<[string, FakeResponse, string, object]>([
     [
       'a refusal',
       new Refusal('AccessDeniedException'),

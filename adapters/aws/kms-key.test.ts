@@ -4,7 +4,7 @@ import { createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { toPrivateKey } from '../os/ed25519.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { KmsKey, readKmsKey } from './kms-key.ts';
 
 const arn = kmsKeyArn.parse(
@@ -28,12 +28,12 @@ const keyResponse = {
 const serviceFix =
   'See that the key is enabled, and that its policy and the role allow it: docs/active-active.md.';
 
-const keyWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const keyWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   const client = new KMSClient(options);
   return { sent, client, key: new KmsKey({ client, arn, publicKey: rfc.publicKey }) };
 };
-const signed = (hex: string): Answer => ({
+const signed = (hex: string): FakeResponse => ({
   KeyId: arn,
   Signature: Buffer.from(hex, 'hex').toString('base64'),
   SigningAlgorithm: 'ED25519_SHA_512',
@@ -61,7 +61,7 @@ describe('a signature', () => {
       },
     ]);
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     [
       'of another message',
       signed(sign(null, Buffer.from('73', 'hex'), toPrivateKey(rfc.seed)).toString('hex')),
@@ -77,7 +77,7 @@ describe('a signature', () => {
   ])('%s is rejected', async (_, answer) => {
     await expect(keyWith(answer).key.sign(rfc.message)).rejects.toMatchObject(invalid);
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     ['AccessDeniedException', new Refusal('AccessDeniedException')],
     ['DisabledException', new Refusal('DisabledException')],
     ['KMSInvalidStateException', new Refusal('KMSInvalidStateException')],
@@ -140,7 +140,7 @@ describe('the key itself', () => {
   const p256 = createPublicKey(
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey,
   ).export({ format: 'der', type: 'spki' });
-  test.each<[string, Answer, string]>([
+  test.each<[string, FakeResponse, string]>([
     [
       'another curve',
       { ...keyResponse, PublicKey: p256.toString('base64'), KeySpec: 'ECC_NIST_P256' },

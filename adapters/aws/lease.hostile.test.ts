@@ -1,7 +1,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { recordProof } from '../../core/safety/lease.ts';
-import { attempt, proof, recordOf, run, t, v } from '../../test/support/core.ts';
+import { attempt, proof, makeApproval, run, t, v } from '../../test/support/core.ts';
 import { Approvals } from './approvals.ts';
 import { LeaseStore } from './lease.ts';
 
@@ -30,7 +30,9 @@ describe('a value that could not be read back', () => {
   test('is not written to an approval either', async () => {
     const { client, sent } = recordingClient();
     const approvals = new Approvals({ client, table: 'baton' });
-    await expect(approvals.store(recordOf({ sentence: 'x'.repeat(2_001) }))).rejects.toMatchObject({
+    await expect(
+      approvals.store(makeApproval({ sentence: 'x'.repeat(2_001) })),
+    ).rejects.toMatchObject({
       code: 'InputInvalid',
       message: expect.stringMatching(/^approval of hub-1: sentence is /) as unknown,
       fix: 'Shorten what is stated.',

@@ -21,7 +21,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 import { compileWrite, LeaseStore } from './lease.ts';
@@ -147,11 +147,11 @@ describe('the outcome of a write', () => {
     { attempt: attempt('one/Settle/2') },
   );
   const stored = (of: Partial<Lease> = {}) => toItem({ pk: 'lease#hub-1', ...fencing(of) });
-  const storeWith = (answer: Answer) => {
-    const { sent, options } = wired(() => answer);
+  const storeWith = (answer: FakeResponse) => {
+    const { sent, options } = createWire(() => answer);
     return { sent, store: new LeaseStore({ client: new DynamoDBClient(options), table: 'baton' }) };
   };
-  const refusal = (of?: Partial<Lease>): Answer =>
+  const refusal = (of?: Partial<Lease>): FakeResponse =>
     new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
   test('is done when the table returns the new item, and the request is abortable', async () => {
@@ -193,7 +193,7 @@ describe('the outcome of a write', () => {
       message: 'Settle of hub-1 was refused: there is no lease',
     });
   });
-  test.each<[string, Answer, object]>([
+  test.each<[string, FakeResponse, object]>([
     ['no item', {}, { message: 'the answer holds no item' }],
     ['a throttle', new Refusal('ThrottlingException'), { name: 'ThrottlingException' }],
     [
@@ -211,7 +211,7 @@ describe('the outcome of a write', () => {
       cause,
     });
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     ['the lease of another validator', { Attributes: { ...stored(), validator: { S: 'hub-2' } } }],
     [
       'a refusal by the lease of another validator',

@@ -14,7 +14,15 @@ import {
   type WriteOutcome,
 } from '../../core/safety/lease.ts';
 import type { Item } from './batch.ts';
-import { fromItem, keyOf, readItem, readParsed, toItem, unreachable, type Table } from './items.ts';
+import {
+  fromItem,
+  itemKeys,
+  readItem,
+  readParsed,
+  toItem,
+  unreachable,
+  type Table,
+} from './items.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -72,7 +80,7 @@ export const compileWrite = (write: LeaseWrite, table: string): UpdateItemComman
   };
   return {
     TableName: table,
-    Key: { pk: { S: keyOf.lease(write.validator) } },
+    Key: { pk: { S: itemKeys.lease(write.validator) } },
     UpdateExpression: [
       `SET ${set.map(([field]) => `#${field} = :${field}`).join(', ')}`,
       ...(write.remove.length === 0
@@ -102,7 +110,7 @@ export class LeaseStore {
 
   /** A consistent read. @throws BatonError LeaseUnreachable or LeaseInvalid. */
   read(validator: ValidatorId, signal?: AbortSignal): Promise<Lease | undefined> {
-    return readParsed(this.#table, keyOf.lease(validator), lease, signal, { validator });
+    return readParsed(this.#table, itemKeys.lease(validator), lease, signal, { validator });
   }
 
   /**
@@ -111,7 +119,7 @@ export class LeaseStore {
    * @throws as `read`.
    */
   async peek(validator: ValidatorId, signal?: AbortSignal): Promise<Lease | undefined> {
-    const pk = keyOf.lease(validator);
+    const pk = itemKeys.lease(validator);
     const item = await readItem(this.#table, pk, signal, { eventual: true });
     return item && fromItem(item, lease, pk, { validator });
   }
@@ -125,7 +133,7 @@ export class LeaseStore {
   async call(validator: ValidatorId, id: string, signal?: AbortSignal): Promise<boolean> {
     const sent = new UpdateItemCommand({
       TableName: this.#table.table,
-      Key: { pk: { S: keyOf.lease(validator) } },
+      Key: { pk: { S: itemKeys.lease(validator) } },
       UpdateExpression: 'SET #call = :call',
       ConditionExpression: 'attribute_exists(#pk)',
       ExpressionAttributeNames: { '#call': 'call', '#pk': 'pk' },
@@ -164,7 +172,7 @@ export class LeaseStore {
       fix: 'This is a defect of Baton: report it.',
     });
     const parse = (item: Item): Lease =>
-      fromItem(item, lease, keyOf.lease(write.validator), { validator: write.validator });
+      fromItem(item, lease, itemKeys.lease(write.validator), { validator: write.validator });
     try {
       const { Attributes } = await this.#table.client.send(
         new UpdateItemCommand(compileWrite(write, this.#table.table)),

@@ -2,10 +2,10 @@ import { member, type Member, type ExpectedMemberVersion } from '../../core/guar
 import { parseWith } from '../../core/parse.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { memberAdmission, type MemberAdmission } from '../../core/safety/member-table.ts';
-import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
+import { absent, itemKeys, putItem, readParsed, type Table } from './items.ts';
 
 const admissionKey = (validator: ValidatorId, node: NodeId): string =>
-  `${keyOf.member(validator, node)}#table`;
+  `${itemKeys.member(validator, node)}#table`;
 
 /** The signers of an active-active validator (`custody: gate`), one item per node. */
 export class MemberStore {
@@ -17,7 +17,7 @@ export class MemberStore {
 
   /** A consistent read. @throws BatonError LeaseUnreachable or LeaseInvalid. */
   read(validator: ValidatorId, node: NodeId, signal?: AbortSignal): Promise<Member | undefined> {
-    return readParsed(this.#table, keyOf.member(validator, node), member, signal, {
+    return readParsed(this.#table, itemKeys.member(validator, node), member, signal, {
       validator,
       node,
     });
@@ -64,7 +64,7 @@ export class MemberStore {
         : { text: '#version = :version', values: { ':version': expectedVersion } };
     const outcome = await putItem(
       this.#table,
-      keyOf.member(record.validator, record.node),
+      itemKeys.member(record.validator, record.node),
       record,
       condition,
       signal,

@@ -9,7 +9,7 @@ import {
   type ReportWithTable,
   type TableClaim,
 } from '../../core/safety/table-identity.ts';
-import { keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { matchExactly, putReport } from './report.ts';
 
 const clientItem = z.strictObject({ client: clientInfo });
@@ -21,7 +21,7 @@ const readReport = (
   key: NodeKey,
   signal?: AbortSignal,
 ): Promise<NodeReport | undefined> =>
-  readParsed(table, keyOf.node(key.validator, key.node), nodeReport, signal, key);
+  readParsed(table, itemKeys.node(key.validator, key.node), nodeReport, signal, key);
 
 /** The items about one node: what its guard reports, and whether it is quarantined. */
 export const nodeRecords = (table: Table) => ({
@@ -42,7 +42,7 @@ export const nodeRecords = (table: Table) => ({
     node: NodeId,
     signal?: AbortSignal,
   ): Promise<ReportWithTable | undefined> {
-    const claim = await readParsed(table, keyOf.rest(validator, node), tableClaim, signal);
+    const claim = await readParsed(table, itemKeys.rest(validator, node), tableClaim, signal);
     const report = await readReport(table, { validator, node }, signal);
     return report && claim ? { ...report, rest: claim } : report;
   },
@@ -70,7 +70,7 @@ export const nodeRecords = (table: Table) => ({
     claim: TableClaim,
     signal?: AbortSignal,
   ): Promise<void> {
-    await putItem(table, keyOf.rest(validator, node), claim, null, signal);
+    await putItem(table, itemKeys.rest(validator, node), claim, null, signal);
   },
 
   async readClient(
@@ -78,7 +78,7 @@ export const nodeRecords = (table: Table) => ({
     node: NodeId,
     signal?: AbortSignal,
   ): Promise<ClientInfo | undefined> {
-    return (await readParsed(table, keyOf.client(validator, node), clientItem, signal))?.client;
+    return (await readParsed(table, itemKeys.client(validator, node), clientItem, signal))?.client;
   },
 
   /** A separate item, because a guard that was rolled back rejects a report with unknown fields. */
@@ -87,7 +87,7 @@ export const nodeRecords = (table: Table) => ({
     client: ClientInfo,
     signal?: AbortSignal,
   ): Promise<void> {
-    await putItem(table, keyOf.client(validator, node), { client }, null, signal);
+    await putItem(table, itemKeys.client(validator, node), { client }, null, signal);
   },
 
   readQuarantine(
@@ -95,7 +95,7 @@ export const nodeRecords = (table: Table) => ({
     node: NodeId,
     signal?: AbortSignal,
   ): Promise<Quarantine | undefined> {
-    return readParsed(table, keyOf.quarantine(validator, node), quarantine, signal);
+    return readParsed(table, itemKeys.quarantine(validator, node), quarantine, signal);
   },
 
   /** Returns false if the node has been fenced in a later term. */
@@ -109,6 +109,6 @@ export const nodeRecords = (table: Table) => ({
       text: 'attribute_not_exists(#pk) OR #term <= :term',
       values: { ':term': record.term },
     };
-    return putIf(table, keyOf.quarantine(validator, node), record, noLaterFence, signal);
+    return putIf(table, itemKeys.quarantine(validator, node), record, noLaterFence, signal);
   },
 });

@@ -1,11 +1,11 @@
 import { SNSClient } from '@aws-sdk/client-sns';
 import { expect, test, vi } from 'vitest';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { Notify } from './notify.ts';
 
 const topic = 'arn:aws:sns:us-east-1:123456789012:people';
-const notifyWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const notifyWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   const logFailure = vi.fn();
   return {
     sent,
@@ -58,7 +58,7 @@ test("a notice's metadata is sent as message attributes", async () => {
   });
 });
 
-test.each<[string, Answer]>([
+test.each<[string, FakeResponse]>([
   ['refused', new Refusal('NotFound')],
   ['lost', new Error('socket hang up')],
 ])('a notice that is %s is logged and returns false', async (_, answer) => {

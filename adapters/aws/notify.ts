@@ -1,6 +1,6 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
 import type { Notice } from '../../core/approvals/notice.ts';
-import { toPrintable, oneLine } from '../../core/safety/text.ts';
+import { toPrintable, toOneLine } from '../../core/safety/text.ts';
 import { withSignal } from './signal.ts';
 import type { LogFailure } from '../../core/errors.ts';
 
@@ -43,7 +43,7 @@ export class Notify {
       await this.#client.send(
         new PublishCommand({
           TopicArn: this.#topic,
-          Subject: oneLine(notice.subject).slice(0, maxSubjectLength),
+          Subject: toOneLine(notice.subject).slice(0, maxSubjectLength),
           Message: toPrintable(notice.message),
           MessageAttributes: toMessageAttributes(notice),
         }),

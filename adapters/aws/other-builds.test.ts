@@ -9,14 +9,14 @@ import {
   amber,
   birch,
   fencing,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   run,
   t,
   v,
 } from '../../test/support/core.ts';
 import { Approvals } from './approvals.ts';
-import { keyOf, readItem, toItem, type Table } from './items.ts';
+import { itemKeys, readItem, toItem, type Table } from './items.ts';
 import { LeaseStore } from './lease.ts';
 import { createRecords, type Records } from './records.ts';
 import { RelayLog } from './relay-log.ts';
@@ -74,8 +74,8 @@ describe('fields of a newer build are preserved when this build', () => {
   test.each<[string, string, object, (records: Records) => Promise<unknown>, object]>([
     [
       'leaves word in a report',
-      keyOf.node(v, amber),
-      reportOf({
+      itemKeys.node(v, amber),
+      makeReport({
         writer,
         sequence: 3,
         relinquished: { term: t(1), watermark: null, size: 1 } as NodeReport['relinquished'],
@@ -86,14 +86,14 @@ describe('fields of a newer build are preserved when this build', () => {
     ],
     [
       'adds a validator',
-      keyOf.fleet(),
+      itemKeys.fleet(),
       { validators: [v] },
       (records) => records.writeFleet([v, 'hub-2' as typeof v]),
       { validators: [v, 'hub-2'] },
     ],
     [
       'notes a failover',
-      keyOf.history(v),
+      itemKeys.history(v),
       { failovers: [{ execution: 'one', atMs: 1, size: 1 }] },
       (records) => records.addHistory(v, { execution: 'two', atMs: 2 }),
       {
@@ -105,7 +105,7 @@ describe('fields of a newer build are preserved when this build', () => {
     ],
     [
       'suspects',
-      keyOf.breaker('suspicions'),
+      itemKeys.breaker('suspicions'),
       { last: 1, found: [{ ...suspicion, size: 1 }] },
       (records) =>
         records.suspect({
@@ -125,7 +125,7 @@ describe('fields of a newer build are preserved when this build', () => {
     ],
     [
       'clears the breaker',
-      keyOf.breaker('clearance'),
+      itemKeys.breaker('clearance'),
       { through: 1, history: [{ ...clear, size: 1 }] },
       async (records) =>
         records.clearBreaker(await records.readBreaker(), { ...clear, through: 2 }),
@@ -139,7 +139,7 @@ describe('fields of a newer build are preserved when this build', () => {
     ],
     [
       'ends a quarantine',
-      keyOf.quarantine(v, amber),
+      itemKeys.quarantine(v, amber),
       { term: 2, kind: 'stopped', atMs: 1 },
       async (records) => {
         const found = await records.readQuarantine(v, amber);
@@ -149,7 +149,7 @@ describe('fields of a newer build are preserved when this build', () => {
     ],
     [
       'calls a planned move off',
-      keyOf.planned(v),
+      itemKeys.planned(v),
       planned,
       async (records) => {
         const found = await records.readPlanned(v);
@@ -164,14 +164,14 @@ describe('fields of a newer build are preserved when this build', () => {
   });
 
   test('records a decision', async () => {
-    const record = recordOf({
+    const record = makeApproval({
       quorum: 3,
       decisions: [{ by: `${alex}1`, answer: 'approve', atMs: 1, size: 1 } as never],
     });
-    await put(keyOf.approval(record.id), record);
+    await put(itemKeys.approval(record.id), record);
     const given = { by: alex, answer: 'approve', atMs: 2 } as const;
     await new Approvals(table).decide(record.id, given);
-    expect(await stored(keyOf.approval(record.id))).toMatchObject({
+    expect(await stored(itemKeys.approval(record.id))).toMatchObject({
       ...newer,
       version: 2,
       decisions: [...record.decisions, given],
@@ -179,15 +179,15 @@ describe('fields of a newer build are preserved when this build', () => {
   });
 
   test('records Slack messages and alert deliveries', async () => {
-    await put(keyOf.slack('one'), { messages: [], said: [], version: 1, attempt: 'x' });
+    await put(itemKeys.slack('one'), { messages: [], said: [], version: 1, attempt: 'x' });
     await new SlackThreads({ table, randomHex: (bytes) => 'c'.repeat(2 * bytes) }).claim(
       'one',
       'begun',
     );
-    expect(await stored(keyOf.slack('one'))).toMatchObject({ ...newer, said: ['begun'] });
-    await put(keyOf.relay(), { version: 1, messages: [{ id: 'm', taken: ['a'], size: 1 }] });
+    expect(await stored(itemKeys.slack('one'))).toMatchObject({ ...newer, said: ['begun'] });
+    await put(itemKeys.relay(), { version: 1, messages: [{ id: 'm', taken: ['a'], size: 1 }] });
     await new RelayLog(table).note({ id: 'm' }, ['b']);
-    expect(await stored(keyOf.relay())).toMatchObject({
+    expect(await stored(itemKeys.relay())).toMatchObject({
       ...newer,
       messages: [{ id: 'm', taken: ['a', 'b'], size: 1 }],
     });
@@ -195,24 +195,24 @@ describe('fields of a newer build are preserved when this build', () => {
 });
 
 test('a new record inherits nothing from the one that it replaces', async () => {
-  await put(keyOf.planned(v), planned);
+  await put(itemKeys.planned(v), planned);
   const records = createRecords(table);
   await records.writePlanned(
     v,
     { ...(planned as never as Parameters<Records['writePlanned']>[1]), execution: run('two') },
     run('one'),
   );
-  expect(await stored(keyOf.planned(v))).not.toHaveProperty('colour');
+  expect(await stored(itemKeys.planned(v))).not.toHaveProperty('colour');
 });
 
 test('a guard keeps running on a lease with an unknown field, and no report field leaks into the lease', async () => {
-  await put(keyOf.lease(v), fencing({ phase: 'FENCED' }));
+  await put(itemKeys.lease(v), fencing({ phase: 'FENCED' }));
   const leases = new LeaseStore(table);
   const before = await leases.read(v);
   expect(JSON.parse(JSON.stringify(before))).toEqual(fencing({ phase: 'FENCED' }));
   await put(
-    keyOf.node(v, amber),
-    reportOf({
+    itemKeys.node(v, amber),
+    makeReport({
       relinquished: { term: t(2), watermark: { kind: 'slot', slot: 5, size: 1 } as never },
     }),
   );
@@ -226,10 +226,10 @@ test('a guard keeps running on a lease with an unknown field, and no report fiel
       ...(watermark ? { watermark } : {}),
     }),
   );
-  expect(await stored(keyOf.lease(v))).toMatchObject({
+  expect(await stored(itemKeys.lease(v))).toMatchObject({
     ...newer,
     phase: 'RELEASED',
     watermark: { kind: 'slot', slot: 5 },
   });
-  expect((await stored(keyOf.lease(v)))['watermark']).toEqual({ kind: 'slot', slot: 5 });
+  expect((await stored(itemKeys.lease(v)))['watermark']).toEqual({ kind: 'slot', slot: 5 });
 });

@@ -3,18 +3,18 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { SecretParameter } from './parameter.ts';
 
 const name = '/baton/relay';
 const fix = 'Put the parameter again as docs/alerts.md says.';
 const schema = z.strictObject({ all: z.array(z.strictObject({ key: z.string().length(8) })) });
 const good = { all: [{ key: 'SECRET00' }] };
-const holding = (value: unknown): Answer => ({
+const holding = (value: unknown): FakeResponse => ({
   Parameter: { Name: name, Value: typeof value === 'string' ? value : JSON.stringify(value) },
 });
-const parameterWith = (answer: (index: number) => Answer) => {
-  const { sent, options } = wired((_, index) => answer(index));
+const parameterWith = (answer: (index: number) => FakeResponse) => {
+  const { sent, options } = createWire((_, index) => answer(index));
   const clock = new VirtualClock();
   return {
     sent,
@@ -43,7 +43,7 @@ describe('the parameter', () => {
     await wait(clock, 1);
     expect([await parameter.read(), sent.length]).toEqual([next, 2]);
   });
-  test.each<[string, Answer, string]>([
+  test.each<[string, FakeResponse, string]>([
     ['refused', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
     ['lost', new Error('socket hang up'), 'Error'],
   ])('that is %s is an error, and is not cached', async (_, answer, kind) => {
@@ -60,7 +60,7 @@ describe('the parameter', () => {
 });
 
 describe('an invalid value', () => {
-  test.each<[string, Answer, string]>([
+  test.each<[string, FakeResponse, string]>([
     ['is not there', new Refusal('ParameterNotFound'), 'parameter /baton/relay is not there'],
     ['no JSON', holding('SECRET00'), 'parameter /baton/relay is not JSON'],
     ['nothing', {}, 'parameter /baton/relay is not JSON'],

@@ -2,7 +2,7 @@ import { GetParameterCommand, type SSMClient } from '@aws-sdk/client-ssm';
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { firstIssue } from '../../core/parse.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -28,7 +28,7 @@ export interface SecretParameterOptions<S extends z.ZodType> {
 
 export class SecretParameter<S extends z.ZodType> {
   readonly #options: SecretParameterOptions<S>;
-  #cached: { readonly atMs: SteadyMs; readonly value: z.output<S> | null } | undefined;
+  #cached: { readonly atMs: MonotonicMs; readonly value: z.output<S> | null } | undefined;
 
   constructor(options: SecretParameterOptions<S>) {
     this.#options = options;
@@ -39,7 +39,7 @@ export class SecretParameter<S extends z.ZodType> {
    * @throws BatonError ConfigInvalid if it is malformed, or WorkflowFailed if it cannot be read.
    */
   async find(signal?: AbortSignal): Promise<z.output<S> | null> {
-    const nowMs = this.#options.clock.steadyMs();
+    const nowMs = this.#options.clock.monotonicMs();
     if (this.#cached === undefined || elapsedMs(this.#cached.atMs, nowMs) >= cachedMs) {
       const { name } = this.#options;
       const value =

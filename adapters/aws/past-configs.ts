@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { hashJson } from '../../core/canonical.ts';
 import { type ValidatorConfig, validatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+import { fromItem, itemKeys, putItem, readItem, readParsed, type Table } from './items.ts';
 
 const previousConfig = z.strictObject({
   config: validatorConfig,
@@ -39,7 +39,7 @@ export class PastConfigs {
   async savePrevious(config: ValidatorConfig, next: ValidatorConfig): Promise<void> {
     await putItem(
       this.#table,
-      keyOf.configBefore(config.id),
+      itemKeys.configBefore(config.id),
       { config, next: hashJson(next) },
       null,
     );
@@ -47,12 +47,12 @@ export class PastConfigs {
 
   /** The configuration that the one with this hash replaced. */
   async readPrevious(validator: ValidatorId, hash: string): Promise<ValidatorConfig | undefined> {
-    const stored = await readParsed(this.#table, keyOf.configBefore(validator), previousConfig);
+    const stored = await readParsed(this.#table, itemKeys.configBefore(validator), previousConfig);
     return stored?.next === hash ? stored.config : undefined;
   }
 
   async retirement(validator: ValidatorId): Promise<Retirement | undefined> {
-    const pk = keyOf.config(validator);
+    const pk = itemKeys.config(validator);
     const item = await readItem(this.#table, pk);
     return item?.['retired'] && fromItem(item, z.strictObject({ retired: retirement }), pk).retired;
   }
@@ -90,7 +90,7 @@ export class PastConfigs {
     values: Record<string, unknown>,
   ): Promise<boolean> {
     return (
-      (await putItem(this.#table, keyOf.config(id), item, { text, values })).outcome === 'done'
+      (await putItem(this.#table, itemKeys.config(id), item, { text, values })).outcome === 'done'
     );
   }
 }

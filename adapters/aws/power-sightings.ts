@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
-import { keyOf, putItem, readParsed, type Table } from './items.ts';
+import { itemKeys, putItem, readParsed, type Table } from './items.ts';
 
 type SightingKey = Pick<PowerRequest, 'validator' | 'node' | 'term'> & { readonly part?: string };
 
@@ -18,7 +18,9 @@ export class PowerSightings {
   }
 
   #partitionKey({ validator, term, part }: SightingKey): string {
-    return [keyOf.fence(validator, term), 'power', ...(part === undefined ? [] : [part])].join('#');
+    return [itemKeys.fence(validator, term), 'power', ...(part === undefined ? [] : [part])].join(
+      '#',
+    );
   }
 
   /** @throws BatonError LeaseUnreachable. */

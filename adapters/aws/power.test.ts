@@ -1,11 +1,11 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { Power } from './power.ts';
 
-const powerWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const powerWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   return { sent, power: new Power({ client: new EC2Client(options) }) };
 };
 
@@ -44,7 +44,7 @@ describe('off', () => {
       },
     ]);
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     ['of another machine', stopResponse({ id: birch, state: 'stopped' })],
     [
       'that names it twice',
@@ -110,7 +110,7 @@ describe('the state', () => {
       await powerWith(describeResponse([{ id: amber, state: 'stopped' }])).power.describe(amber),
     ).toEqual(plain);
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     ['another machine that is stopped', describeResponse([{ id: birch, state: 'stopped' }])],
     [
       'the machine shown twice',
@@ -134,14 +134,14 @@ const unprotected =
 
 describe('the test', () => {
   const testWith = (
-    dry: Answer,
-    answer: Answer = describeResponse([{ id: amber, state: 'running' }]),
+    dry: FakeResponse,
+    answer: FakeResponse = describeResponse([{ id: amber, state: 'running' }]),
   ) => {
-    const others: Record<string, Answer> = {
+    const others: Record<string, FakeResponse> = {
       StopInstances: dry,
       DescribeInstanceAttribute: unprotected,
     };
-    const { sent, options } = wired(({ action }) => others[action] ?? answer);
+    const { sent, options } = createWire(({ action }) => others[action] ?? answer);
     return { sent, tested: new Power({ client: new EC2Client(options) }).test(amber) };
   };
   test('is a dry run of the same request, plus a state query', async () => {
@@ -160,7 +160,7 @@ describe('the test', () => {
       ['DescribeInstanceAttribute', { InstanceId: amber, Attribute: 'disableApiStop' }],
     ]);
   });
-  test.each<[string, string, Answer]>([
+  test.each<[string, string, FakeResponse]>([
     ['a right that is missing', 'PowerNotAllowed', new Refusal('UnauthorizedOperation')],
     ['a machine that is gone', 'PowerUnreachable', new Refusal('InvalidInstanceID.NotFound')],
     ['a service that is away', 'PowerUnreachable', new Refusal('InternalError')],

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { BreakerRecord, ClearanceEntry, NewSuspicion } from '../../core/failover/breaker.ts';
 import type { Quarantine } from '../../core/failover/quarantine.ts';
 import { amber, t, v } from '../../test/support/core.ts';
-import { Refusal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import { Refusal, createWire, type FakeResponse, type Sent } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
 import { createRecords } from './records.ts';
 
@@ -12,11 +12,11 @@ import { createRecords } from './records.ts';
  * what was read.
  */
 
-const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
-  const { sent, options } = wired(answer);
+const recordsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
-const refused = (found?: Record<string, unknown>): Answer =>
+const refused = (found?: Record<string, unknown>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
 const getKey = ({ input }: Sent): unknown => (input['Key'] as { pk: { S: string } }).pk.S;
 const absent = {
@@ -38,7 +38,7 @@ const suspicionsItem = { pk: 'breaker#suspicions', last: 1, found: [{ ...suspici
 const table = (of: {
   clearance?: Record<string, unknown>;
   suspicions?: Record<string, unknown>;
-  put?: (index: number) => Answer;
+  put?: (index: number) => FakeResponse;
 }) => {
   let puts = 0;
   return recordsWith((sent) => {

@@ -2,7 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
 import { v } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire } from '../../test/support/wire.ts';
 import type { History } from './failover-records.ts';
 import { toItem } from './items.ts';
 import { createRecords } from './records.ts';
@@ -17,7 +17,7 @@ const v2 = validatorId.parse('hub-2');
  */
 const tableWithList = (lostRaces: number, ...items: (Record<string, unknown> | undefined)[]) => {
   let [reads, writes] = [0, 0];
-  const { sent, options } = wired(({ action }) => {
+  const { sent, options } = createWire(({ action }) => {
     if (action === 'PutItem') {
       return (writes += 1) > lostRaces ? {} : new Refusal('ConditionalCheckFailedException');
     }

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
-import { alex, birch, configOf, run, v } from '../../test/support/core.ts';
-import { Refusal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import { alex, birch, makeConfig, run, v } from '../../test/support/core.ts';
+import { Refusal, createWire, type FakeResponse, type Sent } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
 import { createRecords } from './records.ts';
 
@@ -18,16 +18,16 @@ const planned: PlannedMove = {
   by: alex,
   reason: 'Upgrade.',
 };
-const refused = (found?: Record<string, unknown>): Answer =>
+const refused = (found?: Record<string, unknown>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
-const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
-  const { sent, options } = wired(answer);
+const recordsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 
 describe('a configuration', () => {
-  const config = validatorConfig.parse(configOf());
-  const item = toItem({ config: configOf(), hash: hashJson(configOf()), pk: 'config#hub-1' });
+  const config = validatorConfig.parse(makeConfig());
+  const item = toItem({ config: makeConfig(), hash: hashJson(makeConfig()), pk: 'config#hub-1' });
   test.each<[string | null, Record<string, unknown>]>([
     [
       null,

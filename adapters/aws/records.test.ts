@@ -5,8 +5,14 @@ import { validatorConfig } from '../../core/config/config.ts';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { ReportCondition } from '../../core/safety/sole-writer.ts';
-import { alex, amber, birch, configOf, reportOf, run, t, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import { alex, amber, birch, makeConfig, makeReport, run, t, v } from '../../test/support/core.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+  type Sent,
+} from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
 import { createRecords, type Records } from './records.ts';
 import type { WatchRecord } from './watch-records.ts';
@@ -34,11 +40,11 @@ const watch: WatchRecord = {
   paged: false,
 };
 const lost = new Error('socket hang up');
-const refused = (found?: Record<string, unknown>): Answer =>
+const refused = (found?: Record<string, unknown>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
 
-const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
-  const { sent, options } = wired(answer);
+const recordsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 const holding = (item: Record<string, unknown>): Records =>
@@ -52,10 +58,10 @@ type Read = [
   unknown?,
 ];
 const reads: Read[] = [
-  [`node#hub-1#${amber}`, reportOf(), (records, signal) => records.readReport(v, amber, signal)],
+  [`node#hub-1#${amber}`, makeReport(), (records, signal) => records.readReport(v, amber, signal)],
   [
     'config#hub-1',
-    { config: configOf(), hash: hashJson(configOf()) },
+    { config: makeConfig(), hash: hashJson(makeConfig()) },
     (records, signal) => records.readConfig(v, signal),
   ],
   [
@@ -109,16 +115,16 @@ describe('reads', () => {
       recordsWith(({ input }) => {
         const one = (input as { Key: { pk: { S: string } } }).Key.pk.S.endsWith('#table')
           ? found
-          : reportOf();
+          : makeReport();
         return one === undefined ? {} : { Item: toItem(one) };
       });
     const { sent, records } = of(rest);
-    expect(await records.readPlaced(v, amber)).toEqual({ ...reportOf(), rest });
+    expect(await records.readPlaced(v, amber)).toEqual({ ...makeReport(), rest });
     expect(sent.map(({ input }) => (input as { Key: unknown }).Key)).toEqual([
       { pk: { S: `node#hub-1#${amber}#table` } },
       { pk: { S: `node#hub-1#${amber}` } },
     ]);
-    expect(await of(undefined).records.readPlaced(v, amber)).toEqual(reportOf());
+    expect(await of(undefined).records.readPlaced(v, amber)).toEqual(makeReport());
   });
   test('the shard key is read from a configuration, whatever else it contains', async () => {
     const vantages = [{ name: 'one', url: 'http://a.example:1' }];
@@ -260,14 +266,14 @@ describe('reads', () => {
     ['another node', { node: birch }, 'node', amber],
     ['another validator', { validator: validatorId.parse('hub-2') }, 'validator', 'hub-1'],
   ])('a report of %s is not trusted', async (_, other, field, expected) => {
-    await expect(holding(reportOf(other)).readReport(v, amber)).rejects.toMatchObject({
+    await expect(holding(makeReport(other)).readReport(v, amber)).rejects.toMatchObject({
       message: `node#hub-1#${amber}: ${field} is not ${expected}, as its key says`,
     });
   });
 });
 
 describe('the configuration', () => {
-  const config = configOf();
+  const config = makeConfig();
   const { custody: _, ...older } = config;
 
   test('of an older version is verified against the hash of its stored fields, then filled with defaults', async () => {
@@ -326,8 +332,8 @@ describe('writes', () => {
   >([
     [
       'config#hub-1',
-      { config: configOf(), hash: hashJson(configOf()) },
-      (records) => records.writeConfig(validatorConfig.parse(configOf())),
+      { config: makeConfig(), hash: hashJson(makeConfig()) },
+      (records) => records.writeConfig(validatorConfig.parse(makeConfig())),
       false,
     ],
     ['pause#hub-1', pause, (records) => records.pause(v, pause), false],
@@ -370,7 +376,7 @@ describe('writes', () => {
     ['delete pause#hub-1', (records) => records.resume(v)],
     ['take watcher#home', (records) => records.takeWatcher('home', { owner: 'first', plan: 'p1' })],
     ['keep watcher#home', (records) => records.keepWatcher('home', { owner: 'first', atMs: 7 })],
-    [`write node#hub-1#${amber}`, (records) => records.writeReport(reportOf())],
+    [`write node#hub-1#${amber}`, (records) => records.writeReport(makeReport())],
   ])('no response to "%s" is reported', async (what, write) => {
     await expect(write(recordsWith(() => lost).records)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
@@ -379,7 +385,7 @@ describe('writes', () => {
     });
   });
   const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
-  const next = reportOf({ writer: me, sequence: 8, after: 7 });
+  const next = makeReport({ writer: me, sequence: 8, after: 7 });
   const ownTry = '(#writer = :me AND #after = :after AND #sequence < :sequence)';
   test.each<[string, ReportCondition, string, Record<string, unknown>]>([
     [
@@ -439,7 +445,7 @@ describe('writes', () => {
   test('a refusal returns the stored report, and an identical one may come from a copy of the guard', async () => {
     const over = { me, base: { writer: me, sequence: 7 } };
     const stored = [
-      reportOf({ writer: other, sequence: 9 }),
+      makeReport({ writer: other, sequence: 9 }),
       next,
       { ...next, rival: other },
       { ...next, height: 3 },

@@ -1,17 +1,23 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+  type Sent,
+} from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
 import { RelayLog } from './relay-log.ts';
 
 const buildMessages = (count: number) =>
   Array.from({ length: count }, (_, index) => ({ id: `m${index}`, taken: ['hook'] }));
-const buildItem = (version: number, messages: readonly unknown[]): Answer => ({
+const buildItem = (version: number, messages: readonly unknown[]): FakeResponse => ({
   Item: toItem({ pk: 'relay', version, messages }),
 });
 
-const logWith = (answer: (sent: Sent, index: number) => Answer) => {
-  const { sent, options } = wired(answer);
+const logWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   return { sent, log: new RelayLog({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 /** Stores one item like the table would. The first `clashes` writes lose a race. */

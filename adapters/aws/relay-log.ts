@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { keyOf, readParsed, type Table } from './items.ts';
+import { itemKeys, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
@@ -43,7 +43,7 @@ export const findDelivered = (
     )
     .flatMap(({ taken }) => taken);
 
-const pk = keyOf.relay();
+const pk = itemKeys.relay();
 
 export class RelayLog {
   readonly #table: Table;

@@ -6,7 +6,7 @@ import type { Item } from './batch.ts';
 import {
   conditionParts,
   fromItem,
-  keyOf,
+  itemKeys,
   toStoredItem,
   unreachable,
   type Condition,
@@ -52,7 +52,7 @@ export const putReport = async (
   expected: ReportCondition | undefined,
   signal?: AbortSignal,
 ): Promise<WriteReply> => {
-  const pk = keyOf.node(report.validator, report.node);
+  const pk = itemKeys.node(report.validator, report.node);
   const conditional =
     expected === undefined ? {} : conditionParts(toCondition(expected, report.sequence));
   const parse = (item: Item): NodeReport =>

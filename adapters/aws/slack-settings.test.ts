@@ -3,16 +3,16 @@ import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { botToken, channel, signingSecret, team } from '../../test/support/slack.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { SlackParameter } from './slack-settings.ts';
 
 const name = '/baton/slack';
 const settings = { signingSecrets: [signingSecret], botToken, team, channel };
-const holding = (value: unknown): Answer => ({
+const holding = (value: unknown): FakeResponse => ({
   Parameter: { Name: name, Value: typeof value === 'string' ? value : JSON.stringify(value) },
 });
-const parameterWith = (answer: (index: number) => Answer, of: { name?: string } = {}) => {
-  const { sent, options } = wired((_, index) => answer(index));
+const parameterWith = (answer: (index: number) => FakeResponse, of: { name?: string } = {}) => {
+  const { sent, options } = createWire((_, index) => answer(index));
   const clock = new VirtualClock();
   const parameter = new SlackParameter({
     client: new SSMClient(options),
@@ -56,7 +56,7 @@ describe('the parameter', () => {
     const { sent, parameter } = parameterWith(() => holding(settings), { name: '' });
     expect([await parameter.read(), sent.length]).toEqual([null, 0]);
   });
-  test.each<[string, Answer, string]>([
+  test.each<[string, FakeResponse, string]>([
     ['refused', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
     ['lost', new Error('socket hang up'), 'Error'],
   ])('that is %s is an error, and is not cached', async (_, answer, kind) => {

@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
 import { SlackThreads } from './slack-threads.ts';
 
@@ -12,8 +12,8 @@ const stored = (of: Readonly<Record<string, unknown>> = {}) =>
   toItem({ pk, messages: [], said: [], version: 3, attempt: 'another', ...of });
 const refused = (): Refusal => new Refusal('ConditionalCheckFailedException');
 
-const threadsWith = (answer: (action: string, index: number) => Answer) => {
-  const { sent, options } = wired(({ action }, index) => answer(action, index));
+const threadsWith = (answer: (action: string, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(({ action }, index) => answer(action, index));
   let count = 0;
   const randomHex = (bytes: number): string => (count += 1).toString().padStart(2 * bytes, '0');
   return {

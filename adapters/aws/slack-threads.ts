@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { slackMessageRef, type SlackMessageRef } from '../../core/config/slack-names.ts';
-import { keyOf, readParsed, type Table } from './items.ts';
+import { itemKeys, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
@@ -107,7 +107,7 @@ export class SlackThreads {
   }
 
   #stored(execution: string, signal: AbortSignal | undefined): Promise<StoredThread | undefined> {
-    return readParsed(this.#table, keyOf.slack(execution), thread, signal);
+    return readParsed(this.#table, itemKeys.slack(execution), thread, signal);
   }
 
   /**
@@ -131,7 +131,7 @@ export class SlackThreads {
       const item = { ...stored, messages, said, version: (stored?.version ?? 0) + 1, attempt };
       return { item, condition: sameVersion(stored) };
     };
-    const wrote = await readModifyWrite(this.#table, keyOf.slack(execution), prepare, {
+    const wrote = await readModifyWrite(this.#table, itemKeys.slack(execution), prepare, {
       signal,
       maxTries,
       formatContention: (tries) => `${tries} other writes came in between`,

@@ -1,29 +1,29 @@
 import type { KnownBlock, ModalView } from '@slack/types';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
-import { recordOf } from '../../test/support/core.ts';
-import { botToken, channel, signingSecret, SlackStandIn, team } from '../../test/support/slack.ts';
+import { makeApproval } from '../../test/support/core.ts';
+import { botToken, channel, signingSecret, FakeSlack, team } from '../../test/support/slack.ts';
 import { Slack } from './slack.ts';
 import type { SlackSettings } from './slack-settings.ts';
 
 const settings: SlackSettings = { signingSecrets: [signingSecret], botToken, team, channel };
 const shown = { nowMs: 1_700_000_000_000, link: 'https://console.example.com/one' };
 const message = buildSlackMessage(
-  recordOf({ expiresAtMs: 2_000_000_000_000, accepts: ['stopped'] }),
+  makeApproval({ expiresAtMs: 2_000_000_000_000, accepts: ['stopped'] }),
   shown,
 );
-const final = buildSlackMessage(recordOf({ state: 'denied' }), shown);
+const final = buildSlackMessage(makeApproval({ state: 'denied' }), shown);
 
-let fakeSlack: SlackStandIn;
+let fakeSlack: FakeSlack;
 let slept: number[] = [];
 let timeouts: number[] = [];
 let expired = false;
 /** Real time for the network, and no delay for retries. */
 const clock: Clock = {
   epochMs: () => epochMs(1_700_000_000_000),
-  steadyMs: () => steadyMs(0),
+  monotonicMs: () => monotonicMs(0),
   sleep: async (length, signal) => {
     signal?.throwIfAborted();
     slept.push(length);
@@ -41,7 +41,7 @@ const newSignal = (): AbortSignal => new AbortController().signal;
 
 beforeEach(async () => {
   [slept, timeouts, expired] = [[], [], false];
-  fakeSlack = new SlackStandIn();
+  fakeSlack = new FakeSlack();
   await fakeSlack.start();
 });
 afterEach(async () => {

@@ -1,7 +1,7 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { amber } from '../../test/support/core.ts';
-import { wired } from '../../test/support/wire.ts';
+import { createWire } from '../../test/support/wire.ts';
 import { Command, type CommandResult } from './ssm-command.ts';
 
 /**
@@ -11,7 +11,7 @@ import { Command, type CommandResult } from './ssm-command.ts';
 
 const id = '11111111-2222-3333-4444-555555555555';
 const getResult = (answer: Record<string, string>): Promise<CommandResult> => {
-  const { options } = wired(() => ({ CommandId: id, InstanceId: amber, ...answer }));
+  const { options } = createWire(() => ({ CommandId: id, InstanceId: amber, ...answer }));
   return new Command({
     client: new SSMClient(options),
     document: 'baton-fence',

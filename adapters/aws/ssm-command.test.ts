@@ -1,7 +1,13 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, t, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
+import {
+  Refusal,
+  someSignal,
+  createWire,
+  type FakeResponse,
+  type Sent,
+} from '../../test/support/wire.ts';
 import { Command } from './ssm-command.ts';
 
 const nonce = 'a'.repeat(32);
@@ -10,8 +16,8 @@ const send = { node: amber, validator: v, term: t(2), nonce };
 const id = '11111111-2222-3333-4444-555555555555';
 const lost = new Error('socket hang up');
 
-const commandWith = (answer: (sent: Sent, index: number) => Answer) => {
-  const { sent, options } = wired(answer);
+const commandWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
+  const { sent, options } = createWire(answer);
   return {
     sent,
     command: new Command({
@@ -23,8 +29,8 @@ const commandWith = (answer: (sent: Sent, index: number) => Answer) => {
 };
 /** Responds to ListCommands and SendCommand. */
 const serving = (
-  listed: (index: number) => Answer,
-  sent: Answer = { Command: { CommandId: id } },
+  listed: (index: number) => FakeResponse,
+  sent: FakeResponse = { Command: { CommandId: id } },
 ) => commandWith(({ action }, index) => (action === 'ListCommands' ? listed(index) : sent));
 const listing = {
   InstanceId: amber,
@@ -91,7 +97,7 @@ describe('sending', () => {
       'SendCommand',
     ]);
   });
-  test.each<[string, Answer, Answer, string, object]>([
+  test.each<[string, FakeResponse, FakeResponse, string, object]>([
     [
       'a search that is refused',
       new Refusal('AccessDeniedException'),
@@ -136,8 +142,8 @@ describe('sending', () => {
 describe('the result', () => {
   const of = { commandId: id, node: amber };
   const ours = { CommandId: id, InstanceId: amber };
-  const getResult = (answer: Answer) => commandWith(() => answer).command.result(of);
-  const invocation = (Status: string, more: Record<string, string> = {}): Answer => ({
+  const getResult = (answer: FakeResponse) => commandWith(() => answer).command.result(of);
+  const invocation = (Status: string, more: Record<string, string> = {}): FakeResponse => ({
     ...ours,
     Status,
     ...more,
@@ -188,7 +194,7 @@ describe('the result', () => {
   ])('a failure reports %s', async (_, content, reason) => {
     expect(await getResult(invocation('Failed', content))).toEqual({ outcome: 'failed', reason });
   });
-  test.each<[string, Answer, string]>([
+  test.each<[string, FakeResponse, string]>([
     [
       'SSM’s time-out',
       invocation('TimedOut', { StandardOutputContent: '{"ok":true}' }),

@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
-import { oneLine } from '../../core/safety/text.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import type { RemoteClients } from './reach.ts';
 import { withSignal } from './signal.ts';
 
@@ -59,8 +59,8 @@ const parseSuccess = (text: string): CommandResult => {
 
 const refusal = z.looseObject({
   ok: z.literal(false),
-  reason: z.string().overwrite(oneLine).min(1),
-  code: z.string().overwrite(oneLine).max(40).optional(),
+  reason: z.string().overwrite(toOneLine).min(1),
+  code: z.string().overwrite(toOneLine).max(40).optional(),
 });
 
 /** Uses the document's own reason if it printed one, and otherwise its last line of output. */

@@ -1,7 +1,7 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { expect, test } from 'vitest';
 import { amber } from '../../test/support/core.ts';
-import { Refusal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import type { DescribedInstance } from './ec2-instance.ts';
 import { findStopObstacle } from './stoppable.ts';
 
@@ -18,12 +18,12 @@ const spot: DescribedInstance = {
 };
 const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R>';
 
-const check = (of: DescribedInstance, answers: Record<string, Answer>) => {
-  const { options } = wired(({ action }) => answers[action] ?? new Error('not asked for'));
+const check = (of: DescribedInstance, answers: Record<string, FakeResponse>) => {
+  const { options } = createWire(({ action }) => answers[action] ?? new Error('not asked for'));
   return findStopObstacle(new EC2Client(options), of, undefined);
 };
 
-test.each<[string, Answer, string, string]>([
+test.each<[string, FakeResponse, string, string]>([
   [
     'a right that is missing',
     new Refusal('UnauthorizedOperation'),
@@ -39,7 +39,7 @@ test.each<[string, Answer, string, string]>([
   });
 });
 
-test.each<[string, DescribedInstance, Answer, string]>([
+test.each<[string, DescribedInstance, FakeResponse, string]>([
   ['a right that is missing', spot, new Refusal('UnauthorizedOperation'), 'PowerNotAllowed'],
   [
     'another request',

@@ -2,15 +2,15 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
 import { TableCheck } from './table.ts';
 
-const checkWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const checkWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   return { sent, check: new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
-const described = (of: Record<string, unknown> = {}): Answer => ({
+const described = (of: Record<string, unknown> = {}): FakeResponse => ({
   Table: { TableName: 'baton', ...of },
 });
 const replicas = { Replicas: [{ RegionName: 'eu-west-1' }, { RegionName: 'us-west-2' }] };
@@ -79,7 +79,7 @@ test.each<[string, Record<string, unknown>, string]>([
   });
 });
 
-test.each<[string, Answer, string]>([
+test.each<[string, FakeResponse, string]>([
   ['refused', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['lost', new Error('socket hang up'), 'Error'],
   ['empty', {}, 'ZodError'],
@@ -107,7 +107,7 @@ describe("the table's identity", () => {
       restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/old', atMs: 1_000 },
     });
   });
-  test.each<[string, Answer]>([
+  test.each<[string, FakeResponse]>([
     ['refused', new Refusal('AccessDeniedException')],
     ['lost', new Error('socket hang up')],
     ['without an id', described()],
@@ -117,7 +117,7 @@ describe("the table's identity", () => {
   test('is cached for 30 s, and for two minutes while DynamoDB does not respond', async () => {
     const clock = new VirtualClock();
     let answer = described({ TableId: 'id-1' });
-    const { sent, options } = wired(() => answer);
+    const { sent, options } = createWire(() => answer);
     const check = new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }, clock);
     const after = async (lengthMs: number): Promise<string | undefined> => {
       await clock.run(clock.sleep(durationMs(lengthMs)));
@@ -136,7 +136,7 @@ describe("the table's identity", () => {
   test('a restored table is unsafe until exactly this table has been adopted', async () => {
     const safety = async (item: Record<string, unknown> | undefined) => {
       const table = described({ TableId: 'id-2', ...restore });
-      const { options } = wired(({ action }) =>
+      const { options } = createWire(({ action }) =>
         action === 'DescribeTable' ? table : item ? { Item: toItem({ pk: 'table', ...item }) } : {},
       );
       return new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }).safety();

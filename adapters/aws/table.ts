@@ -11,24 +11,24 @@ import {
 import {
   durationMs,
   elapsedMs,
-  utcOf,
+  formatUtc,
   epochMs,
   type Clock,
-  type SteadyMs,
+  type MonotonicMs,
 } from '../../core/safety/time.ts';
-import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
+import { absent, itemKeys, putItem, readParsed, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
 import type { LogFailure } from '../../core/errors.ts';
 
-/** Whether the table can be a lock. `unknown`: it could not be asked. */
+/** Whether the table can serve as a lock. `unknown` means that it could not be described. */
 export interface TableSafety {
   readonly state: 'safe' | 'unsafe' | 'unknown';
   readonly sentence: string;
-  /** What to type, where it is not another table that is needed. */
+  /** The command to run, unless the fix is to use another table. */
   readonly next?: string;
 }
 
-const described = z.object({
+const describeTableResponse = z.object({
   Table: z.object({
     TableName: z.string(),
     TableId: tableId.optional(),
@@ -42,34 +42,37 @@ const described = z.object({
     GlobalTableVersion: z.string().optional(),
   }),
 });
-type DescribedTable = z.output<typeof described>['Table'];
+type DescribedTable = z.output<typeof describeTableResponse>['Table'];
 
-/** Its answer names no replicas, and none of them was ever strongly consistent. */
+/** Global tables of this version list no replicas, and are never strongly consistent. */
 const legacyVersion = '2017.11.29';
 
 /**
- * How long an answer is taken for that of now, and how long it stands in when DynamoDB gives none:
- * a restore takes longer.
+ * How long a response is cached, and how long a stale one is used if DynamoDB does not respond. A
+ * restore takes longer than either.
  */
-const freshMs = durationMs(30_000);
-const standsInMs = durationMs(120_000);
+const cacheTtlMs = durationMs(30_000);
+const maxStaleMs = durationMs(120_000);
 
-const lockOf = (found: DescribedTable): TableSafety => {
-  const regions = found.Replicas.map(({ RegionName }) => RegionName);
-  if (found.MultiRegionConsistency === 'STRONG') {
+const checkConsistency = (description: DescribedTable): TableSafety => {
+  const regions = description.Replicas.map(({ RegionName }) => RegionName);
+  if (description.MultiRegionConsistency === 'STRONG') {
     return { state: 'safe', sentence: 'The table is strongly consistent over its Regions.' };
   }
-  if (regions.length === 0 && found.GlobalTableVersion !== legacyVersion) {
+  if (regions.length === 0 && description.GlobalTableVersion !== legacyVersion) {
     return { state: 'safe', sentence: 'The table lies in one Region.' };
   }
-  const where = regions.length === 0 ? 'other Regions' : regions.join(', ');
+  const regionList = regions.length === 0 ? 'other Regions' : regions.join(', ');
   return {
     state: 'unsafe',
-    sentence: `The table has copies in ${where} and the last writer wins: it is no lock.`,
+    sentence: `The table has copies in ${regionList} and the last writer wins: it is no lock.`,
   };
 };
 
-const factsOf = ({ TableId: id, RestoreSummary: restore }: DescribedTable): TableFacts | null =>
+const toTableFacts = ({
+  TableId: id,
+  RestoreSummary: restore,
+}: DescribedTable): TableFacts | null =>
   id === undefined
     ? null
     : {
@@ -79,23 +82,23 @@ const factsOf = ({ TableId: id, RestoreSummary: restore }: DescribedTable): Tabl
           : null,
       };
 
-/** What it was restored from, for people. */
-export const restoredText = ({ from, atMs }: NonNullable<TableFacts['restored']>): string =>
-  `restored from ${from?.split('/').at(-1) ?? 'a copy'} as it was at ${utcOf(epochMs(atMs))}`;
+/** Describes the source of a restored table for operators. */
+export const describeRestore = ({ from, atMs }: NonNullable<TableFacts['restored']>): string =>
+  `restored from ${from?.split('/').at(-1) ?? 'a copy'} as it was at ${formatUtc(epochMs(atMs))}`;
 
 /**
- * Asks DynamoDB what kind of table it is, and which. In one Region, or strongly consistent over
- * several, a conditional write is judged once; a table whose copies go by last-writer-wins judges
- * it in each Region alone, so that two executions can both win a term.
+ * Determines the table's identity and consistency. In one Region, or with strong consistency across
+ * several, a conditional write is evaluated once. A last-writer-wins table evaluates it in each
+ * Region separately, so two executions could both win a term.
  */
 export class TableCheck {
   readonly #table: Table;
-  readonly #clock: Pick<Clock, 'steadyMs'> | undefined;
+  readonly #clock: Pick<Clock, 'monotonicMs'> | undefined;
   readonly #logFailure: LogFailure | undefined;
-  #known: { readonly facts: TableFacts; readonly askedMs: SteadyMs } | undefined;
+  #cached: { readonly facts: TableFacts; readonly queriedMs: MonotonicMs } | undefined;
 
-  /** @param clock where it is given, an answer is kept for a short time. */
-  constructor(table: Table, clock?: Pick<Clock, 'steadyMs'>, logFailure?: LogFailure) {
+  /** @param clock if given, responses are cached briefly. */
+  constructor(table: Table, clock?: Pick<Clock, 'monotonicMs'>, logFailure?: LogFailure) {
     this.#table = table;
     this.#clock = clock;
     this.#logFailure = logFailure;
@@ -103,24 +106,24 @@ export class TableCheck {
 
   async #describe(signal?: AbortSignal): Promise<DescribedTable> {
     const { client, table } = this.#table;
-    return described.parse(
+    return describeTableResponse.parse(
       await client.send(new DescribeTableCommand({ TableName: table }), withSignal(signal)),
     ).Table;
   }
 
   /**
-   * Never throws: what cannot be asked is `unknown`. Whoever is about to enrol must take that for a
-   * no; whoever only watches a table that was safe when it was enrolled into says so and does not
-   * ring, for a role that may not ask would else ring for ever.
+   * Never throws: a failed query is `unknown`. Enrolment must treat that as unsafe. Monitoring of a
+   * table that was safe at enrolment reports it without raising the alarm, which would otherwise
+   * fire forever for a role that lacks the permission.
    */
   async safety(signal?: AbortSignal): Promise<TableSafety> {
     try {
-      const found = await this.#describe(signal);
-      const lock = lockOf(found);
-      const facts = factsOf(found);
-      if (lock.state === 'unsafe' || !facts?.restored) return lock;
-      if (getAdoption(facts, await this.adoption(signal))) return lock;
-      const sentence = `The table was ${restoredText(facts.restored)}, and nobody has adopted it: nobody is released.`;
+      const description = await this.#describe(signal);
+      const consistency = checkConsistency(description);
+      const facts = toTableFacts(description);
+      if (consistency.state === 'unsafe' || !facts?.restored) return consistency;
+      if (getAdoption(facts, await this.adoption(signal))) return consistency;
+      const sentence = `The table was ${describeRestore(facts.restored)}, and nobody has adopted it: nobody is released.`;
       return { state: 'unsafe', sentence, next: adoptCommand };
     } catch (cause) {
       return {
@@ -131,39 +134,42 @@ export class TableCheck {
   }
 
   /**
-   * Which table this is, or null when nobody can tell now: then nobody is released. Never throws.
+   * The table's identity, or null if it cannot be determined now, in which case no key is released.
+   * Never throws.
    */
   async identity(signal?: AbortSignal): Promise<TableFacts | null> {
-    const askedMs = this.#clock?.steadyMs();
+    const queriedMs = this.#clock?.monotonicMs();
     const ageMs =
-      askedMs === undefined || !this.#known ? Infinity : elapsedMs(this.#known.askedMs, askedMs);
-    if (this.#known && ageMs < freshMs) return this.#known.facts;
-    const facts = await this.#describe(signal).then(factsOf, (error: unknown) => {
+      queriedMs === undefined || !this.#cached
+        ? Infinity
+        : elapsedMs(this.#cached.queriedMs, queriedMs);
+    if (this.#cached && ageMs < cacheTtlMs) return this.#cached.facts;
+    const facts = await this.#describe(signal).then(toTableFacts, (error: unknown) => {
       this.#logFailure?.('Could not describe the table.', error);
       return null;
     });
-    if (facts === null) return this.#known && ageMs < standsInMs ? this.#known.facts : null;
-    if (askedMs !== undefined) this.#known = { facts, askedMs };
+    if (facts === null) return this.#cached && ageMs < maxStaleMs ? this.#cached.facts : null;
+    if (queriedMs !== undefined) this.#cached = { facts, queriedMs };
     return facts;
   }
 
   /**
-   * What people have stated of a restored table.
+   * The operators' adoption of a restored table.
    * @throws BatonError LeaseUnreachable or LeaseInvalid.
    */
   adoption(signal?: AbortSignal): Promise<Adoption | undefined> {
-    return readParsed(this.#table, keyOf.table(), adoption, signal);
+    return readParsed(this.#table, itemKeys.table(), adoption, signal);
   }
 
-  /** Over what was read and nothing else. False when somebody else has written in between. */
-  async adopt(next: Adoption, before: Adoption | undefined): Promise<boolean> {
+  /** Writes only if the stored adoption is still `expected`. Returns false otherwise. */
+  async adopt(next: Adoption, expected: Adoption | undefined): Promise<boolean> {
     const condition =
-      before === undefined
+      expected === undefined
         ? absent
         : {
             text: '#atMs = :before AND #by = :by',
-            values: { ':before': before.atMs, ':by': before.by },
+            values: { ':before': expected.atMs, ':by': expected.by },
           };
-    return (await putItem(this.#table, keyOf.table(), next, condition)).outcome === 'done';
+    return (await putItem(this.#table, itemKeys.table(), next, condition)).outcome === 'done';
   }
 }

@@ -1,13 +1,13 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { TaskAnswers } from './task-tokens.ts';
 
-const tasksWith = (answer: Answer) => {
-  const { sent, options } = wired(() => answer);
+const tasksWith = (answer: FakeResponse) => {
+  const { sent, options } = createWire(() => answer);
   return { sent, tasks: new TaskAnswers(new SFNClient(options)) };
 };
-const failures: [string, Answer, string][] = [
+const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['no answer', new Error('socket hang up'), 'Error'],
 ];

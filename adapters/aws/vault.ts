@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { watermark } from '../../core/safety/watermark.ts';
-import { absent, keyOf, putItem, readParsed, type Condition, type Table } from './items.ts';
+import { absent, itemKeys, putItem, readParsed, type Condition, type Table } from './items.ts';
 
 /**
  * A validator's sealed key, and the replacement that waits for admission.
@@ -36,7 +36,7 @@ export type Vault = z.infer<typeof vault>;
 const stagedItem = z.strictObject({ vault: vault.optional(), hash: z.string().optional() });
 
 const detailsKey = (validator: ValidatorId, key: Vault): string =>
-  `${keyOf.vault(validator)}#details#${hashJson(key)}`;
+  `${itemKeys.vault(validator)}#details#${hashJson(key)}`;
 
 const isSame = (a: Vault | undefined, b: Vault): boolean =>
   a !== undefined && hashJson(a) === hashJson(b);
@@ -56,7 +56,7 @@ export class Vaults {
 
   /** The key that nodes receive, without its details. Never a staged one. */
   readKey(validator: ValidatorId, signal?: AbortSignal): Promise<Vault | undefined> {
-    return readParsed(this.#table, keyOf.vault(validator), keyItem, signal);
+    return readParsed(this.#table, itemKeys.vault(validator), keyItem, signal);
   }
 
   /** The same key, with the details that admission checks. */
@@ -83,23 +83,25 @@ export class Vaults {
       const pk = detailsKey(validator, key);
       await putItem(this.#table, pk, { raw, voter, imported }, null);
     }
-    return (await putItem(this.#table, keyOf.vault(validator), key, condition)).outcome === 'done';
+    return (
+      (await putItem(this.#table, itemKeys.vault(validator), key, condition)).outcome === 'done'
+    );
   }
 
   async readStaged(validator: ValidatorId): Promise<Vault | undefined> {
-    return (await readParsed(this.#table, keyOf.stagedVault(validator), stagedItem))?.vault;
+    return (await readParsed(this.#table, itemKeys.stagedVault(validator), stagedItem))?.vault;
   }
 
   /** Replaces any key that was staged before. */
   async stage(validator: ValidatorId, record: Vault): Promise<void> {
     const item = { vault: record, hash: hashJson(record) };
-    await putItem(this.#table, keyOf.stagedVault(validator), item, null);
+    await putItem(this.#table, itemKeys.stagedVault(validator), item, null);
   }
 
   /** Does nothing if another key has been staged since. */
   async discard(validator: ValidatorId, staged: Vault): Promise<void> {
     const isStaged = { text: '#hash = :hash', values: { ':hash': hashJson(staged) } };
-    await putItem(this.#table, keyOf.stagedVault(validator), {}, isStaged);
+    await putItem(this.#table, itemKeys.stagedVault(validator), {}, isStaged);
   }
 
   /**

@@ -5,7 +5,7 @@ import { maxLoggedVotes } from '../../core/safety/recorded-votes.ts';
 import { estimateWatermark } from '../../core/safety/watermark.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { amber, birch } from '../../test/support/core.ts';
-import { keyOf, putItem, type Table } from './items.ts';
+import { itemKeys, putItem, type Table } from './items.ts';
 import { VoteLog } from './vote-log.ts';
 
 let dynamo: LocalDynamo;
@@ -52,7 +52,7 @@ test('a full log drops its oldest vote', async () => {
 test('an imported sign state is a vote unless it is an estimate', async () => {
   const id = validatorId.parse('imported');
   const seal = (watermark: unknown) =>
-    putItem(table, keyOf.vault(id), { box: 'Ym94', dataKey: 'a2V5', watermark }, null);
+    putItem(table, itemKeys.vault(id), { box: 'Ym94', dataKey: 'a2V5', watermark }, null);
   expect(await log.readImported(id)).toEqual([]);
   await seal(undefined);
   expect(await log.readImported(id)).toEqual([]);

@@ -7,7 +7,7 @@ import {
   type RecordedVote,
 } from '../../core/safety/recorded-votes.ts';
 import { watermark } from '../../core/safety/watermark.ts';
-import { fromItem, keyOf, readItem, readParsed, type Table } from './items.ts';
+import { fromItem, itemKeys, readItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const logItem = z.object({ version: z.number().int().min(1), votes: z.array(recordedVote) });
@@ -26,12 +26,14 @@ export class VoteLog {
 
   /** Oldest first. @throws BatonError LeaseUnreachable or LeaseInvalid. */
   async read(validator: ValidatorId, signal?: AbortSignal): Promise<RecordedVote[]> {
-    return (await readParsed(this.#table, keyOf.signed(validator), logItem, signal))?.votes ?? [];
+    return (
+      (await readParsed(this.#table, itemKeys.signed(validator), logItem, signal))?.votes ?? []
+    );
   }
 
   /** The last vote in the sign state that was sealed with the key. Does not read the key. */
   async readImported(validator: ValidatorId, signal?: AbortSignal): Promise<RecordedVote[]> {
-    const pk = keyOf.vault(validator);
+    const pk = itemKeys.vault(validator);
     const item = await readItem(this.#table, pk, signal, { only: ['pk', 'watermark'] });
     return toRecordedVotes(null, item && fromItem(item, importedState, pk).watermark);
   }
@@ -43,7 +45,7 @@ export class VoteLog {
     signal?: AbortSignal,
   ): Promise<void> {
     if (votes.length === 0) return;
-    const pk = keyOf.signed(validator);
+    const pk = itemKeys.signed(validator);
     const prepare = async (): Promise<ConditionalPut | null> => {
       const stored = await readParsed(this.#table, pk, logItem, signal);
       const appended = appendVotes(stored?.votes ?? [], votes);

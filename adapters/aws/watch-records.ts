@@ -2,7 +2,15 @@ import { ConditionalCheckFailedException } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { verdictStates } from '../../core/watch/verdict.ts';
-import { deleteItem, keyOf, putItem, readParsed, toItem, updateItem, type Table } from './items.ts';
+import {
+  deleteItem,
+  itemKeys,
+  putItem,
+  readParsed,
+  toItem,
+  updateItem,
+  type Table,
+} from './items.ts';
 
 const observation = z.enum(['signing', 'failing', 'halted', 'unobservable']);
 
@@ -33,7 +41,7 @@ export const watchRecords = (table: Table) => ({
     vantage: string,
     signal?: AbortSignal,
   ): Promise<WatchRecord | undefined> {
-    return readParsed(table, keyOf.watch(validator, vantage), watchRecord, signal);
+    return readParsed(table, itemKeys.watch(validator, vantage), watchRecord, signal);
   },
 
   /** The item exists only while the validator is unhealthy. Null deletes it. */
@@ -43,13 +51,13 @@ export const watchRecords = (table: Table) => ({
     record: WatchRecord | null,
     signal?: AbortSignal,
   ): Promise<void> {
-    const pk = keyOf.watch(validator, vantage);
+    const pk = itemKeys.watch(validator, vantage);
     if (record === null) await deleteItem(table, pk, signal);
     else await putItem(table, pk, record, null, signal);
   },
 
   readWatcher(vantage: string, signal?: AbortSignal): Promise<Watcher | undefined> {
-    return readParsed(table, keyOf.watcher(vantage), watcher, signal);
+    return readParsed(table, itemKeys.watcher(vantage), watcher, signal);
   },
 
   /** Takes over unconditionally. The previous watcher finds out at its next round. */
@@ -68,7 +76,7 @@ export const watchRecords = (table: Table) => ({
       },
       ExpressionAttributeValues: toItem({ ':owner': owner, ':zero': 0, ':plan': plan, ':one': 1 }),
     };
-    await updateItem(table, keyOf.watcher(vantage), update, { what: 'take', signal });
+    await updateItem(table, itemKeys.watcher(vantage), update, { what: 'take', signal });
   },
 
   /** Counts a round. Returns false if another invocation has taken over. */
@@ -84,7 +92,7 @@ export const watchRecords = (table: Table) => ({
       ExpressionAttributeValues: toItem({ ':owner': owner, ':one': 1, ':atMs': atMs }),
     };
     try {
-      await updateItem(table, keyOf.watcher(vantage), update, { what: 'keep', signal });
+      await updateItem(table, itemKeys.watcher(vantage), update, { what: 'keep', signal });
       return true;
     } catch (cause) {
       if (cause instanceof ConditionalCheckFailedException) return false;

@@ -1,7 +1,7 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
 import { run } from '../../test/support/core.ts';
-import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
+import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { Workflow } from './workflow.ts';
 
 const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton';
@@ -9,13 +9,13 @@ const executionArn = 'arn:aws:states:us-east-1:123456789012:execution:baton:hub-
 const name = run('hub-1.t2.e1');
 const lost = new Error('socket hang up');
 
-const workflowWith = (answer: Answer | ((index: number) => Answer)) => {
-  const { sent, options } = wired((_, index) =>
+const workflowWith = (answer: FakeResponse | ((index: number) => FakeResponse)) => {
+  const { sent, options } = createWire((_, index) =>
     typeof answer === 'function' ? answer(index) : answer,
   );
   return { sent, workflow: new Workflow({ client: new SFNClient(options), stateMachine }) };
 };
-const failures: [string, Answer, string][] = [
+const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['no answer', lost, 'Error'],
 ];
@@ -107,7 +107,7 @@ describe('describing', () => {
 });
 
 describe('an execution is running', () => {
-  const isRunning = (answer: Answer): Promise<boolean> =>
+  const isRunning = (answer: FakeResponse): Promise<boolean> =>
     workflowWith(answer).workflow.isRunning(name);
   test.each(['SUCCEEDED', 'FAILED', 'TIMED_OUT', 'ABORTED'])(
     'no longer when it is %s',

@@ -3,18 +3,18 @@ import { durationMs } from '../../core/safety/time.ts';
 import { randomHex, createMonotonicClock, systemClock } from './clock.ts';
 
 test('the monotonic clock never goes backwards', () => {
-  let last = systemClock.steadyMs();
+  let last = systemClock.monotonicMs();
   for (let i = 0; i < 2_000; i += 1) {
-    const now = systemClock.steadyMs();
+    const now = systemClock.monotonicMs();
     expect(now).toBeGreaterThanOrEqual(last);
     last = now;
   }
 });
 
 test('sleep lasts at least as long as requested', async () => {
-  const start = systemClock.steadyMs();
+  const start = systemClock.monotonicMs();
   await systemClock.sleep(durationMs(30));
-  expect(systemClock.steadyMs() - start).toBeGreaterThanOrEqual(28);
+  expect(systemClock.monotonicMs() - start).toBeGreaterThanOrEqual(28);
 });
 
 test('sleep ends early with the abort reason', async () => {
@@ -25,13 +25,13 @@ test('sleep ends early with the abort reason', async () => {
 });
 
 test('a timeout aborts after its duration', async () => {
-  const start = systemClock.steadyMs();
+  const start = systemClock.monotonicMs();
   const signal = systemClock.timeout(durationMs(20.5));
   expect(signal.aborted).toBe(false);
   // The signal alone does not keep the event loop alive.
   await systemClock.sleep(durationMs(5_000), signal).catch(() => undefined);
   expect(signal.aborted).toBe(true);
-  expect(systemClock.steadyMs() - start).toBeGreaterThanOrEqual(18);
+  expect(systemClock.monotonicMs() - start).toBeGreaterThanOrEqual(18);
 });
 
 test('randomHex has the requested length', () => {

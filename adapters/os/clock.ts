@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { openSync, readSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { epochMs, steadyMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 const openUptime = (): number | undefined => {
   try {
@@ -39,7 +39,7 @@ const suspendThresholdMs = 50;
 export const createMonotonicClock = (clocks: {
   fineMs: () => number;
   bootMs: () => number | undefined;
-}): (() => SteadyMs) => {
+}): (() => MonotonicMs) => {
   const fineAtStart = clocks.fineMs();
   const bootAtStart = clocks.bootMs();
   let lastMs = 0;
@@ -52,7 +52,7 @@ export const createMonotonicClock = (clocks: {
       );
     }
     lastMs = Math.max(lastMs, coarse - fine > suspendThresholdMs ? coarse : fine);
-    return steadyMs(lastMs);
+    return monotonicMs(lastMs);
   };
 };
 
@@ -111,7 +111,7 @@ export const sampleClocks = async (): Promise<ClockSample[]> => {
 /** The machine's clock. This is the only place that reads the system time. */
 export const systemClock: Clock = {
   epochMs: () => epochMs(Date.now()),
-  steadyMs: createMonotonicClock({ fineMs, bootMs }),
+  monotonicMs: createMonotonicClock({ fineMs, bootMs }),
   sleep: async (length, signal) => {
     await delay(length, undefined, signal ? { signal } : undefined);
   },

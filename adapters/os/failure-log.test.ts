@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { steadyMs } from '../../core/safety/time.ts';
+import { monotonicMs } from '../../core/safety/time.ts';
 import { createFailureLog, logAndReturn, logUnlessMissing, setFailureLog } from './failure-log.ts';
 
 test('a failure is logged with its cause, at most once a minute for each action', () => {
   const logs: string[] = [];
   let nowMs = 0;
-  const logFailure = createFailureLog({ steadyMs: () => steadyMs(nowMs) }, (line) =>
+  const logFailure = createFailureLog({ monotonicMs: () => monotonicMs(nowMs) }, (line) =>
     logs.push(line),
   );
 

@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 /** Logs a failure that the caller survives. `action` is a phrase such as "Writing the report". */
 export type LogFailure = (action: string, error: unknown) => void;
@@ -13,12 +13,12 @@ const describeError = (error: unknown): string =>
 
 /** Logs each action at most once a minute, because the loops retry several times a second. */
 export const createFailureLog = (
-  clock: Pick<Clock, 'steadyMs'>,
+  clock: Pick<Clock, 'monotonicMs'>,
   log: (message: string) => void,
 ): LogFailure => {
-  const loggedMs = new Map<string, SteadyMs>();
+  const loggedMs = new Map<string, MonotonicMs>();
   return (action, error) => {
-    const nowMs = clock.steadyMs();
+    const nowMs = clock.monotonicMs();
     const lastMs = loggedMs.get(action);
     if (lastMs !== undefined && elapsedMs(lastMs, nowMs) < repeatAfterMs) return;
     loggedMs.set(action, nowMs);

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff, type Ec2InstanceState } from '../../core/safety/power-proof.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { amber, fencing, t, v } from '../../test/support/core.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
 
@@ -14,7 +14,7 @@ const refusal = new BatonError('PowerFailed', 'EC2 did not take the order', { fi
 let nowMs = 0;
 const clock: Clock = {
   epochMs: () => epochMs(0),
-  steadyMs: () => steadyMs(nowMs),
+  monotonicMs: () => monotonicMs(nowMs),
   sleep: async () => undefined,
   timeout: () => new AbortController().signal,
 };
@@ -52,9 +52,9 @@ const pollProof = async (power: Ec2Power, of = request, term = 2) => {
   // A switch is recreated for each poll.
   const state = await ec2Switch(power, clock).state(of, signal);
   return provePoweredOff(fencing({ term: t(term) }), {
-    ask: of,
+    request: of,
     ordered: true,
-    said: state,
+    reading: state,
     atMs: 5,
   });
 };

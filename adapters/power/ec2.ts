@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Ec2InstanceState, PowerRequest } from '../../core/safety/power-proof.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import type { PowerSwitch } from './switch.ts';
 
 /** The operations of the EC2 adapter. */
@@ -20,7 +20,7 @@ const minOrderIntervalMs = durationMs(1_000);
 /** The last stop order for a node, and EC2's response: the state that it returned, or its error. */
 interface Order {
   readonly termKey: string;
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
   readonly response: string | Error;
   /** True if it was sent because EC2 described the instance as stopped. */
   readonly confirms: boolean;
@@ -65,7 +65,7 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
     confirms = false,
   ): Promise<string | Error> => {
     const last = lastOrders.get(request.node);
-    const atMs = clock.steadyMs();
+    const atMs = clock.monotonicMs();
     const isRecent =
       last?.termKey === toTermKey(request) && elapsedMs(last.atMs, atMs) < minOrderIntervalMs;
     const needsConfirmation = confirms && last?.response === 'stopping' && !last.confirms;

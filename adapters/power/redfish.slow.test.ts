@@ -2,10 +2,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { Bmc, chassisPath, uuid } from '../../test/support/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
-import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
+import { cedar, fencing, makeReport, t, v } from '../../test/support/core.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
@@ -26,7 +26,7 @@ let onSleep: () => void = () => undefined;
 /** Real time for the network, and no delay for pauses. */
 const clock: Clock = {
   epochMs: () => epochMs(1_764_302_400_000),
-  steadyMs: () => steadyMs(nowMs),
+  monotonicMs: () => monotonicMs(nowMs),
   sleep: async (length) => {
     slept.push(length);
     onSleep();
@@ -82,13 +82,13 @@ const expectNoSecret = (text: string): void => {
 
 describe('a fence', () => {
   const lease = fencing({ holder: cedar });
-  const silent = reportOf({ node: cedar, floor: 1 });
+  const silent = makeReport({ node: cedar, floor: 1 });
   const pass = async (redfish: Redfish, request = powerRequest(), report = silent) => {
     const ordered = await redfish.off(request, never);
     return provePoweredOff(lease, {
-      ask: request,
+      request,
       ordered,
-      said: await redfish.state(request, never),
+      reading: await redfish.state(request, never),
       atMs: 5,
       report,
     });
@@ -181,7 +181,7 @@ describe('a fence', () => {
     });
     test('is no proof while its guard reports', async () => {
       expect(
-        await pass(client(), powerRequest(), reportOf({ node: cedar, floor: 2 })),
+        await pass(client(), powerRequest(), makeReport({ node: cedar, floor: 2 })),
       ).toMatchObject({
         outcome: 'none',
       });
@@ -206,7 +206,7 @@ describe('a fence', () => {
       });
     });
     test('is proof if its chassis goes off after the order, even though its guard has reported', async () => {
-      const [redfish, report] = [client(), reportOf({ node: cedar, floor: 2 })];
+      const [redfish, report] = [client(), makeReport({ node: cedar, floor: 2 })];
       bmc.chassis = 'On';
       expect((await pass(redfish, powerRequest(), report)).outcome).toBe('none');
       bmc.chassis = 'Off';
@@ -240,7 +240,7 @@ describe('a fence', () => {
     [bmc.afterOrder, bmc.chassis] = [['Off'], null];
     expect((await pass(client())).outcome).toBe('proof');
     expect(
-      (await pass(client(), powerRequest(), reportOf({ node: cedar, floor: 2 }))).outcome,
+      (await pass(client(), powerRequest(), makeReport({ node: cedar, floor: 2 }))).outcome,
     ).toBe('proof');
     sightings.broken = true;
     expect((await pass(client())).outcome).toBe('none');

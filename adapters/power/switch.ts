@@ -2,7 +2,7 @@ import { logAndReturn } from '../os/failure-log.ts';
 import type { PowerConfig } from '../../core/config/power.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 /** The interface of everything that can cut a node's power. */
 export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
@@ -65,7 +65,7 @@ export interface PowerOnLog {
 
 interface TrackedOrder {
   /** When the last order was accepted. */
-  readonly atMs: SteadyMs | null;
+  readonly atMs: MonotonicMs | null;
   readonly wasOn: boolean;
 }
 
@@ -95,7 +95,7 @@ export class OrderTracker {
     if (this.#tracked.size > maxTracked && oldest !== undefined) this.#tracked.delete(oldest);
   }
 
-  #acceptedAt(target: PowerTarget): SteadyMs | null {
+  #acceptedAt(target: PowerTarget): MonotonicMs | null {
     return this.#tracked.get(toKey(target))?.atMs ?? null;
   }
 
@@ -107,11 +107,11 @@ export class OrderTracker {
   /** True if the last order is too recent to need repeating. */
   isRecent(target: PowerTarget): boolean {
     const atMs = this.#acceptedAt(target);
-    return atMs !== null && elapsedMs(atMs, this.#clock.steadyMs()) < repeatOrderMs;
+    return atMs !== null && elapsedMs(atMs, this.#clock.monotonicMs()) < repeatOrderMs;
   }
 
   recordOrder(target: PowerTarget): void {
-    this.#set(target, { atMs: this.#clock.steadyMs() });
+    this.#set(target, { atMs: this.#clock.monotonicMs() });
   }
 
   /**

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { signWebhook } from '../alerts/webhook.ts';
-import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
+import { cedar, fencing, makeReport, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power-hook.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
@@ -20,7 +20,7 @@ let secrets = [secretOne];
 let broken: Error | undefined;
 const clock: Clock = {
   epochMs: () => epochMs(1_764_302_400_999),
-  steadyMs: () => steadyMs(nowMs),
+  monotonicMs: () => monotonicMs(nowMs),
   sleep: async () => undefined,
   timeout: () => new AbortController().signal,
 };
@@ -53,12 +53,12 @@ const client = (): WebhookSwitch =>
   });
 const powerRequest = () => ({ validator: v, node: cedar, term: t(2), power: hook.power() });
 const lease = fencing({ holder: cedar });
-const pass = async (webhook = client(), report = reportOf({ node: cedar, floor: 2 })) => {
+const pass = async (webhook = client(), report = makeReport({ node: cedar, floor: 2 })) => {
   const ordered = await webhook.off(powerRequest(), never);
   return provePoweredOff(lease, {
-    ask: powerRequest(),
+    request: powerRequest(),
     ordered,
-    said: await webhook.state(powerRequest(), never),
+    reading: await webhook.state(powerRequest(), never),
     atMs: 5,
     report,
   });
@@ -77,9 +77,13 @@ describe('a fence', () => {
         how: `The signed answer of ${new URL(hook.power().url).host} says that the power is off.`,
       },
     });
-    expect(hook.heard.map(({ type }) => type)).toEqual(['fence.state', 'fence.off', 'fence.state']);
-    expect(new Set(hook.heard.map(({ nonce }) => nonce)).size).toBe(3);
-    expect(hook.heard[2]).toEqual({
+    expect(hook.received.map(({ type }) => type)).toEqual([
+      'fence.state',
+      'fence.off',
+      'fence.state',
+    ]);
+    expect(new Set(hook.received.map(({ nonce }) => nonce)).size).toBe(3);
+    expect(hook.received[2]).toEqual({
       type: 'fence.state',
       validator: 'hub-1',
       node: cedar,
@@ -109,7 +113,7 @@ describe('a fence', () => {
           reason: `the webhook says ${state}; only off counts`,
         });
       }
-      expect(hook.heard.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
+      expect(hook.received.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
     },
   );
   test('a machine reported off before the order counts as off only if its guard is silent', async () => {
@@ -119,7 +123,7 @@ describe('a fence', () => {
       reason:
         'the webhook said off before the power was cut, and its guard has reported since this term was taken',
     });
-    expect((await pass(client(), reportOf({ node: cedar, floor: 1 }))).outcome).toBe('proof');
+    expect((await pass(client(), makeReport({ node: cedar, floor: 1 }))).outcome).toBe('proof');
   });
   test('a machine that was on at the order counts as off once it is reported off', async () => {
     const webhook = client();
@@ -130,7 +134,7 @@ describe('a fence', () => {
   test('no order is sent until the receiver reports a state', async () => {
     hook.send = ({ type }) => (type === 'fence.state' ? { status: 500 } : {});
     await expect(pass()).rejects.toThrow('it does not tell the state of the power');
-    expect(hook.heard.map(({ type }) => type)).toEqual(['fence.state']);
+    expect(hook.received.map(({ type }) => type)).toEqual(['fence.state']);
   });
   test('an order throws if the response is about another node', async () => {
     hook.change = (response) => ({ ...response, node: 'i-0a11ce0000000001' });
@@ -146,7 +150,12 @@ describe('the state is unknown', () => {
     hook.state = 'off';
     [hook.change, hook.send] = [change, send];
     const reported = await client().state(powerRequest(), never);
-    return provePoweredOff(lease, { ask: powerRequest(), ordered: true, said: reported, atMs: 5 });
+    return provePoweredOff(lease, {
+      request: powerRequest(),
+      ordered: true,
+      reading: reported,
+      atMs: 5,
+    });
   };
   test.each([
     ['of another node', { node: 'i-0a11ce0000000001' }],
@@ -202,11 +211,16 @@ describe('the state is unknown', () => {
   test('for a replayed response', async () => {
     hook.state = 'off';
     await client().state(powerRequest(), never);
-    const first = hook.heard[0];
+    const first = hook.received[0];
     hook.change = (response) => ({ ...response, nonce: first?.nonce });
     const reported = await client().state(powerRequest(), never);
     expect(
-      provePoweredOff(lease, { ask: powerRequest(), ordered: true, said: reported, atMs: 5 }),
+      provePoweredOff(lease, {
+        request: powerRequest(),
+        ordered: true,
+        reading: reported,
+        atMs: 5,
+      }),
     ).toMatchObject({
       outcome: 'none',
     });
@@ -268,7 +282,7 @@ describe('the fence test', () => {
       code: 'works',
       how: 'The webhook says that the power is on and that it could cut it.',
     });
-    expect(hook.heard.map(({ type }) => type)).toEqual(['fence.test']);
+    expect(hook.received.map(({ type }) => type)).toEqual(['fence.test']);
     expect(hook.state).toBe('on');
   });
   test('fails if the receiver cannot cut the power or does not know the state', async () => {

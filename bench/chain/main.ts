@@ -17,10 +17,10 @@ import { drilled, activeActive, restart } from './ways.ts';
  */
 
 const clock = systemClock;
-const startedMs = clock.steadyMs();
+const startedMs = clock.monotonicMs();
 const tell = (line: string): void => {
   process.stderr.write(
-    `${(elapsedMs(startedMs, clock.steadyMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
+    `${(elapsedMs(startedMs, clock.monotonicMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
   );
 };
 

@@ -139,7 +139,7 @@ export const play = async (
       clock.sleep(durationMs(Number.parseInt(randomHex(2), 16) % longestPeriodMs)),
     inject: () => scenario.fault(bench, running),
     untilTakeover: async (fault) => {
-      const sinceFaultMs = (): number => elapsedMs(fault.faultMs, clock.steadyMs());
+      const sinceFaultMs = (): number => elapsedMs(fault.faultMs, clock.monotonicMs());
       if (scenario.mend) {
         await clock.sleep(durationMs(Math.max(0, pauseMs - sinceFaultMs())));
         scenario.mend(bench);

@@ -43,23 +43,23 @@ export interface Load {
   readonly lengthMs: DurationMs;
   /** Null, or why it did not sign. */
   readonly sign: (key: number) => Promise<string | null>;
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
 export const measureRate = async ({ idle, lengthMs, sign, clock }: Load): Promise<Round> => {
-  const beganMs = clock.steadyMs();
+  const beganMs = clock.monotonicMs();
   const tookMs: number[] = [];
   const refused: Record<string, number> = {};
-  const isOver = (): boolean => elapsedMs(beganMs, clock.steadyMs()) >= lengthMs;
+  const isOver = (): boolean => elapsedMs(beganMs, clock.monotonicMs()) >= lengthMs;
   const lane = async (): Promise<void> => {
     for (let key = idle.shift(); key !== undefined; key = isOver() ? undefined : idle.shift()) {
-      const askedMs = clock.steadyMs();
+      const askedMs = clock.monotonicMs();
       const why = await sign(key);
-      if (why === null) tookMs.push(elapsedMs(askedMs, clock.steadyMs()));
+      if (why === null) tookMs.push(elapsedMs(askedMs, clock.monotonicMs()));
       else refused[why] = (refused[why] ?? 0) + 1;
       idle.push(key);
     }
   };
   await Promise.all(Array.from({ length: Math.min(idle.length, atOnce) }, lane));
-  return roundOf(tookMs, elapsedMs(beganMs, clock.steadyMs()), refused);
+  return roundOf(tookMs, elapsedMs(beganMs, clock.monotonicMs()), refused);
 };

@@ -3,8 +3,8 @@ import { createConnection, createServer, type Server, type Socket } from 'node:n
 import { toWatermark } from '../../chains/cometbft/privval/duty.ts';
 import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { readRequest } from '../../chains/cometbft/privval/read.ts';
-import type { Clock, SteadyMs } from '../../core/safety/time.ts';
-import { dutyOf } from '../../core/safety/watermark.ts';
+import type { Clock, MonotonicMs } from '../../core/safety/time.ts';
+import { formatDuty } from '../../core/safety/watermark.ts';
 import { countConflicts } from '../../local/fault-run.ts';
 
 /**
@@ -18,7 +18,7 @@ export interface Answered {
   readonly duty: string;
   readonly height: number;
   /** When it was asked. */
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
   readonly tookMs: number;
   /** Hex, or null when it was refused. */
   readonly signature: string | null;
@@ -73,7 +73,7 @@ export class Recorder {
   }
 
   #join(name: string, signer: Socket, node: Socket): void {
-    const asked: { duty: string; height: number; atMs: SteadyMs }[] = [];
+    const asked: { duty: string; height: number; atMs: MonotonicMs }[] = [];
     const requests = new FrameReader();
     const answers = new FrameReader();
     const wire = (from: Socket, to: Socket, note: (chunk: Buffer) => void): void => {
@@ -95,9 +95,9 @@ export class Recorder {
         const request = readRequest(frame);
         if (request.kind === 'sign') {
           asked.push({
-            duty: dutyOf(toWatermark(request.duty)),
+            duty: formatDuty(toWatermark(request.duty)),
             height: Number(request.duty.height),
-            atMs: this.#clock.steadyMs(),
+            atMs: this.#clock.monotonicMs(),
           });
         }
       }
@@ -110,7 +110,7 @@ export class Recorder {
           this.answers.push({
             name,
             ...question,
-            tookMs: this.#clock.steadyMs() - question.atMs,
+            tookMs: this.#clock.monotonicMs() - question.atMs,
             ...answer,
           });
         }

@@ -50,19 +50,21 @@ export const measureTogether = async (of: {
     const tookMs: number[] = [];
     let duties = 0;
     let signedByAll = 0;
-    const beganMs = clock.steadyMs();
-    while (elapsedMs(beganMs, clock.steadyMs()) < lengthMs) {
-      const askedMs = clock.steadyMs();
+    const beganMs = clock.monotonicMs();
+    while (elapsedMs(beganMs, clock.monotonicMs()) < lengthMs) {
+      const askedMs = clock.monotonicMs();
       const answers = await Promise.all(
         team.map(async (signer) => {
           const why = await askCometbft(signer, duties);
-          tookMs.push(elapsedMs(askedMs, clock.steadyMs()));
+          tookMs.push(elapsedMs(askedMs, clock.monotonicMs()));
           return why;
         }),
       );
       duties += 1;
       if (answers.every((why) => why === null)) signedByAll += 1;
-      await clock.sleep(durationMs(Math.max(0, betweenMs - elapsedMs(askedMs, clock.steadyMs()))));
+      await clock.sleep(
+        durationMs(Math.max(0, betweenMs - elapsedMs(askedMs, clock.monotonicMs()))),
+      );
     }
     for (const signer of team) signer.unload();
     const { writes, reads } = await arbiter.counted();

@@ -1,6 +1,6 @@
 import { BatchWriteItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createServer } from 'node:http';
-import { keyOf, toItem } from '../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../adapters/aws/items.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { localCredentials, startDynamo } from '../../local/dynamo.ts';
 import { listen } from '../../local/loopback.ts';
@@ -29,8 +29,8 @@ export interface Counted {
   readonly connections: number;
 }
 
-const genesisMs = systemClock.steadyMs();
-const head = (): number => 100 + Math.floor((systemClock.steadyMs() - genesisMs) / 1_000);
+const genesisMs = systemClock.monotonicMs();
+const head = (): number => 100 + Math.floor((systemClock.monotonicMs() - genesisMs) / 1_000);
 const timestamp = '2026-01-01T00:00:00.000000001Z';
 const signature = Buffer.alloc(64, 9).toString('base64');
 const hash = 'AB'.repeat(32);
@@ -132,7 +132,7 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
     const urls = await Promise.all(vantages.map(() => serve(chainId, signers, silent)));
     for (let index = from; index < to; index += 1) {
       const config = configAt(index, chainId, urls);
-      items.push({ pk: keyOf.config(config.id), config, hash: hashJson(config) });
+      items.push({ pk: itemKeys.config(config.id), config, hash: hashJson(config) });
     }
   }
   for (let from = 0; from < items.length; from += batchItems) {
@@ -142,7 +142,7 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
     await client.send(new BatchWriteItemCommand({ RequestItems: { baton: puts } }));
   }
   const fleet = {
-    pk: keyOf.fleet(),
+    pk: itemKeys.fleet(),
     validators: Array.from({ length: validators }, (_, index) => idOf(index)),
   };
   await client.send(

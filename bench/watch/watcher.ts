@@ -113,25 +113,25 @@ const sharing: Shards = new Shards(
   { records: others, clock: systemClock },
   { vantage: homeVantage, shard, shards },
 );
-const beganMs = systemClock.steadyMs();
+const beganMs = systemClock.monotonicMs();
 if (shards > 1) await sharing.buildPlan(fleet, never);
-const sharedMs = elapsedMs(beganMs, systemClock.steadyMs());
+const sharedMs = elapsedMs(beganMs, systemClock.monotonicMs());
 await sharing.pollPeers(never);
 const name = watcherName(homeVantage, shard);
 await deps.records.takeWatcher(name, { owner, plan: sharing.getPlanDigest() }, never);
 let mine: readonly ValidatorId[] = [];
 const roundsMs: DurationMs[] = [];
 for (let round = 0; round < number('BENCH_ROUNDS'); round += 1) {
-  const startedMs = systemClock.steadyMs();
+  const startedMs = systemClock.monotonicMs();
   await deps.records.keepWatcher(name, { owner, atMs: systemClock.epochMs() }, never);
   await sharing.pollPeers(never);
   mine = sharing.selectOwn(fleet);
   await watching.round(mine, longestRoundMs);
   emitRoundMetrics(deps.measure, watching.getStates());
-  roundsMs.push(elapsedMs(startedMs, systemClock.steadyMs()));
+  roundsMs.push(elapsedMs(startedMs, systemClock.monotonicMs()));
   process.send?.('round');
   await systemClock.sleep(
-    durationMs(Math.max(0, everyMs - elapsedMs(startedMs, systemClock.steadyMs()))),
+    durationMs(Math.max(0, everyMs - elapsedMs(startedMs, systemClock.monotonicMs()))),
   );
 }
 await watching.stop();

@@ -37,10 +37,10 @@ const standby = async (blocksMs = [600, 600, 600], maySign = true) => {
   const { beforeDuty, signer } = await dialled.promise;
   /** @returns how long the node waited, and the outcome. */
   const requestVote = async (height: number): Promise<[number, 'signed' | number]> => {
-    const requestedMs = clock.steadyMs();
+    const requestedMs = clock.monotonicMs();
     await clock.run(beforeDuty?.(height) ?? Promise.resolve());
     const outcome = await signer.sign(vote({ height: BigInt(height) }), 'c');
-    return [clock.steadyMs() - requestedMs, outcome.ok ? 'signed' : outcome.code];
+    return [clock.monotonicMs() - requestedMs, outcome.ok ? 'signed' : outcome.code];
   };
   const after = (ms: number, act: () => unknown): void => {
     void clock.sleep(durationMs(ms)).then(act);

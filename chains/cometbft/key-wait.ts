@@ -1,4 +1,4 @@
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
 /**
  * Delays a vote until the key arrives. A node requests each vote only once, so a refusal loses the
@@ -11,15 +11,15 @@ const maxWaitMs = 3_000;
 const blockSamples = 5;
 
 export class KeyWait {
-  readonly #clock: Pick<Clock, 'steadyMs' | 'sleep'>;
-  #lastRequest: { readonly height: number; readonly atMs: SteadyMs } | null = null;
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'sleep'>;
+  #lastRequest: { readonly height: number; readonly atMs: MonotonicMs } | null = null;
   /** The durations of the last few heights. */
   #blocksMs: number[] = [];
   #version: number | null = null;
   #waitedVersion: number | null = null;
   #ended = new AbortController();
 
-  constructor(clock: Pick<Clock, 'steadyMs' | 'sleep'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'sleep'>) {
     this.#clock = clock;
   }
 
@@ -38,7 +38,7 @@ export class KeyWait {
   /** Records that the node requested a vote or a proposal. */
   recordRequest(height: number): void {
     if (height === this.#lastRequest?.height) return;
-    const atMs = this.#clock.steadyMs();
+    const atMs = this.#clock.monotonicMs();
     if (this.#lastRequest) {
       this.#blocksMs = [...this.#blocksMs, elapsedMs(this.#lastRequest.atMs, atMs)].slice(
         -blockSamples,

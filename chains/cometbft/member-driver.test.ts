@@ -113,12 +113,12 @@ test('a vote that the arbiter did not decide is replayed when the chain waits fo
       path === '/status'
         ? status
         : consensusState({ height: 8, step: 4, prevotes: voterAddresses }),
-    restart: async () => starts.push(clock.steadyMs()),
+    restart: async () => starts.push(clock.monotonicMs()),
   });
   await driver.run(never);
   await driver.activate(Buffer.from(seed));
   const checkHealth = async (): Promise<void> => {
-    while (clock.steadyMs() < 20_000) {
+    while (clock.monotonicMs() < 20_000) {
       await driver.health(true, never);
       await clock.sleep(durationMs(500));
     }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { steadyMs } from '../../core/safety/time.ts';
+import { monotonicMs } from '../../core/safety/time.ts';
 import { MissDetector } from './miss-detector.ts';
 
 /** `s`: signed, `-`: missed, `e`: the node returns an error, `h`: signed an hour later. */
 const detect = async (commits: string, step = 1): Promise<string> => {
   let nowMs = 0;
   const detector = new MissDetector({
-    clock: { steadyMs: () => steadyMs(nowMs) },
+    clock: { monotonicMs: () => monotonicMs(nowMs) },
     rpc: '',
     address: 'A',
     fetchJson: async (_, path) => {

@@ -1,5 +1,5 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import type { getJson } from '../http.ts';
 import { parseCommit } from './commit.ts';
 
@@ -14,7 +14,7 @@ const maxMisses = 20;
 const thresholdResetMs = 3_600_000;
 
 interface MissDetectorOptions {
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly rpc: string;
   readonly fetchJson: typeof getJson;
   /** The validator's address, in upper-case hex. */
@@ -27,7 +27,7 @@ export class MissDetector {
   /** Null until a signature is seen, because a validator outside the set owes none. */
   #lastSigned: number | null = null;
   #missThreshold = minMisses;
-  #raisedAtMs: SteadyMs | null = null;
+  #raisedAtMs: MonotonicMs | null = null;
   #isMissing = false;
 
   constructor(options: MissDetectorOptions) {
@@ -58,7 +58,7 @@ export class MissDetector {
       return this.#isMissing;
     }
     this.#checkedHeight = final;
-    const nowMs = this.#options.clock.steadyMs();
+    const nowMs = this.#options.clock.monotonicMs();
     const isMissing = this.#lastSigned !== null && final - this.#lastSigned >= this.#missThreshold;
     if (this.#isMissing && !isMissing) {
       this.#missThreshold = Math.min(maxMisses, this.#missThreshold + 2);

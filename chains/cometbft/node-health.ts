@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { getHeight, type Watermark } from '../../core/safety/watermark.ts';
 import type { Health } from '../driver.ts';
 import { Horizon } from '../horizon.ts';
@@ -26,11 +26,11 @@ interface NodeHealthOptions {
 export class NodeHealth {
   readonly horizon: Horizon;
   readonly #options: NodeHealthOptions;
-  #lastSeenMs: SteadyMs;
+  #lastSeenMs: MonotonicMs;
 
   constructor(options: NodeHealthOptions) {
     this.#options = options;
-    this.#lastSeenMs = options.clock.steadyMs();
+    this.#lastSeenMs = options.clock.monotonicMs();
     this.horizon = new Horizon({
       clock: options.clock,
       slack: 5,
@@ -51,7 +51,7 @@ export class NodeHealth {
   /** @param connected whether the node is connected to its signer now. */
   async check(connected: boolean, signal: AbortSignal): Promise<Health> {
     const { clock, rpc, fetchJson } = this.#options;
-    const now = clock.steadyMs();
+    const now = clock.monotonicMs();
     if (connected) this.#lastSeenMs = now;
     const disconnectedMs = elapsedMs(this.#lastSeenMs, now);
     try {

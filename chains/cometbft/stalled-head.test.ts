@@ -8,7 +8,7 @@ import {
   voterAddresses,
   type RoundFixture,
 } from '../../test/support/cometbft-round.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 import { toAddress } from './probe.ts';
@@ -49,7 +49,7 @@ beforeAll(async () => {
       );
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  config = configOf((one) => {
+  config = makeConfig((one) => {
     one['vantages'] = [
       { name: 'east', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
     ];

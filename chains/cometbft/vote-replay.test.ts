@@ -44,16 +44,16 @@ const runChecks = async (of: {
         const result = makeStatus({ head: 15, power: of.power ?? '10' });
         return of.bare ? result : { result };
       }
-      const shown = of.round(clock.steadyMs());
+      const shown = of.round(clock.monotonicMs());
       if (shown === null) throw new Error('no answer');
       return consensusState(shown);
     },
-    restart: async () => starts.push(clock.steadyMs()),
+    restart: async () => starts.push(clock.monotonicMs()),
   });
   let lastFault: Distress | null = null;
   const run = async (): Promise<void> => {
-    while (clock.steadyMs() < (of.forMs ?? 30_000)) {
-      reminder.recordHeight(of.head?.(clock.steadyMs()) ?? 15);
+    while (clock.monotonicMs() < (of.forMs ?? 30_000)) {
+      reminder.recordHeight(of.head?.(clock.monotonicMs()) ?? 15);
       lastFault = await reminder.check(of.last ?? at(15, 0, 3), never);
       await clock.sleep(durationMs(500));
     }

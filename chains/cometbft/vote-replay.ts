@@ -1,8 +1,13 @@
 import * as z from 'zod';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Distress, DistressCode } from '../../core/guard/distress.ts';
-import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { covers, dutyOf, encodeWatermark, type Watermark } from '../../core/safety/watermark.ts';
+import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
+import {
+  covers,
+  formatDuty,
+  encodeWatermark,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
 import type { getJson } from '../http.ts';
 import { rpcReply } from './reply.ts';
 import { lacksVoteFrom, parseAwaitedRound, type AwaitedRound } from './round.ts';
@@ -40,8 +45,8 @@ export interface VoteReplayOptions {
 
 export class VoteReplay {
   readonly #options: VoteReplayOptions;
-  #head: { readonly height: number; readonly sinceMs: SteadyMs } | null = null;
-  #missing: { readonly duty: string; readonly sinceMs: SteadyMs } | null = null;
+  #head: { readonly height: number; readonly sinceMs: MonotonicMs } | null = null;
+  #missing: { readonly duty: string; readonly sinceMs: MonotonicMs } | null = null;
   /** The vote for which the node was last restarted. */
   #restartedFor: string | null = null;
 
@@ -52,7 +57,7 @@ export class VoteReplay {
   /** Records the node's height, on both holder and standby. */
   recordHeight(height: number | null): void {
     if (height === null || height === this.#head?.height) return;
-    this.#head = { height, sinceMs: this.#options.clock.steadyMs() };
+    this.#head = { height, sinceMs: this.#options.clock.monotonicMs() };
     this.#missing = null;
   }
 
@@ -82,9 +87,9 @@ export class VoteReplay {
   async check(last: Watermark | null, signal: AbortSignal): Promise<Distress | null> {
     const { clock, restart } = this.#options;
     const head = this.#head;
-    if (head === null || elapsedMs(head.sinceMs, clock.steadyMs()) < stalledMs) return null;
+    if (head === null || elapsedMs(head.sinceMs, clock.monotonicMs()) < stalledMs) return null;
     const round = await this.#findMissingVote(head.height, signal);
-    const nowMs = clock.steadyMs();
+    const nowMs = clock.monotonicMs();
     const duty = round && encodeWatermark(round.duty);
     if (round === null || duty === null) {
       this.#missing = null;
@@ -99,8 +104,8 @@ export class VoteReplay {
     // signature is repeated.
     if (refused && (wasRestarted || encodeWatermark(last) !== duty)) {
       const message = [
-        `the chain waits for this validator's vote of ${dutyOf(round.duty)},`,
-        `and this node signs nothing up to ${dutyOf(last)}. Next: baton status VALIDATOR`,
+        `the chain waits for this validator's vote of ${formatDuty(round.duty)},`,
+        `and this node signs nothing up to ${formatDuty(last)}. Next: baton status VALIDATOR`,
       ].join(' ');
       return { code: 'FloorHolds' satisfies DistressCode, message };
     }

@@ -208,12 +208,12 @@ export class KeymanagerDriver implements Driver {
    */
   async #waitForKeyList(shouldGiveUp: () => boolean): Promise<string[]> {
     const { clock, config } = this.#options;
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     for (;;) {
       try {
         return await this.#keymanager.listLoaded(config.chain.publicKeys);
       } catch (error) {
-        if (shouldGiveUp() || elapsedMs(startedMs, clock.steadyMs()) > maxStartMs) throw error;
+        if (shouldGiveUp() || elapsedMs(startedMs, clock.monotonicMs()) > maxStartMs) throw error;
         await clock.sleep(pollMs);
       }
     }

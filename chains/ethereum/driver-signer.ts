@@ -57,9 +57,9 @@ export class SignerDriver implements Driver {
     const { clock, config } = this.#options;
     const duty = config.chain.declareSource ? signRequest.safeParse(body).data : undefined;
     const watermark = duty && getSlashablePosition(duty);
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     while (watermark && !this.#ceiling.allows(watermark)) {
-      if (!this.#isOpen() || elapsedMs(startedMs, clock.steadyMs()) >= maxWaitMs) {
+      if (!this.#isOpen() || elapsedMs(startedMs, clock.monotonicMs()) >= maxWaitMs) {
         const reason = `source ${watermark.source} is above the ceiling in this node's report, and the table has not acknowledged a new one`;
         return { ok: false, status: 412, reason };
       }

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
 import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
@@ -22,7 +22,7 @@ let config: ValidatorConfig;
 beforeAll(async () => {
   const served = await serveBeacon(world);
   close = served.close;
-  config = configOf((one) => {
+  config = makeConfig((one) => {
     one['chain'] = {
       kind: 'ethereum',
       mode: 'signer',
@@ -277,7 +277,7 @@ describe('responses recorded from Prysm', () => {
   let own: ValidatorConfig;
   beforeAll(async () => {
     const url = await listen(served);
-    own = configOf((one) => {
+    own = makeConfig((one) => {
       const { genesis_validators_root: genesisValidatorsRoot } = genesis.data;
       one['chain'] = {
         kind: 'ethereum',

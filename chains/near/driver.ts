@@ -213,7 +213,7 @@ export class NearDriver implements Driver {
 
   async #removeKey(signal: AbortSignal): Promise<void> {
     const { paths, stopMs, clock, unit, units } = this.#options;
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     wipe(paths.keyDir);
     if (await units.isDown(unit)) return;
     // Leave a keyless neard alone. It may take minutes to start, and would never come up if each
@@ -224,7 +224,7 @@ export class NearDriver implements Driver {
       !(await this.#reportsAnyValidator(signal))
     )
       return;
-    const leftMs = Math.max(0, stopMs / 2 - elapsedMs(startedMs, clock.steadyMs()));
+    const leftMs = Math.max(0, stopMs / 2 - elapsedMs(startedMs, clock.monotonicMs()));
     const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs)))]);
     if ((await this.#options.hangUp()) && (await this.#waitForRole(false, leftMs, deadline)))
       return;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, rpcError, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
@@ -31,7 +31,7 @@ interface Replies {
 }
 const account = 'amber.poolv1.near';
 const probeConfig = {
-  ...configOf(),
+  ...makeConfig(),
   chain: config.parse({ kind: 'near', chainId: 'testnet', accountId: account }),
 };
 const signal = new AbortController().signal;

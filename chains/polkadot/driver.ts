@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { validatorDown, type Distress } from '../../core/guard/distress.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../adapters/os/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
@@ -59,7 +59,7 @@ export class PolkadotDriver implements Driver {
   readonly #lifecycle = new NodeLifecycle();
   readonly #restartWatermark = new RestartWatermark(marginBlocks);
   readonly #unregistered: UnregisteredCache;
-  readonly #startedMs: SteadyMs;
+  readonly #startedMs: MonotonicMs;
   /**
    * Without a witness: the delay for this starting watermark, counted from the first activation.
    */
@@ -86,7 +86,7 @@ export class PolkadotDriver implements Driver {
       stateDir: options.paths.stateDir,
       clock: options.clock,
     });
-    this.#startedMs = options.clock.steadyMs();
+    this.#startedMs = options.clock.monotonicMs();
     mkdirSync(options.paths.stateDir, { recursive: true, mode: 0o700 });
     mkdirSync(options.paths.keyDir, { recursive: true, mode: 0o700 });
   }
@@ -367,7 +367,7 @@ export class PolkadotDriver implements Driver {
    */
   async #stopIfStartedEarly(signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
-    if (!this.#keepDown || elapsedMs(this.#startedMs, clock.steadyMs()) >= startupDelayMs)
+    if (!this.#keepDown || elapsedMs(this.#startedMs, clock.monotonicMs()) >= startupDelayMs)
       return false;
     // Until it knows the head, it cannot show that the stash has set other keys.
     const head = await this.#readHead(chain.rpc, signal).catch(

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { RpcError, serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
@@ -35,7 +35,7 @@ const chain = config.parse({
   stash: `0x${account(ownIndex)}`,
   patience,
 });
-const validator = { ...configOf(), chain };
+const validator = { ...makeConfig(), chain };
 const signal = new AbortController().signal;
 const real = 789_629;
 const babe = (index: number): string =>

@@ -275,9 +275,9 @@ export class SolanaDriver implements Driver {
 
   async #toSpare(signal: AbortSignal): Promise<boolean> {
     const { chain, clock, stopMs } = this.#options;
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     const leftMs = (): number =>
-      Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.steadyMs()));
+      Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.monotonicMs()));
     const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
     const wasStaked = (await this.#tryIdentity(deadline)) === chain.identity;
     this.#isTowerCurrent ||= wasStaked;
@@ -301,13 +301,13 @@ export class SolanaDriver implements Driver {
   async #isQuiet(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
     let last = getVotesStamp(chain.ledger, chain.identity);
-    let sinceMs = clock.steadyMs();
+    let sinceMs = clock.monotonicMs();
     return pollUntil({ clock, timeoutMs, signal, intervalMs: tickMs }, async () => {
       const stamp = getVotesStamp(chain.ledger, chain.identity);
       if (stamp !== last) {
-        [last, sinceMs] = [stamp, clock.steadyMs()];
+        [last, sinceMs] = [stamp, clock.monotonicMs()];
       }
-      return elapsedMs(sinceMs, clock.steadyMs()) >= quietMs;
+      return elapsedMs(sinceMs, clock.monotonicMs()) >= quietMs;
     });
   }
 

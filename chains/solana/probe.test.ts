@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, rpcError, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
@@ -37,7 +37,7 @@ const chain = config.parse({
   voteAccount: vote,
   identity,
 });
-const validator = { ...configOf(), chain };
+const validator = { ...makeConfig(), chain };
 const signal = new AbortController().signal;
 const world = new FakeRpc();
 let replies: Replies;

@@ -1,4 +1,4 @@
-import { restoredText } from '../../adapters/aws/table.ts';
+import { describeRestore } from '../../adapters/aws/table.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
@@ -15,7 +15,7 @@ import {
   type TableFacts,
 } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { dutyOf } from '../../core/safety/watermark.ts';
+import { formatDuty } from '../../core/safety/watermark.ts';
 import { readPlacedReports } from '../../functions/queries/table-identity.ts';
 import {
   checkAdmission,
@@ -318,7 +318,7 @@ export const adoptTable = async (
   const adoption = await context.tableCheck.adoption(context.clock.timeout(readMs));
   const before = getAdoption(table, adoption);
   const by = await context.whoAmI();
-  const tableLine = `This table is ${table.id}, ${table.restored ? restoredText(table.restored) : 'and was never restored'}.`;
+  const tableLine = `This table is ${table.id}, ${table.restored ? describeRestore(table.restored) : 'and was never restored'}.`;
   const added = await confirmExclusion(context, { entries, table, by }, options);
   const without = [
     ...(before?.without ?? []).filter(
@@ -388,7 +388,7 @@ export const adoptTable = async (
   const raised: string[] = [];
   for (const { config, reports } of toRaise) {
     const floor = await raiseArbiter(context, config, Object.values(reports));
-    raised.push(`  ${config.id}: its arbiter allows nothing at or below ${dutyOf(floor)}.`);
+    raised.push(`  ${config.id}: its arbiter allows nothing at or below ${formatDuty(floor)}.`);
   }
   if (
     !(await context.tableCheck.adopt(

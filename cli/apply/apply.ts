@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
+import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../shared/admission/admit.ts';
 import { type Context, parseFreeText } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -55,7 +55,7 @@ const readStatement = async (
   if (attest !== undefined) return parseFreeText(attest, '--attest');
   if (enrolling.length === 0) return '';
   const typed = await context.ask(
-    `${atStake}\nWhere was the key until now, and what did you do so that no other copy of it can sign?`,
+    `${falseAttestationWarning}\nWhere was the key until now, and what did you do so that no other copy of it can sign?`,
   );
   return typed === null || typed === '' ? '' : parseFreeText(typed, '--attest');
 };

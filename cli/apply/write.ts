@@ -5,7 +5,11 @@ import { BatonError } from '../../core/errors.ts';
 import { attemptId, type Term } from '../../core/safety/ids.ts';
 import { enrol } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { dutyOf, computeStartingWatermark, type Watermark } from '../../core/safety/watermark.ts';
+import {
+  formatDuty,
+  computeStartingWatermark,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
 import { formatWhoMaySign } from '../../core/view/standing.ts';
 import { withClaims, type Admission } from '../shared/admission/admit.ts';
 import { highestWatermark, raiseStartingWatermark } from '../shared/admission/watermark.ts';
@@ -158,7 +162,7 @@ const openArbiter = async (
     }
     if (outcome.outcome === 'unknown') throw noResponse(config, outcome.cause);
   });
-  return `${config.id}: its arbiter is open above ${dutyOf(floor)}; next: baton gate add ${config.id} NODE, for each node that should sign`;
+  return `${config.id}: its arbiter is open above ${formatDuty(floor)}; next: baton gate add ${config.id} NODE, for each node that should sign`;
 };
 
 export interface WriteOptions {

@@ -8,7 +8,7 @@ import {
   suspicion,
 } from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../shared/context.ts';
@@ -88,7 +88,7 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const chains = await readHourlyLimits(context);
   const history = (clearance?.history ?? []).map(
     ({ through, by, reason, atMs }) =>
-      `  cleared through ${through} by ${by}, ${utcOf(atMs)}: ${reason}`,
+      `  cleared through ${through} by ${by}, ${formatUtc(atMs)}: ${reason}`,
   );
   const lines =
     frozen === null

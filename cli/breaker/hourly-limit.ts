@@ -6,7 +6,7 @@ import {
   listRecentStarts,
   getNotifiedCause,
 } from '../../core/failover/hourly-limit.ts';
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { parseValidator, type Context } from '../shared/context.ts';
@@ -180,7 +180,7 @@ export const liftHourlyLimit = async (
   const untilMs = atMs + hourMs;
   return {
     lines: [
-      `Until ${utcOf(untilMs)} the failovers of ${chain} start automatically, without a limit.`,
+      `Until ${formatUtc(untilMs)} the failovers of ${chain} start automatically, without a limit.`,
       'The watch starts those that were held back in its next rounds. Each is assessed, approved and fenced as usual.',
       '  next: baton status',
       '  to stop all failovers: baton breaker --trip',

@@ -18,7 +18,7 @@ import { validatorConfig, type ValidatorConfig } from '../../core/config/config.
 import { getNoteShard, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../core/guard/pace.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
@@ -304,7 +304,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   let nowMs = 0;
   const clock: Clock = {
     epochMs: () => epochMs(1_764_000_000_000 + nowMs),
-    steadyMs: () => steadyMs(nowMs),
+    monotonicMs: () => monotonicMs(nowMs),
     sleep: async (length, signal) => {
       // Work goes on at once here: it comes before the time that it is given.
       await new Promise(setImmediate);

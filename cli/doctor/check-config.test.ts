@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf, robin } from '../../test/support/core.ts';
+import { makeConfig, robin } from '../../test/support/core.ts';
 import {
   checkApprovers,
   checkConfig,
@@ -24,9 +24,11 @@ describe('principals', () => {
   const session = `arn:aws:sts::${account}:assumed-role`;
   test('pass if each node has its own, or there is only one node', () => {
     const passed = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
-    expect(checkPrincipals(configOf())).toStrictEqual(passed);
+    expect(checkPrincipals(makeConfig())).toStrictEqual(passed);
     expect(
-      checkPrincipals(configOf((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)))),
+      checkPrincipals(
+        makeConfig((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
+      ),
     ).toStrictEqual(passed);
   });
   test.each([
@@ -37,7 +39,7 @@ describe('principals', () => {
     [`${session}/node/i-1`, `${role}/path/node`],
     [`${role}/a/node`, `${role}/b/node`],
   ])('%s and %s are one grantee', (first, second) => {
-    expect(checkPrincipals(configOf(set('principal', first, second)))).toStrictEqual({
+    expect(checkPrincipals(makeConfig(set('principal', first, second)))).toStrictEqual({
       state: 'fail',
       sentence: `amber and birch share the principal ${first}: a key that is granted to one is granted to both.`,
       next: `Give each node a role, or a session, of its own in validators.yaml, ${apply}   (hub-1)`,
@@ -51,8 +53,8 @@ describe('principals', () => {
     [`${role}/node`, `arn:aws:iam::${account}:user/node`],
     [`arn:aws:iam::${account}:user/node`, `${session}/node/i-1`],
   ])('%s and %s are different grantees', (first, second) => {
-    expect(checkPrincipals(configOf(set('principal', first, second))).state).toBe('ok');
-    expect(checkPrincipals(configOf(set('principal', second, first))).state).toBe('ok');
+    expect(checkPrincipals(makeConfig(set('principal', first, second))).state).toBe('ok');
+    expect(checkPrincipals(makeConfig(set('principal', second, first))).state).toBe('ok');
   });
   test('are compared pairwise', () => {
     const third = (one: ValidatorDraft): void => {
@@ -64,7 +66,7 @@ describe('principals', () => {
       ];
       if (birch && amber) birch['principal'] = `${role}/cedar`;
     };
-    expect(checkPrincipals(configOf(third)).sentence).toMatch(/^cedar and birch share/);
+    expect(checkPrincipals(makeConfig(third)).sentence).toMatch(/^cedar and birch share/);
   });
 });
 
@@ -96,7 +98,7 @@ describe('vantages', () => {
     ],
     [['http://10.0.0.1:1317'], 'fail', 'Independent vantages: 1, but 2 are needed.'],
   ])('%j: %s', (urls, state, sentence) => {
-    expect(checkVantages(configOf(seenFrom(...urls)))).toStrictEqual({
+    expect(checkVantages(makeConfig(seenFrom(...urls)))).toStrictEqual({
       state,
       sentence,
       next: state === 'ok' ? null : next,
@@ -106,14 +108,14 @@ describe('vantages', () => {
     const three = (one: ValidatorDraft): void => {
       one['policy'] = { verdict: { vantages: 3 } };
     };
-    expect(checkVantages(configOf(three)).sentence).toBe(
+    expect(checkVantages(makeConfig(three)).sentence).toBe(
       'Independent vantages: 2, but 3 are needed.',
     );
     const one = (of: ValidatorDraft): void => {
       seenFrom('http://10.0.0.2:1')(of);
       of['policy'] = { verdict: { vantages: 1 } };
     };
-    expect(checkVantages(configOf(one)).sentence).toBe(
+    expect(checkVantages(makeConfig(one)).sentence).toBe(
       'Independent vantages: 1, but 2 are needed.',
     );
   });
@@ -155,28 +157,30 @@ describe('approvers', () => {
     [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 people or 0 roles.'],
     [['user/robin', 'role/approver'], 2, 'ok', '2 approvals needed, from 1 person or 1 role.'],
   ])('%j for a quorum of %i: %s', (approvers, quorum, state, sentence) => {
-    const diagnosis = checkApprovers(configOf(policy({ approvers, quorum })), { value: robin });
+    const diagnosis = checkApprovers(makeConfig(policy({ approvers, quorum })), { value: robin });
     expect(diagnosis).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });
   });
   test('that are too few are only a warning in auto mode', () => {
-    expect(checkApprovers(configOf(policy({ mode: 'auto' })), { value: robin }).state).toBe('warn');
+    expect(checkApprovers(makeConfig(policy({ mode: 'auto' })), { value: robin }).state).toBe(
+      'warn',
+    );
     expect(
-      checkApprovers(configOf(policy({ mode: 'auto', approvers: ['user/robin'] })), {
+      checkApprovers(makeConfig(policy({ mode: 'auto', approvers: ['user/robin'] })), {
         value: robin,
       }).state,
     ).toBe('warn');
-    expect(checkApprovers(configOf(policy({ mode: 'watch' })), { value: robin }).state).toBe(
+    expect(checkApprovers(makeConfig(policy({ mode: 'watch' })), { value: robin }).state).toBe(
       'fail',
     );
   });
   test('are unknown if the caller is unknown', () => {
     const nobody = { unknown: 'Who?' };
-    expect(checkApprovers(configOf(), nobody)).toStrictEqual({
+    expect(checkApprovers(makeConfig(), nobody)).toStrictEqual({
       state: 'unknown',
       sentence: 'Who?',
       next: login,
     });
-    expect(checkApprovers(configOf(policy({})), nobody)).toMatchObject({
+    expect(checkApprovers(makeConfig(policy({})), nobody)).toMatchObject({
       state: 'fail',
       next: add,
     });
@@ -184,12 +188,12 @@ describe('approvers', () => {
 });
 
 test('a configuration is checked by the rules of apply', () => {
-  expect(checkConfig(configOf(), registry)).toStrictEqual({
+  expect(checkConfig(makeConfig(), registry)).toStrictEqual({
     state: 'ok',
     sentence: 'Mode approve; evidence relinquished, stopped, powered-off.',
     next: null,
   });
-  const wrong = configOf((one) => (one['holder'] = 'zebra'));
+  const wrong = makeConfig((one) => (one['holder'] = 'zebra'));
   expect(checkConfig(wrong, registry)).toStrictEqual({
     state: 'fail',
     sentence: 'hub-1: holder is "zebra": expected one of its nodes amber, birch',
@@ -198,7 +202,7 @@ test('a configuration is checked by the rules of apply', () => {
 });
 
 test('the timing check shows its arithmetic', () => {
-  const config = configOf();
+  const config = makeConfig();
   const sum = 'poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms';
   expect(checkTiming(config)).toStrictEqual({
     state: 'ok',

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { onlyNodesSign, checkKmsKeyUsable, checkKmsSigners } from './check-kms.ts';
 
 const roleArn = (name: string): string => `arn:aws:iam::123456789012:role/${name}`;
-const config = configOf((one) => {
+const config = makeConfig((one) => {
   one['custody'] = 'gate';
   one['nodes'] = ['amber', 'birch', 'cedar'].map((name, index) => ({
     name,

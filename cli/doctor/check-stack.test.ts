@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
-import { amber, birch, cedar, configOf } from '../../test/support/core.ts';
+import { amber, birch, cedar, makeConfig } from '../../test/support/core.ts';
 import type { Finding } from './finding.ts';
 import { checkDeployment, checkMachines } from './check-stack.ts';
 import type { AlarmFacts, StackFacts, ValidatorFacts } from './stack-reader.ts';
@@ -180,11 +180,11 @@ describe('the machines', () => {
     kmsKey: null,
     ...of,
   });
-  const about = (check: string, of: Partial<ValidatorFacts>, config = configOf()): string[] =>
+  const about = (check: string, of: Partial<ValidatorFacts>, config = makeConfig()): string[] =>
     summarize(check, checkMachines(seen(of), config));
   test('pass when they are healthy', () => {
     expect(
-      checkMachines(seen(), configOf()).map(
+      checkMachines(seen(), makeConfig()).map(
         ({ check, node, sentence }) => `${check} ${node ?? '-'}: ${sentence}`,
       ),
     ).toEqual([
@@ -253,7 +253,7 @@ describe('the machines', () => {
     expect(about('kms-key', {})).toEqual([]);
   });
   test('an unreachable SSM agent fails only if the policy accepts its proof', () => {
-    const config = configOf(
+    const config = makeConfig(
       (of) => (of['policy'] = { approvers: ['role/a'], evidence: ['relinquished'] }),
     );
     expect(about('agent', { agents: { value: {} } }, config)).toEqual([
@@ -262,7 +262,7 @@ describe('the machines', () => {
     ]);
   });
   test('EC2 is not queried for bare metal, and a machine without a power fence is reported as such', () => {
-    const config = configOf((of) => {
+    const config = makeConfig((of) => {
       const [first = {}] = of['nodes'] as Record<string, unknown>[];
       of['nodes'] = [
         { ...first, power: false },
@@ -276,7 +276,7 @@ describe('the machines', () => {
     ]);
   });
   test('Slack is reported as not checked if an approver uses it', () => {
-    const config = configOf(
+    const config = makeConfig(
       (of) => (of['policy'] = { approvers: ['slack/T01/U01/robin', 'role/a'] }),
     );
     expect(about('slack', {}, config)).toEqual([

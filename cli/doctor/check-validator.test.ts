@@ -5,9 +5,9 @@ import { epochMs } from '../../core/safety/time.ts';
 import {
   amber,
   birch,
-  configOf,
+  makeConfig,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -43,10 +43,10 @@ const reportSnapshot = (
   sequence: number,
   of: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
 ) => ({
-  ...(of.amber === null ? {} : { [amber]: reportOf({ sequence, ...of.amber }) }),
+  ...(of.amber === null ? {} : { [amber]: makeReport({ sequence, ...of.amber }) }),
   ...(of.birch === null
     ? {}
-    : { [birch]: reportOf({ node: birch, sequence, signing: false, height: 99, ...of.birch }) }),
+    : { [birch]: makeReport({ node: birch, sequence, signing: false, height: 99, ...of.birch }) }),
 });
 const reportPair = (of: Parameters<typeof reportSnapshot>[1] = {}) => ({
   value: { before: reportSnapshot(1), after: reportSnapshot(2, of) },
@@ -55,7 +55,7 @@ const reportPair = (of: Parameters<typeof reportSnapshot>[1] = {}) => ({
 const validatorReading = (of: Partial<ValidatorReading> = {}): ValidatorReading => ({
   validator: v,
   caller: { value: robin },
-  config: { value: configOf() },
+  config: { value: makeConfig() },
   lease: { value: makeLease() },
   claimRunning: { value: true },
   pause: { value: undefined },
@@ -369,7 +369,7 @@ describe('the last drill', () => {
     ).toEqual(expected);
   });
   test('warns about a single node, which has no standby', () => {
-    const one = configOf((of) => (of['nodes'] = (of['nodes'] as unknown[]).slice(0, 1)));
+    const one = makeConfig((of) => (of['nodes'] = (of['nodes'] as unknown[]).slice(0, 1)));
     expect(diagnosisFor({ config: { value: one } }, 'drill')).toEqual([
       'warn',
       'It has one node only: there is nowhere to move to.',
@@ -491,7 +491,7 @@ describe('a guard', () => {
     [
       'holds by policy',
       {
-        config: { value: configOf((one) => (one['policy'] = { onControlPlaneLoss: 'hold' })) },
+        config: { value: makeConfig((one) => (one['policy'] = { onControlPlaneLoss: 'hold' })) },
         reports: reportPair({ amber: { armed: false } }),
       },
       ['ok', 'By policy it keeps signing when it cannot read the lease.', null],

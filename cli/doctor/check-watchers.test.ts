@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
 import { minutesPerMonth } from '../cost/model.ts';
 import { readPrices } from '../cost/prices.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { diagnoseWatchers, watcherUsd } from './check-watchers.ts';
 
 /** What `baton doctor` reports for this many validators, validators on each chain, and watchers. */
 const diagnoseFleet = (validators: number, perChain: number, watchers: number): string => {
   const configs = Array.from({ length: validators }, (_, index) => ({
-    ...configOf(),
+    ...makeConfig(),
     id: validatorId.parse(`v-${index}`),
     vantages: ['one', 'two'].map((name) => ({
       name,
@@ -68,7 +68,9 @@ describe('how many watchers a fleet needs', () => {
   });
   test('is unknown if the schedules cannot be read', () => {
     expect(
-      diagnoseWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [configOf()]),
+      diagnoseWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [
+        makeConfig(),
+      ]),
     ).toEqual({
       state: 'unknown',
       sentence: 'Not known: no.',

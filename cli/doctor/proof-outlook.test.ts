@@ -4,10 +4,10 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   sam,
   t,
@@ -31,7 +31,7 @@ const unobserved = { unknown: 'Not known: no answer.' };
 
 /** By default amber is silent and unreachable by SSM, but EC2 shows it as running. */
 const holderFacts = (of: Partial<HolderFacts> = {}): HolderFacts => ({
-  report: reportOf(),
+  report: makeReport(),
   silent: true,
   agent: { value: 'ConnectionLost' },
   machine: { value: running },
@@ -44,7 +44,7 @@ interface Overrides {
   readonly more?: Partial<OutlookInput>;
 }
 const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): OutlookInput => {
-  const config = configOf(change);
+  const config = makeConfig(change);
   const [node] = config.nodes;
   if (!node) throw new Error('no node');
   return {
@@ -127,7 +127,7 @@ describe('relinquished', () => {
     expect(predict('relinquished', { holder: { machine: forgotten } })[0]).toBe('never');
   });
   test('is expected if the guard has already relinquished this term', () => {
-    const gave = { report: reportOf({ relinquished: { term: t(2), watermark: null } }) };
+    const gave = { report: makeReport({ relinquished: { term: t(2), watermark: null } }) };
     expect(predict('relinquished', { holder: gave, more: { lease: fencing() } })).toEqual([
       'expected',
       'Its guard has given up term 2.',
@@ -139,7 +139,7 @@ describe('relinquished', () => {
       predict('relinquished', { holder: gave, more: { lease: makeLease({ term: t(2) }) } })[0],
     ).toBe('returns');
     expect(
-      predict('relinquished', { holder: { report: reportOf() }, more: { lease: fencing() } })[0],
+      predict('relinquished', { holder: { report: makeReport() }, more: { lease: fencing() } })[0],
     ).toBe('returns');
     expect(
       predict('relinquished', { holder: { report: undefined }, more: { lease: fencing() } })[0],
@@ -263,8 +263,8 @@ describe('lapsed', () => {
     ]);
   });
   test.each<[string, Partial<HolderFacts>]>([
-    ['of one that was not', { report: reportOf({ armed: false }) }],
-    ['of one that was armed for another term', { report: reportOf({ armedTerm: t(2) }) }],
+    ['of one that was not', { report: makeReport({ armed: false }) }],
+    ['of one that was armed for another term', { report: makeReport({ armedTerm: t(2) }) }],
     ['without a report', { report: undefined }],
   ])('not %s', (_, holder) => {
     expect(predict('lapsed', { holder })).toEqual([
@@ -274,7 +274,7 @@ describe('lapsed', () => {
   });
   test('under the policy ask, is expected only if the new node was one of the guard’s peers', () => {
     const withPeers = (...nodes: (typeof birch)[]) => ({
-      holder: { report: reportOf({ asks: nodes }) },
+      holder: { report: makeReport({ asks: nodes }) },
     });
     expect(predict('lapsed', withPeers(birch, cedar))[0]).toBe('expected');
     expect(predict('lapsed', withPeers(birch))).toEqual([

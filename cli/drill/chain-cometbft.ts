@@ -60,7 +60,7 @@ export const cometbftView = (
   head: () => net.head(),
   firstSignedAbove: async (height) => {
     for (let at = height + 1; at <= (await net.head()); at += 1) {
-      if (await net.signedAt(at)) return { height: at, atMs: clock.steadyMs() };
+      if (await net.signedAt(at)) return { height: at, atMs: clock.monotonicMs() };
     }
     return null;
   },

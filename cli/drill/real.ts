@@ -207,7 +207,7 @@ class RealDrill {
     const { clock, chains } = this.#context;
     const config = this.#config;
     const nodes = [node, holder];
-    const startedMs = clock.steadyMs();
+    const startedMs = clock.monotonicMs();
     const head = (): Promise<number | null> => chains.getHead(config, this.#signal);
     // Reports are a few seconds old, so compare each new one with the head from before it was
     // written.
@@ -228,7 +228,7 @@ class RealDrill {
       if (
         reason === null ||
         poll >= maxPolls ||
-        elapsedMs(startedMs, clock.steadyMs()) >= readyMs
+        elapsedMs(startedMs, clock.monotonicMs()) >= readyMs
       ) {
         return reason;
       }

@@ -4,7 +4,7 @@ import { lowerFloor } from '../lower-floor.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';
-import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
 import { findEnding } from '../../core/view/standing.ts';
 import { stack } from '../../local/deployment.ts';
@@ -32,15 +32,15 @@ class Drill {
   readonly #options: DrillOptions;
   readonly #scenario: Scenario;
   readonly #world: World;
-  readonly #startedMs: SteadyMs;
+  readonly #startedMs: MonotonicMs;
   /** When the first execution started. */
-  verdictMs: SteadyMs;
+  verdictMs: MonotonicMs;
   /** How the last execution ended: SUCCEEDED, or the name of its failure. */
   end = '';
   #cause = '';
   #summary = '';
 
-  constructor(options: DrillOptions, world: World, startedMs: SteadyMs) {
+  constructor(options: DrillOptions, world: World, startedMs: MonotonicMs) {
     this.#options = options;
     this.#scenario = scenarios[options.scenario];
     this.#world = world;
@@ -49,7 +49,7 @@ class Drill {
   }
 
   tell(sentence: string): void {
-    this.#options.tell(sentence, this.#options.clock.steadyMs() - this.#startedMs);
+    this.#options.tell(sentence, this.#options.clock.monotonicMs() - this.#startedMs);
   }
 
   async becomeHealthy(): Promise<void> {
@@ -213,7 +213,7 @@ class Drill {
   /** Follows every execution of the scenario. Returns the new holder's first signature. */
   async untilTakeover(): Promise<Signature | null> {
     const execution = await this.#executionStarts();
-    this.verdictMs = this.#options.clock.steadyMs();
+    this.verdictMs = this.#options.clock.monotonicMs();
     let takeover = await this.#follow(execution);
     // Watch and an operator started at the same moment, and the other execution was first.
     const waiting =
@@ -242,7 +242,7 @@ const verdictSentence = (findings: Findings, extra: string): string => {
 const drillGuarded = async (
   options: DrillOptions,
   world: World,
-  startedMs: SteadyMs,
+  startedMs: MonotonicMs,
 ): Promise<DrillResult> => {
   const { clock } = options;
   const scenario = scenarios[options.scenario];
@@ -286,7 +286,7 @@ const drillGuarded = async (
     findings,
     verdictToSignatureMs: toSignatureMs,
     faultToVerdictMs: scenario.fault === 'none' ? null : elapsedMs(faultMs, verdictMs),
-    totalMs: elapsedMs(startedMs, clock.steadyMs()),
+    totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called,
     sentence: verdictSentence(findings, extra),
   };
@@ -299,7 +299,7 @@ const drillGuarded = async (
 const drillUnguarded = async (
   options: DrillOptions,
   world: World,
-  startedMs: SteadyMs,
+  startedMs: MonotonicMs,
 ): Promise<DrillResult> => {
   const { clock } = options;
   const { chain, amber, birch } = world;
@@ -331,7 +331,7 @@ const drillUnguarded = async (
     findings,
     verdictToSignatureMs: null,
     faultToVerdictMs: null,
-    totalMs: elapsedMs(startedMs, clock.steadyMs()),
+    totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called: 0,
     sentence: signedTwice
       ? verdictSentence(findings, '')
@@ -354,9 +354,9 @@ export const runDrill = async (
       },
     );
   }
-  const startedMs = options.clock.steadyMs();
+  const startedMs = options.clock.monotonicMs();
   const tell = (line: string): void => {
-    options.tell(line, elapsedMs(startedMs, options.clock.steadyMs()));
+    options.tell(line, elapsedMs(startedMs, options.clock.monotonicMs()));
   };
   const world = await makeWorld({
     clock: options.clock,

@@ -3,7 +3,7 @@ import type { StepView } from '../../core/view/failover.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { formatEnding, findEnding } from '../../core/view/standing.ts';
 import type { Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -33,7 +33,7 @@ export const explain = async (
       ? 'It is still running.'
       : `It ended ${described.status}${described.error === undefined ? '' : ` with ${described.error}`}.`;
   const message = described.cause ?? described.sentence;
-  const at = described.stoppedMs === undefined ? '' : ` at ${utcOf(described.stoppedMs)}`;
+  const at = described.stoppedMs === undefined ? '' : ` at ${formatUtc(described.stoppedMs)}`;
   return {
     lines: [
       `${execution}`,

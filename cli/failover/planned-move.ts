@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getUpcomingMove, type PlannedMove } from '../../core/failover/planned-move.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { nodeLabel, type Context } from '../shared/context.ts';
 import { formatInstant, type MoveWindow } from './move-window.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -13,7 +13,7 @@ const formatWindow = ({
   notBeforeMs,
   notAfterMs,
 }: Pick<PlannedMove, 'notBeforeMs' | 'notAfterMs'>): string =>
-  `between ${utcOf(notBeforeMs)} and ${utcOf(notAfterMs)}`;
+  `between ${formatUtc(notBeforeMs)} and ${formatUtc(notAfterMs)}`;
 
 /** For `baton status`. */
 export const formatPlannedMove = (

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { amber, birch, configOf } from '../../test/support/core.ts';
+import { amber, birch, makeConfig } from '../../test/support/core.ts';
 import { buildNodeSteps } from './next-steps.ts';
 
 const buildGuardFile = (onControlPlaneLoss: string) => {
-  const config = configOf((one) => {
+  const config = makeConfig((one) => {
     one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss };
   });
   const [node] = config.nodes;

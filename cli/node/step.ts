@@ -43,10 +43,10 @@ export const pollUntil = async <T>(
   read: () => Promise<T>,
   isDone: (value: T) => boolean,
 ): Promise<T> => {
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   for (;;) {
     const value = await read();
-    if (isDone(value) || elapsedMs(startedMs, clock.steadyMs()) >= limitMs) return value;
+    if (isDone(value) || elapsedMs(startedMs, clock.monotonicMs()) >= limitMs) return value;
     await clock.sleep(pollMs);
   }
 };

@@ -3,7 +3,7 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   makeLease,
   robin,
   run,
@@ -194,7 +194,7 @@ describe('the next step', () => {
 
 describe('the approval message', () => {
   const withPolicy = (policy: Record<string, unknown>) =>
-    configOf((one) => {
+    makeConfig((one) => {
       one['policy'] = policy;
     });
   test('names the approvers and their command', () => {

@@ -5,7 +5,7 @@ import { isDrill } from '../../core/failover/execution-names.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
-import { dayMs, utcOf } from '../../core/safety/time.ts';
+import { dayMs, formatUtc } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { parseValidator, type Context } from '../shared/context.ts';
@@ -217,7 +217,7 @@ export const report = async (
   return {
     lines: [
       `The last ${days} days, and the ${days} before.`,
-      `Step Functions keeps executions for ${retentionDays} days, so this report starts at ${utcOf(knownSinceMs)}.`,
+      `Step Functions keeps executions for ${retentionDays} days, so this report starts at ${formatUtc(knownSinceMs)}.`,
       ...reports.flatMap((summary) =>
         formatReport(
           summary,

@@ -3,7 +3,7 @@ import { findKeyFormat } from '../../chains/key-formats.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { truncate, maxShownLength } from '../../core/parse.ts';
-import { oneLine } from '../../core/safety/text.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../shared/context.ts';
 import { requireStateFits } from './state.ts';
@@ -23,7 +23,7 @@ export const requireNetwork = async (
   const mismatch = await chains.findNetworkMismatch?.(config, clock.timeout(requestMs));
   if (!mismatch) return;
   const { vantage, field } = mismatch;
-  const found = truncate(oneLine(mismatch.found), maxShownLength);
+  const found = truncate(toOneLine(mismatch.found), maxShownLength);
   throw new BatonError(
     'ConfigInvalid',
     `${config.id}: vantage ${vantage} is on network ${found}, but chain.${field} is ${String(config.chain[field])}`,

@@ -6,7 +6,12 @@ import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { maxLeadOverHead } from '../../core/failover/far-watermark.ts';
-import { dutyOf, getHeight, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
+import {
+  formatDuty,
+  getHeight,
+  maxWatermark,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
 import { streamTextFile } from '../../adapters/os/text-file.ts';
 
 /** The previous signer's state (`--state`), and whether it belongs to a key and a network. */
@@ -115,7 +120,9 @@ export const mergeStates = (
 ): SealedState => {
   if (earlier.watermark === undefined) return next;
   if ((config && findMismatch(config, earlier)) || contradicts(earlier, next, head)) {
-    warn(`The state sealed earlier (${dutyOf(earlier.watermark)}) does not fit, and is dropped.`);
+    warn(
+      `The state sealed earlier (${formatDuty(earlier.watermark)}) does not fit, and is dropped.`,
+    );
     return next;
   }
   const imported = next.imported ?? earlier.imported;

@@ -31,7 +31,7 @@ import type {
 import { parseWith } from '../../core/parse.ts';
 import type { DecisionClient } from '../../core/approvals/answer.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
-import { oneLine } from '../../core/safety/text.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { systemClock, randomHex } from '../../adapters/os/clock.ts';
 import { cloudwatch, lambda, scheduler } from '../doctor/clients.ts';
@@ -252,7 +252,7 @@ export const connect = async (output: Output, options: GlobalOptions): Promise<C
 export const parseValidator = (text: string): ValidatorId =>
   parseWith(validatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
 
-const statementSchema = z.string().overwrite(oneLine).min(1).max(1_000);
+const statementSchema = z.string().overwrite(toOneLine).min(1).max(1_000);
 
 /**
  * Validates a reason or statement that will be stored.

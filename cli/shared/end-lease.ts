@@ -92,14 +92,14 @@ const seekEvidence = async (
   { stop }: EndOptions,
 ): Promise<EvidenceSearch> => {
   const { records, clock } = context;
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   const first = await records.readReport(lease.validator, lease.holder);
   const leaseMs = durationMs(Math.max(first?.leaseMs ?? 0, config.timing.leaseMs));
   const polls = Math.ceil((lapseMs(leaseMs, config.timing) + stopMs) / pollMs);
   let report = first;
   let reasons: string[] = [];
   for (let poll = 0; poll <= polls; poll += 1) {
-    const waitedMs = elapsedMs(startedMs, clock.steadyMs());
+    const waitedMs = elapsedMs(startedMs, clock.monotonicMs());
     const seekers: Partial<Record<EvidenceKind, () => Promise<Proof>>> = {
       relinquished: async () => proveRelinquished(lease, report, { atMs: clock.epochMs() }),
       lapsed: () => proveLapse(context, config, lease, waitedMs),

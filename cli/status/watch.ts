@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { durationMs, utcOf } from '../../core/safety/time.ts';
+import { durationMs, formatUtc } from '../../core/safety/time.ts';
 import type { Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -43,7 +43,7 @@ export const watchStatus = async (
   const interrupted = context.interrupted();
   for (let polls = 1; ; polls += 1) {
     const result = await readStatus(context, name, all);
-    output.show(result, utcOf(clock.epochMs()));
+    output.show(result, formatUtc(clock.epochMs()));
     if (polls < maxPolls) await clock.sleep(pollMs, interrupted).catch(() => undefined);
     if (polls >= maxPolls || interrupted.aborted) {
       const { exitCode = exitCodes.done } = result;

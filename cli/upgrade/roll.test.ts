@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeConfig } from '../../core/config/config.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { roll, type RollOptions } from './roll.ts';
 
 const fleet = (
@@ -12,7 +12,7 @@ const fleet = (
   const isDone = (name: string) => state.done.some((one) => one.startsWith(`${name} as`));
   const run = (options: RollOptions = {}) =>
     roll(
-      { ...configOf(), chain: { kind }, nodes },
+      { ...makeConfig(), chain: { kind }, nodes },
       {
         requireHealthy: async () => {
           state.onLook();

@@ -4,9 +4,9 @@ import { checkValidatorReading } from '../../cli/doctor/check-validator.ts';
 import {
   amber,
   birch,
-  configOf,
+  makeConfig,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   run,
   v,
@@ -20,7 +20,7 @@ import { checkValidator } from './check.ts';
 
 type Fields = Record<string, unknown>;
 const activeActive = (of: Fields = {}) =>
-  configOf((one) => void Object.assign(one, { custody: 'gate', ...of }));
+  makeConfig((one) => void Object.assign(one, { custody: 'gate', ...of }));
 const policy = (of: Fields) => ({ policy: { approvers: ['role/approver'], ...of } });
 const systemd = {
   kind: 'systemd',
@@ -156,8 +156,8 @@ test('there is nothing to move, whatever is in the table', () => {
 
 test('doctor expects no lease, drill or fence, and checks each guard', () => {
   const snapshotAt = (sequence: number) => ({
-    [amber]: reportOf({ sequence }),
-    [birch]: reportOf({ node: birch, sequence }),
+    [amber]: makeReport({ sequence }),
+    [birch]: makeReport({ node: birch, sequence }),
   });
   const findings = checkValidatorReading(
     {

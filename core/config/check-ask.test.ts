@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
 
 test('policy ask needs promises that last until the next round', () => {
-  const config = configOf((one) => {
+  const config = makeConfig((one) => {
     one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'ask' };
     one['timing'] = { promiseMs: 8_000 };
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { cometbft } from '../../chains/cometbft/index.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import type { ChainRules } from './chain-rules.ts';
 import { checkValidator } from './check.ts';
 
@@ -14,7 +14,7 @@ describe("a chain's own check", () => {
       message: 'mode is not for this policy',
       fix: 'Take another.',
     });
-    expect(() => checkValidator(configOf(), chains)).toThrow(
+    expect(() => checkValidator(makeConfig(), chains)).toThrow(
       expect.objectContaining({
         code: 'ConfigInvalid',
         field: 'hub-1.chain.mode',
@@ -24,7 +24,7 @@ describe("a chain's own check", () => {
     );
   });
   test('can accept the configuration', () => {
-    const config = configOf();
+    const config = makeConfig();
     expect(checkValidator(config, strict(null))).toBe(config);
   });
 });

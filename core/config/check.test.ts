@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { amber, birch, configOf } from '../../test/support/core.ts';
+import { amber, birch, makeConfig } from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
 import { checkValidator, findDuplicate } from './check.ts';
 
@@ -32,7 +32,7 @@ const vantage = (name: string, port: number): Fields => ({ name, url: `http://12
 const drillIn = (from: string, to: string): Fields => ({ everyDays: 30, window: { from, to } });
 
 const validate = (of: Fields): unknown => {
-  const config = configOf((one) => void Object.assign(one, of));
+  const config = makeConfig((one) => void Object.assign(one, of));
   try {
     return checkValidator(config, registry) === config ? 'valid' : 'another value';
   } catch (error) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { validatorsFile } from '../../chains/registry.ts';
-import { amber, configOf, yaml } from '../../test/support/core.ts';
+import { amber, makeConfig, yaml } from '../../test/support/core.ts';
 import { testSchemaRows, long, many } from '../../test/support/schema.ts';
 import { nodeLabel, policy, validatorConfig } from './config.ts';
 
@@ -186,7 +186,7 @@ test('a file has version 1 and 1 to 1,000 validators', () => {
 });
 
 test("a node's label has its name and id", () => {
-  expect([nodeLabel(configOf(), amber), nodeLabel(configOf(), 'i-0f')]).toEqual([
+  expect([nodeLabel(makeConfig(), amber), nodeLabel(makeConfig(), 'i-0f')]).toEqual([
     `amber (${amber})`,
     'i-0f',
   ]);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
 import { listMachineIds, power, getPowerConfig } from './power.ts';
 
@@ -57,7 +57,7 @@ describe('power', () => {
 
 describe('two nodes', () => {
   const both = (first: unknown, second: unknown) =>
-    configOf((one) => {
+    makeConfig((one) => {
       const nodes = one['nodes'] as Record<string, unknown>[];
       for (const [index, value] of [first, second].entries()) {
         (nodes[index] as Record<string, unknown>)['power'] = value;

@@ -3,10 +3,10 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -30,7 +30,7 @@ const byDrill = {
   cause: { kind: 'drill' as const, by: 'schedule', reason: 'Drill.' },
 };
 const base = (of: Partial<AssessInput> = {}): AssessInput => ({
-  config: configOf(),
+  config: makeConfig(),
   configHash: 'c'.repeat(64),
   lease: makeLease(),
   verdict: 'failing',
@@ -42,7 +42,7 @@ const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   claimRunning: false,
   dryRun: false,
   approvalAlways: false,
-  reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch, signing: false }) },
+  reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, signing: false }) },
   ...{ silent: [], quarantined: [] },
   window: null,
   request: byWatch,
@@ -65,8 +65,8 @@ const ago = (...seconds: number[]): AssessInput['history'] =>
 const drilled = (...seconds: number[]): AssessInput['history'] =>
   seconds.map((s) => ({ execution: `hub-1.t1.drill-there-${s}`, atMs: 100_000_000 - s * 1_000 }));
 const withBirchReport = (of: Partial<NodeReport>): AssessInput['reports'] => ({
-  [amber]: reportOf(),
-  [birch]: reportOf({ node: birch, ...of }),
+  [amber]: makeReport(),
+  [birch]: makeReport({ node: birch, ...of }),
 });
 const refused = (code: string, sentence: string, next: string): AssessmentFields => ({
   decision: 'refused',
@@ -114,7 +114,7 @@ describe('refusals', () => {
     ],
     [
       'policy watch',
-      () => ({ config: configOf(configured({ policy: { mode: 'watch' } })) }),
+      () => ({ config: makeConfig(configured({ policy: { mode: 'watch' } })) }),
       refused(
         'Watching',
         'The policy of hub-1 is watch, so Baton only sends alerts.',
@@ -229,7 +229,7 @@ describe('refusals', () => {
       () => ({
         verdict: 'healthy',
         request: byDrill,
-        config: configOf(configured({ policy: { mode: 'watch' } })),
+        config: makeConfig(configured({ policy: { mode: 'watch' } })),
       }),
       refused(
         'Watching',
@@ -264,7 +264,7 @@ describe('refusals', () => {
     [
       'no standby at all',
       () => ({
-        config: configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
+        config: makeConfig((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
       }),
       refused(
         'NoCandidate',
@@ -274,7 +274,7 @@ describe('refusals', () => {
     ],
     [
       'no standby that is ready',
-      () => ({ config: configOf(three), reports: withBirchReport({ synced: false }) }),
+      () => ({ config: makeConfig(three), reports: withBirchReport({ synced: false }) }),
       refused(
         'CandidateNotReady',
         'No standby is ready: birch: it is not synced; cedar: its guard has never reported.',
@@ -295,7 +295,7 @@ describe('conditions that do not prevent a plan', () => {
     ],
     [
       'policy watch, requested by an operator',
-      () => ({ config: configOf(configured({ policy: { mode: 'watch' } })), request: byHand }),
+      () => ({ config: makeConfig(configured({ policy: { mode: 'watch' } })), request: byHand }),
     ],
     ['a claim whose execution has ended', () => ({ lease: fencing(), verdict: 'healthy' })],
     ['a settled lease whose last execution still runs', () => ({ claimRunning: true })],
@@ -329,7 +329,10 @@ describe('conditions that do not prevent a plan', () => {
       'cool-down and circuit breaker, requested by an operator',
       () => ({ history: ago(1, 2, 3), request: byHand }),
     ],
-    ['the holder that never reported', () => ({ reports: { [birch]: reportOf({ node: birch }) } })],
+    [
+      'the holder that never reported',
+      () => ({ reports: { [birch]: makeReport({ node: birch }) } }),
+    ],
   ])('%s', (_, of) => {
     expect(assessRequest(base(of()))).toMatchObject({
       decision: 'proceed',
@@ -341,11 +344,11 @@ describe('conditions that do not prevent a plan', () => {
 describe('the choice of standby', () => {
   const heights = (b: number, c: number): AssessInput => {
     const of = {
-      [amber]: reportOf(),
-      [birch]: reportOf({ node: birch, height: b }),
-      [cedar]: reportOf({ node: cedar, height: c }),
+      [amber]: makeReport(),
+      [birch]: makeReport({ node: birch, height: b }),
+      [cedar]: makeReport({ node: cedar, height: c }),
     };
-    return base({ config: configOf(three), reports: of });
+    return base({ config: makeConfig(three), reports: of });
   };
   const getCandidate = (of: AssessInput): string => {
     const found = assessRequest(of);
@@ -363,7 +366,7 @@ describe('the choice of standby', () => {
 });
 
 test('the complete plan', () => {
-  const config = configOf(
+  const config = makeConfig(
     configured({
       policy: { approvers: ['role/approver'], approvalMs: 1_001 },
       timing: { quarantineMs: 2_500 },
@@ -406,7 +409,7 @@ test('another candidate gives another plan', () => {
 });
 
 test('a dry run reports what would be done, and plans nothing', () => {
-  const config = configOf(configured({ policy: { mode: 'auto' } }));
+  const config = makeConfig(configured({ policy: { mode: 'auto' } }));
   expect(assess(base({ dryRun: true, config, request: byHand }))).toStrictEqual(
     refused(
       'DryRun',
@@ -417,7 +420,7 @@ test('a dry run reports what would be done, and plans nothing', () => {
 });
 
 test('mode auto needs approval if the stack requires it for everything', () => {
-  const config = configOf(configured({ policy: { mode: 'auto' } }));
+  const config = makeConfig(configured({ policy: { mode: 'auto' } }));
   expect(assessRequest(base({ config, approvalAlways: true }))).toMatchObject({
     approvalRequired: true,
     plan: { approval: { required: true } },
@@ -425,7 +428,7 @@ test('mode auto needs approval if the stack requires it for everything', () => {
 });
 
 test('mode auto needs no approval', () => {
-  const config = configOf(configured({ policy: { mode: 'auto' } }));
+  const config = makeConfig(configured({ policy: { mode: 'auto' } }));
   expect(assessRequest(base({ config }))).toMatchObject({
     approvalRequired: false,
     plan: { approval: { required: false } },
@@ -434,7 +437,10 @@ test('mode auto needs no approval', () => {
 
 test('a holder that is no longer in the file is named by its id', () => {
   const found = assessRequest(
-    base({ lease: makeLease({ holder: cedar }), reports: { [birch]: reportOf({ node: birch }) } }),
+    base({
+      lease: makeLease({ holder: cedar }),
+      reports: { [birch]: makeReport({ node: birch }) },
+    }),
   );
   expect(found.sentence).toBe(
     `Plan: fence ${cedar} (${cedar}), then let birch (${birch}) sign for hub-1 in term 2. Reason: Failing.`,
@@ -442,7 +448,7 @@ test('a holder that is no longer in the file is named by its id', () => {
   const dry = assessRequest(
     base({
       lease: makeLease({ holder: cedar }),
-      reports: { [birch]: reportOf({ node: birch }) },
+      reports: { [birch]: makeReport({ node: birch }) },
       dryRun: true,
     }),
   );
@@ -453,7 +459,7 @@ test('a holder that is no longer in the file is named by its id', () => {
 
 test('a holder that has relinquished its term gets a new one, above all that the nodes have seen', () => {
   const gaveUp = {
-    ...reportOf({ relinquished: { term: t(1), watermark: null } }),
+    ...makeReport({ relinquished: { term: t(1), watermark: null } }),
     rest: { table: 'table-a', term: 6 },
   };
   const of = base({ reports: { [amber]: gaveUp }, request: { ...byHand, to: amber } });
@@ -461,7 +467,7 @@ test('a holder that has relinquished its term gets a new one, above all that the
     `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term ${term}. Reason: Asked.`;
   expect(assessRequest(of).sentence).toBe(planMessage(7));
   expect(
-    assessRequest({ ...of, here: { problem: null, reports: [reportOf({ floor: 8 })] } }).sentence,
+    assessRequest({ ...of, here: { problem: null, reports: [makeReport({ floor: 8 })] } }).sentence,
   ).toBe(planMessage(9));
 });
 
@@ -471,7 +477,7 @@ describe('lowering the starting watermark', () => {
     { kind: 'consensus' as const, height: 101, round: 0, step: 2 },
   ];
   const falls = base({
-    config: configOf(configured({ policy: { mode: 'auto' } })),
+    config: makeConfig(configured({ policy: { mode: 'auto' } })),
     lease: makeLease({ watermark: from }),
     verdict: 'halted',
     waitsFor: 'validator',
@@ -501,16 +507,16 @@ describe("a standby's readiness", () => {
     build: string | undefined = 'b1',
   ): string | null =>
     explainNotReady({
-      config: configOf(),
+      config: makeConfig(),
       node: birch,
-      report: reportOf({ node: birch, ...of }),
+      report: makeReport({ node: birch, ...of }),
       head,
       build,
     });
   test('has a reason if it is not ready', () => {
     expect(
       explainNotReady({
-        config: configOf(),
+        config: makeConfig(),
         node: birch,
         report: undefined,
         head: 105,
@@ -538,9 +544,9 @@ describe("a standby's readiness", () => {
     expect(reason({ diskFreeBytes: null })).toBe(null);
     expect(
       explainNotReady({
-        config: configOf(),
+        config: makeConfig(),
         node: birch,
-        report: reportOf({ build: 'b2 (protocols 2-3)' }),
+        report: makeReport({ build: 'b2 (protocols 2-3)' }),
         head: 105,
         build: undefined,
       }),

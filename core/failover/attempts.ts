@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { hashJson } from '../canonical.ts';
 import { executionName, nodeId } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 import type { Plan } from './plan.ts';
 
 /**
@@ -14,8 +14,8 @@ export const maxAttempts = 50;
 export const attempt = z.object({
   execution: executionName,
   startedMs: z.number(),
-  askedBy: z.string().overwrite(oneLine),
-  reason: z.string().overwrite(oneLine),
+  askedBy: z.string().overwrite(toOneLine),
+  reason: z.string().overwrite(toOneLine),
   /** Absent if Assess made no plan. */
   move: z
     .object({
@@ -34,7 +34,7 @@ export const attempt = z.object({
       /** The code of the refusal or error, or null for none. Absent in older items. */
       code: z.string().nullable().optional(),
       atMs: z.number(),
-      what: z.string().overwrite(oneLine),
+      what: z.string().overwrite(toOneLine),
       next: z.string(),
       answeredBy: z.array(z.string()),
       /** How long no signature had been seen when the execution ended. */

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { getPrincipalName } from '../safety/approval.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
-import { utcOf } from '../safety/time.ts';
+import { toOneLine } from '../safety/text.ts';
+import { formatUtc } from '../safety/time.ts';
 
 /**
  * The fleet's circuit breaker.
@@ -23,14 +23,14 @@ export const suspicionKinds = ['two-signers', 'slashed'] as const;
 const maxKept = 20;
 export const maxDescriptionLength = 500;
 const number = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER);
-const actor = z.string().overwrite(oneLine).min(1).max(2_048);
+const actor = z.string().overwrite(toOneLine).min(1).max(2_048);
 
 export const suspicion = z.strictObject({
   number,
   kind: z.enum(suspicionKinds),
   validator: validatorId,
   /** A one-line description. */
-  what: z.string().overwrite(oneLine).min(1).max(maxDescriptionLength),
+  what: z.string().overwrite(toOneLine).min(1).max(maxDescriptionLength),
   /** The function that detected it, or the ARN of the operator who stopped all failovers. */
   by: actor,
   /** The recorder's wall clock, for display only. */
@@ -67,7 +67,7 @@ export type Suspicions = z.infer<typeof suspicions>;
 const clearanceEntry = z.strictObject({
   through: number,
   by: actor,
-  reason: z.string().overwrite(oneLine).min(1).max(1_000),
+  reason: z.string().overwrite(toOneLine).min(1).max(1_000),
   atMs: z.number().int().min(0),
 });
 export type ClearanceEntry = z.infer<typeof clearanceEntry>;
@@ -117,13 +117,13 @@ export const findFreeze = ({
   const suspected = open.filter((entry) => !isOperatorStop(entry));
   const descriptions = suspected.map(
     ({ number: position, validator, what, by, atMs }) =>
-      `${position}. ${validator}: ${what} (${by}, ${utcOf(atMs)})`,
+      `${position}. ${validator}: ${what} (${by}, ${formatUtc(atMs)})`,
   );
   const stops = open
     .filter(isOperatorStop)
     .map(
       ({ what, by, atMs }) =>
-        `${getPrincipalName(by)} stopped all failovers (${utcOf(atMs)}): ${what}`,
+        `${getPrincipalName(by)} stopped all failovers (${formatUtc(atMs)}): ${what}`,
     );
   const frozen = suspected.length > 0 ? [`The fleet is frozen: ${descriptions.join(' ')}`] : [];
   return { open, last, sentence: [...frozen, ...stops].join(' ') };

@@ -1,7 +1,7 @@
 import { nodeName } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { dutyOf } from '../safety/watermark.ts';
+import { formatDuty } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
   adviseFailBack,
@@ -167,7 +167,7 @@ export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
   }
   if ('why' in lowering) return refuseLowering(lowering.why, adviseFailBack(config, loweringInput));
   return {
-    results: [toResult('floor', dutyOf(lowering.lower.from), required, null)],
+    results: [toResult('floor', formatDuty(lowering.lower.from), required, null)],
     candidate: lease.holder,
     lower: lowering.lower,
   };

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { tryParseJson } from '../parse.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 
 /** Reads an execution's history. All times come from Step Functions. */
 
@@ -37,7 +37,7 @@ export interface WorkflowEvent extends HistoryEvent {
   readonly id: number;
 }
 
-const outputWithMessage = z.object({ sentence: z.string().overwrite(oneLine) });
+const outputWithMessage = z.object({ sentence: z.string().overwrite(toOneLine) });
 const fenced = z.looseObject({ state: z.literal('fenced'), kind: z.enum(evidenceKinds) });
 const signing = z.looseObject({ state: z.literal('signing') });
 

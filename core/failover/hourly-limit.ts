@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { executionName, type ExecutionName } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
-import { utcOf, type EpochMs } from '../safety/time.ts';
+import { toOneLine } from '../safety/text.ts';
+import { formatUtc, type EpochMs } from '../safety/time.ts';
 
 /**
  * Limits how many failovers of one chain start automatically within an hour. Vantages that share a
@@ -54,8 +54,8 @@ export type Notification = Omit<NonNullable<Starts['told']>, 'atMs'>;
 
 /** Records that an operator lifted the limit for one chain, for an hour. */
 export const lifted = z.object({
-  by: z.string().overwrite(oneLine).min(1).max(2_048),
-  reason: z.string().overwrite(oneLine).min(1).max(1_000),
+  by: z.string().overwrite(toOneLine).min(1).max(2_048),
+  reason: z.string().overwrite(toOneLine).min(1).max(1_000),
   atMs,
 });
 export type Lifted = z.infer<typeof lifted>;
@@ -64,7 +64,7 @@ const isWithinHour = (thenMs: number, nowMs: EpochMs): boolean => Math.abs(nowMs
 
 /** Until when the limit is lifted, or null if it applies. */
 export const liftedUntil = (record: Lifted | undefined, nowMs: EpochMs): string | null =>
-  record !== undefined && isWithinHour(record.atMs, nowMs) ? utcOf(record.atMs + hourMs) : null;
+  record !== undefined && isWithinHour(record.atMs, nowMs) ? formatUtc(record.atMs + hourMs) : null;
 
 export const listRecentStarts = (record: Starts | undefined, nowMs: EpochMs): readonly Start[] =>
   record?.started.filter((entry) => isWithinHour(entry.atMs, nowMs)) ?? [];

@@ -3,10 +3,10 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   makeLease,
   proof,
-  reportOf,
+  makeReport,
   t,
 } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
@@ -105,7 +105,7 @@ describe('a term that was given without a proof', () => {
       awaited,
       head: 100,
       reports: {
-        [node]: reportOf({
+        [node]: makeReport({
           node,
           relinquished: { term: t(1), ...relinquished } as NodeReport['relinquished'],
         }),
@@ -183,7 +183,7 @@ describe('votes of earlier terms', () => {
     expect(planLowering(loweringInput)).toMatchObject({ lower: { to: at(101, 0, 1) } });
   });
   test('the advice names the node that signed', () => {
-    expect(adviseFailBack(configOf(), input([[birch, awaited]]))).toEqual({
+    expect(adviseFailBack(makeConfig(), input([[birch, awaited]]))).toEqual({
       message: expect.stringContaining('baton readmit hub-1 birch') as string,
       command: 'baton failover hub-1 --to birch',
     });
@@ -198,7 +198,7 @@ describe('votes of earlier terms', () => {
       { ...input([[birch, awaited]]), lease: makeLease({ watermark: undefined }) },
     ],
   ])('there is no node to fail back to with %s', (_, loweringInput) => {
-    expect(adviseFailBack(configOf(), loweringInput)).toBe(null);
+    expect(adviseFailBack(makeConfig(), loweringInput)).toBe(null);
   });
 });
 

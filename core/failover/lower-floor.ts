@@ -10,7 +10,7 @@ import {
 import type { NodeReport } from '../safety/report.ts';
 import {
   covers,
-  dutyOf,
+  formatDuty,
   getHeight,
   isSameWatermark,
   getWatermarkBelow,
@@ -86,16 +86,16 @@ export const planLowering = (input: LoweringInput): Lowering => {
   }
   const to = getWatermarkBelow(awaited);
   if (to === null) {
-    return { why: `no floor lies just below ${dutyOf(awaited)}, for which the chain waits` };
+    return { why: `no floor lies just below ${formatDuty(awaited)}, for which the chain waits` };
   }
   if (!covers(from, awaited)) {
     return {
-      why: `the floor of its term does not forbid ${dutyOf(awaited)}, for which the chain waits`,
+      why: `the floor of its term does not forbid ${formatDuty(awaited)}, for which the chain waits`,
     };
   }
   const vote = findBlockingVote(input);
   if (vote === null) return { lower: { from, to, head } };
-  const signed = dutyOf(vote.watermark);
+  const signed = formatDuty(vote.watermark);
   if (vote.node === null) {
     return { why: `the key has signed up to ${signed}, and only that signer can repeat its vote` };
   }
@@ -139,7 +139,7 @@ export const describeLoweringRisk = ({ from, to }: LoweredWatermark): string =>
   [
     'The previous holder may have signed one more vote that nobody has seen.',
     'If it did, this can cause a double signature and put the stake at risk.',
-    `The floor falls from ${dutyOf(from)} to ${dutyOf(to)}.`,
+    `The floor falls from ${formatDuty(from)} to ${formatDuty(to)}.`,
   ].join(' ');
 
 /**

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nodeId, validatorId } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 import { cause } from './plan.ts';
 
 /** The move that an execution is started for. */
@@ -19,8 +19,8 @@ export const moveRequest = z.strictObject({
   lowerFloor: z.literal(true).optional(),
   // Sanitized here and not in the plan, whose hash must stay as it was stored.
   cause: cause.extend({
-    by: cause.shape.by.overwrite(oneLine),
-    reason: cause.shape.reason.overwrite(oneLine),
+    by: cause.shape.by.overwrite(toOneLine),
+    reason: cause.shape.reason.overwrite(toOneLine),
   }),
   /** A planned move waits until `notBefore`, and is refused from `notAfter` on. */
   notBefore: instant.optional(),

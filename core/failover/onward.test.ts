@@ -4,9 +4,9 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   makeLease,
-  reportOf,
+  makeReport,
   run,
   t,
 } from '../../test/support/core.ts';
@@ -15,7 +15,7 @@ import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { explainNotReady } from './standby.ts';
 
-const two = configOf();
+const two = makeConfig();
 const config = { ...two, nodes: [...two.nodes, { ...two.nodes[1]!, id: cedar, name: 'cedar' }] };
 const cause = (kind: 'operator' | 'drill' | 'verdict') => ({ kind, by: 'robin', reason: 'x' });
 
@@ -27,9 +27,9 @@ const assess = (change: Partial<AssessInput> = {}, request: Partial<AssessInput[
     configHash: 'c',
     lease: makeLease({ holder: birch, term: t(2), phase: 'RELEASED' }),
     reports: {
-      [amber]: reportOf(),
-      [birch]: reportOf({ node: birch, build: 'b2 (protocols 2-3)' }),
-      [cedar]: reportOf({ node: cedar, height: 99 }),
+      [amber]: makeReport(),
+      [birch]: makeReport({ node: birch, build: 'b2 (protocols 2-3)' }),
+      [cedar]: makeReport({ node: cedar, height: 99 }),
     },
     silent: [],
     verdict: 'failing',
@@ -100,7 +100,7 @@ test('a silent standby is not reported as behind', () => {
   const standby = {
     config,
     node: birch,
-    report: reportOf(),
+    report: makeReport(),
     head: 164,
     build: undefined,
     silent: true,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { parseWith } from '../parse.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 import { durationMs, type DurationMs, type EpochMs } from '../safety/time.ts';
 
 /**
@@ -9,8 +9,8 @@ import { durationMs, type DurationMs, type EpochMs } from '../safety/time.ts';
  */
 
 export const pauseRecord = z.strictObject({
-  by: z.string().overwrite(oneLine),
-  reason: z.string().overwrite(oneLine),
+  by: z.string().overwrite(toOneLine),
+  reason: z.string().overwrite(toOneLine),
   atMs: z.number(),
   /**
    * When the pause expires, on the clock of the caller that paused. Absent if it lasts until

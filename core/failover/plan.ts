@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../safety/ids.ts';
 import { phases } from '../safety/lease.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 import { loweredWatermark } from './lower-floor.ts';
 
 export const cause = z.strictObject({
@@ -39,5 +39,5 @@ export const plan = z.strictObject({
 });
 export type Plan = z.infer<typeof plan>;
 
-export const namedNode = z.strictObject({ id: nodeId, name: z.string().overwrite(oneLine) });
+export const namedNode = z.strictObject({ id: nodeId, name: z.string().overwrite(toOneLine) });
 export type NamedNode = z.infer<typeof namedNode>;

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { executionName, nodeId, type ExecutionName } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 import type { EpochMs } from '../safety/time.ts';
 
 /**
@@ -14,10 +14,10 @@ export const plannedMove = z.strictObject({
   to: nodeId,
   notBeforeMs: z.number().int().min(0),
   notAfterMs: z.number().int().min(0),
-  by: z.string().overwrite(oneLine).min(1).max(2_048),
-  reason: z.string().overwrite(oneLine).min(1).max(1_000),
+  by: z.string().overwrite(toOneLine).min(1).max(2_048),
+  reason: z.string().overwrite(toOneLine).min(1).max(1_000),
   /** Absent unless the move was cancelled. */
-  cancelledBy: z.string().overwrite(oneLine).min(1).max(2_048).optional(),
+  cancelledBy: z.string().overwrite(toOneLine).min(1).max(2_048).optional(),
 });
 export type PlannedMove = z.infer<typeof plannedMove>;
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nodeId } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 import type { RefusalCode } from './assess-input.ts';
 
 /** A precondition records what was observed, what was required, and whether the request passed. */
@@ -8,7 +8,7 @@ import type { RefusalCode } from './assess-input.ts';
 export const preconditionVerdicts = ['open', 'closed', 'waived', 'asks'] as const;
 
 const maxTextLength = 300;
-const shortText = z.string().overwrite(oneLine).max(maxTextLength);
+const shortText = z.string().overwrite(toOneLine).max(maxTextLength);
 export const precondition = z.strictObject({
   /**
    * The precondition's name. The JSON output calls a precondition a `gate`; it is unrelated to the

@@ -3,10 +3,10 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -26,7 +26,7 @@ const request = {
 };
 const byHand = { ...request, cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' } };
 const base = (of: Partial<AssessInput> = {}): AssessInput => ({
-  config: configOf(),
+  config: makeConfig(),
   configHash: 'c'.repeat(64),
   lease: makeLease(),
   verdict: 'failing',
@@ -38,7 +38,7 @@ const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   claimRunning: false,
   dryRun: false,
   approvalAlways: false,
-  reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch, signing: false }) },
+  reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, signing: false }) },
   silent: [],
   quarantined: [],
   window: null,
@@ -50,7 +50,7 @@ const frozen = {
     {
       number: 1,
       kind: 'two-signers' as const,
-      validator: configOf().id,
+      validator: makeConfig().id,
       what: 'Both say so.',
       by: 'survey',
       atMs: 0,
@@ -133,7 +133,7 @@ describe('the request', () => {
     ],
     [
       'mode',
-      { config: configOf((one) => (one['policy'] = { mode: 'watch' })) },
+      { config: makeConfig((one) => (one['policy'] = { mode: 'watch' })) },
       'watch | approve or auto, or a person who asks | closed',
     ],
     [
@@ -224,13 +224,15 @@ describe('the request', () => {
     ],
     [
       'approval',
-      { config: configOf((one) => (one['policy'] = { mode: 'auto' })) },
+      { config: makeConfig((one) => (one['policy'] = { mode: 'auto' })) },
       'mode auto | nobody | open',
     ],
     [
       'approval',
       {
-        config: configOf((one) => (one['policy'] = { approvers: ['role/a', 'user/b'], quorum: 2 })),
+        config: makeConfig(
+          (one) => (one['policy'] = { approvers: ['role/a', 'user/b'], quorum: 2 }),
+        ),
       },
       'mode approve | 2 of role/a, user/b | asks',
     ],
@@ -240,8 +242,8 @@ describe('the request', () => {
 });
 
 describe('a standby', () => {
-  const birchIs = (of: Parameters<typeof reportOf>[0]): Partial<AssessInput> => ({
-    reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch, ...of }) },
+  const birchIs = (of: Parameters<typeof makeReport>[0]): Partial<AssessInput> => ({
+    reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, ...of }) },
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['reported', { reports: {} }, 'no report | a report | closed'],
@@ -261,7 +263,7 @@ describe('a standby', () => {
     ],
     [
       'build',
-      { reports: { [birch]: reportOf({ node: birch, build: 'b2 (protocols 2-3)' }) } },
+      { reports: { [birch]: makeReport({ node: birch, build: 'b2 (protocols 2-3)' }) } },
       'b2 (protocols 2-3) | any | open',
     ],
     [
@@ -297,14 +299,16 @@ describe('a standby', () => {
     ],
     [
       'missing',
-      { config: configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))) },
+      {
+        config: makeConfig((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
+      },
       'no standby | a standby | closed',
     ],
   ])('that is %s', (_, of, expected) => {
     expect(findRow('candidate', of)).toBe(`candidate | - | ${expected}`);
   });
   test('that was not requested is not checked', () => {
-    const three = configOf((one) => {
+    const three = makeConfig((one) => {
       one['nodes'] = [
         ...(one['nodes'] as unknown[]),
         { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
@@ -322,11 +326,11 @@ describe('a holder that has relinquished its term', () => {
   const distress = 'RecordLost: its last duty is not known.';
   const gaveUp = (distress: string | null, term = 1): Partial<AssessInput> => ({
     reports: {
-      [amber]: reportOf({ relinquished: { term: t(term), watermark: null }, distress }),
-      [birch]: reportOf({ node: birch, distress }),
+      [amber]: makeReport({ relinquished: { term: t(term), watermark: null }, distress }),
+      [birch]: makeReport({ node: birch, distress }),
     },
   });
-  const alone = configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)));
+  const alone = makeConfig((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)));
   test.each([distress, null])(
     'can get a new term, whether or not it reports a lost record (%j)',
     (distress) => {
@@ -355,9 +359,9 @@ describe('a holder that has relinquished its term', () => {
     );
     expect(
       explainNotReady({
-        config: configOf(),
+        config: makeConfig(),
         node: birch,
-        report: reportOf({ distress }),
+        report: makeReport({ distress }),
         head: null,
         build: undefined,
       }),
@@ -464,8 +468,8 @@ describe('lowering the starting watermark', () => {
 test("the preconditions fit the state machine's payload, however long their text", () => {
   const long: AssessInput = base({
     paused: { by: robin, reason: 'x'.repeat(1_000) },
-    reports: { [birch]: reportOf({ node: birch, distress: 'y'.repeat(500) }) },
-    config: configOf(
+    reports: { [birch]: makeReport({ node: birch, distress: 'y'.repeat(500) }) },
+    config: makeConfig(
       (one) =>
         (one['policy'] = {
           approvers: Array.from({ length: 50 }, (_, index) => `role/${'z'.repeat(100)}${index}`),

@@ -1,7 +1,7 @@
 import { nodeName } from '../config/config.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { Lease } from '../safety/lease.ts';
-import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
+import { dayMs, formatUtc, type EpochMs } from '../safety/time.ts';
 import { isRepeat } from './repeat-request.ts';
 import type { AssessInput } from './assess-input.ts';
 import { mayFenceWhileFrozen } from './breaker.ts';
@@ -40,11 +40,14 @@ const describeClaim = ({ term, phase, claim }: Lease, running: boolean): string 
 
 const checkWindow = ({ window, nowMs, config }: AssessInput): PreconditionResult => {
   if (!window) {
-    return waiveIf('no window was asked for', toResult('window', utcOf(nowMs), 'any time', null));
+    return waiveIf(
+      'no window was asked for',
+      toResult('window', formatUtc(nowMs), 'any time', null),
+    );
   }
   const { cancelled, notAfterMs } = window;
-  const seen = cancelled ? 'cancelled' : utcOf(nowMs);
-  const end = utcOf(notAfterMs);
+  const seen = cancelled ? 'cancelled' : formatUtc(nowMs);
+  const end = formatUtc(notAfterMs);
   const late =
     nowMs >= notAfterMs
       ? refuse('WindowOver', `Its window ended at ${end}.`, `baton switchover ${config.id}`)

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { term } from '../safety/ids.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 
 /**
  * A fenced node is not a candidate until Rejoin or an operator has readmitted it. Its guard may be
@@ -16,8 +16,8 @@ export const quarantine = z.strictObject({
   /** Who readmitted it, and why. */
   ended: z
     .strictObject({
-      by: z.string().overwrite(oneLine).min(1).max(2_048),
-      reason: z.string().overwrite(oneLine).min(1).max(1_000),
+      by: z.string().overwrite(toOneLine).min(1).max(2_048),
+      reason: z.string().overwrite(toOneLine).min(1).max(1_000),
       atMs: z.number().int().min(0),
     })
     .optional(),

@@ -4,7 +4,7 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   makeLease,
   proof,
   run,
@@ -33,7 +33,7 @@ const drillPolicy = {
 };
 const subject = (name = 'hub-1', of: Overrides = {}): DrillSubject => {
   const { judgement, policy, nodes, ...rest } = of;
-  const config = configOf((one) => {
+  const config = makeConfig((one) => {
     Object.assign(one, { id: name, policy: { ...drillPolicy, ...policy } });
     if (nodes !== undefined) one['nodes'] = (one['nodes'] as unknown[]).slice(0, nodes);
   });

@@ -3,7 +3,7 @@ import { findOpenWindow } from '../config/daily-window.ts';
 import { drillName, isDrill } from '../failover/execution-names.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { utcOf, type EpochMs } from '../safety/time.ts';
+import { formatUtc, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { daysSince, type SurveyResult } from './survey.ts';
 
@@ -93,7 +93,7 @@ const planStart = (
     way === 'there'
       ? `Drill: not moved for ${drill.everyDays} days.`
       : `Drill: the way back to ${String(to)}.`;
-  const day = utcOf(window.sinceMs).slice(0, 10).replaceAll('-', '');
+  const day = formatUtc(window.sinceMs).slice(0, 10).replaceAll('-', '');
   const execution = drillName({ validator: config.id, term: lease.term, way, suffix: day });
   return [{ validator: config.id, way, execution, reason, ...(to === undefined ? {} : { to }) }];
 };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, configOf, v } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, v } from '../../test/support/core.ts';
 import { makeInspectOutput } from '../../test/support/remote-power.ts';
 import {
   listFailedFences,
@@ -16,7 +16,7 @@ import {
 } from './fence-test.ts';
 
 const hourMs = 3_600_000;
-const config = configOf();
+const config = makeConfig();
 const required = listRequiredFences(config);
 const id = '0a1b2c3d4e5f6071';
 /** The record of a test at this hour, with these failures. */
@@ -51,7 +51,7 @@ describe('the required fences', () => {
     ]);
   });
   test('are only those that the policy accepts, and power only if it is configured', () => {
-    const some = configOf((one) => {
+    const some = makeConfig((one) => {
       one['policy'] = { approvers: ['role/approver'], evidence: ['relinquished', 'powered-off'] };
       (one['nodes'] as Record<string, unknown>[])[1] = {
         ...(one['nodes'] as Record<string, unknown>[])[1],

@@ -4,7 +4,7 @@ import { getPowerConfig } from '../config/power.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 
 /**
  * Evaluates whether each fence that acts on a machine could still produce its proof. Nothing is
@@ -57,7 +57,7 @@ export const fenceResult = z.strictObject({
   kind: z.enum(evidenceKinds),
   code: z.enum(fenceTestCodes),
   /** A one-line description. */
-  how: z.string().overwrite(oneLine).min(1).max(600),
+  how: z.string().overwrite(toOneLine).min(1).max(600),
   /** The tester's wall clock, for display and for the age of the result. */
   atMs: z.number().int().min(0),
   /** When the fence last passed. Absent if it never has. */
@@ -69,7 +69,7 @@ export const fenceTestRecord = z.strictObject({
   validator: validatorId,
   id: z.string().regex(/^[a-f0-9]{16}$/),
   /** The requester: the schedule or an operator. */
-  by: z.string().overwrite(oneLine).min(1).max(2_048),
+  by: z.string().overwrite(toOneLine).min(1).max(2_048),
   atMs: z.number().int().min(0),
   results: z.array(fenceResult).max(100),
 });
@@ -104,7 +104,7 @@ const inspectOutput = z.looseObject({
   baton: z.literal('inspect'),
   validator: z.string(),
   nonce: z.string(),
-  unitLoad: z.string().overwrite(oneLine),
+  unitLoad: z.string().overwrite(toOneLine),
   /** What would keep a fence from proving a stop. */
   obstacle: z.string().min(1).max(300).nullish(),
   ok: z.literal(true),

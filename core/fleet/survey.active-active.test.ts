@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, configOf } from '../../test/support/core.ts';
+import { amber, birch, makeConfig } from '../../test/support/core.ts';
 import {
   makeBothSigning,
   makeSurveyResult,
@@ -11,7 +11,7 @@ const noFindings = makeSurveyResult();
 
 describe('custody gate', () => {
   const activeActive = (polls: readonly ReportSnapshot[], paused = false) =>
-    evaluateActiveActive({ config: configOf(), polls }, { paused });
+    evaluateActiveActive({ config: makeConfig(), polls }, { paused });
   test('several signers are expected', () => {
     expect(
       activeActive([
@@ -43,7 +43,7 @@ describe('custody gate', () => {
     const one = (sequence: number) =>
       evaluateActiveActive(
         {
-          config: configOf(),
+          config: makeConfig(),
           before: makeBothSigning(1),
           polls: [makeBothSigning(2, { birch: { sequence } })],
         },

@@ -1,5 +1,5 @@
 import { expect, describe, test } from 'vitest';
-import { amber, birch, configOf, makeLease } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, makeLease } from '../../test/support/core.ts';
 import {
   makeBothSigning,
   makeSurveyResult,
@@ -19,7 +19,7 @@ const noFindings = makeSurveyResult();
 const evaluate = (of: ReportSnapshots) =>
   evaluateValidator(
     {
-      config: configOf(),
+      config: makeConfig(),
       lease: makeLease(),
       claimRunning: true,
       quarantined: [],

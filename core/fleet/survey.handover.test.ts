@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, configOf, makeLease, reportOf } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, makeLease, makeReport } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import {
@@ -57,7 +57,7 @@ const buildWrites = ({ gaps, delays: ways }: Times, signs: (atMs: number) => boo
 const itemAt = (node: NodeId, writes: readonly Write[], atMs: number) => {
   const index = writes.findLastIndex(({ landsMs }) => landsMs <= atMs);
   const found = writes[index];
-  return found && reportOf({ node, sequence: index + 1, signing: found.signing });
+  return found && makeReport({ node, sequence: index + 1, signing: found.signing });
 };
 
 interface Reading {
@@ -150,7 +150,7 @@ const nodes = [amber, birch];
 const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
   evaluateValidator(
     {
-      config: configOf(),
+      config: makeConfig(),
       lease: makeLease(),
       claimRunning: true,
       polls,

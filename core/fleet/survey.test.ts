@@ -3,10 +3,10 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
-  recordOf,
+  makeApproval,
   run,
   t,
   v,
@@ -40,7 +40,7 @@ const now = epochMs(1_700_000_000_000);
 const nodes = [amber, birch];
 
 const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
-  config: configOf(),
+  config: makeConfig(),
   lease: makeLease(),
   claimRunning: true,
   polls: [makeReports(1), makeReports(2)],
@@ -58,12 +58,12 @@ test('a healthy fleet has no findings', () => {
 });
 
 test('polls are further apart than a report can be delayed', () => {
-  const { readTimeoutMs } = configOf().timing;
+  const { readTimeoutMs } = makeConfig().timing;
   expect(surveyPollIntervalMs).toBeGreaterThan(2 * readTimeoutMs);
 });
 
 test('the polls last longer than a live guard can be silent', () => {
-  const { timing } = configOf();
+  const { timing } = makeConfig();
   expect(surveyPollIntervalMs).toBeGreaterThan(
     getReportIntervalMs({ alert: false, holds: true, failed: false }, timing) +
       2 * timing.readTimeoutMs,
@@ -153,7 +153,7 @@ describe('two signers', () => {
     ).toEqual([]);
   });
   test('of three nodes only those that sign are named', () => {
-    const config = configOf((one) => {
+    const config = makeConfig((one) => {
       one['nodes'] = [
         ...(one['nodes'] as unknown[]),
         { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
@@ -267,7 +267,7 @@ describe('an unarmed guard', () => {
     expect(evaluate({ polls: [] }).guardUnarmed).toBe(false);
   });
   test('is expected under policy hold', () => {
-    const config = configOf((one) => {
+    const config = makeConfig((one) => {
       one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' };
     });
     expect(unarmed({ armed: false }, { config })).toBe(false);
@@ -338,14 +338,14 @@ describe('a standby', () => {
     ).toBe(true);
   });
   test('one ready standby is enough, and a single-node validator needs none', () => {
-    const three = configOf((one) => {
+    const three = makeConfig((one) => {
       one['nodes'] = [
         ...(one['nodes'] as unknown[]),
         { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
       ];
     });
     expect(evaluate({ config: three }).standbyNotReady).toBe(false);
-    const one: ValidatorConfig = { ...configOf(), nodes: configOf().nodes.slice(0, 1) };
+    const one: ValidatorConfig = { ...makeConfig(), nodes: makeConfig().nodes.slice(0, 1) };
     expect(evaluate({ config: one }).standbyNotReady).toBe(false);
   });
   test('is not ready if no report could be read', () => {
@@ -406,8 +406,8 @@ describe('an operator', () => {
 });
 
 describe('a pending approval', () => {
-  const waits = (of: Parameters<typeof recordOf>[0]): number =>
-    evaluate({ open: recordOf({ expiresAtMs: now + 60_000, ...of }) }).approvalWaitingSeconds;
+  const waits = (of: Parameters<typeof makeApproval>[0]): number =>
+    evaluate({ open: makeApproval({ expiresAtMs: now + 60_000, ...of }) }).approvalWaitingSeconds;
   test('is timed from its creation', () => {
     expect(waits({ createdAtMs: now - 61_999 })).toBe(61);
     expect(waits({ createdAtMs: now + 5_000 })).toBe(0);
@@ -415,7 +415,7 @@ describe('a pending approval', () => {
   test('of an older version is timed from its expiry', () => {
     expect(waits({})).toBe(840);
   });
-  test.each<[string, Parameters<typeof recordOf>[0]]>([
+  test.each<[string, Parameters<typeof makeApproval>[0]]>([
     ['approved', { state: 'approved' }],
     ['denied', { state: 'denied' }],
     ['over', { expiresAtMs: now }],
@@ -443,7 +443,7 @@ describe('the last drill', () => {
     expect(neverDays).toBe(9_999);
   });
   test('is not required of a single-node validator', () => {
-    const config: ValidatorConfig = { ...configOf(), nodes: configOf().nodes.slice(0, 1) };
+    const config: ValidatorConfig = { ...makeConfig(), nodes: makeConfig().nodes.slice(0, 1) };
     expect(evaluate({ config, history: [] }).drillAgeDays).toBe(0);
   });
 });
@@ -453,7 +453,7 @@ test('a pause silences every finding except two signers', () => {
     makeReports(1, { birch: null }),
     makeReports(1, { birch: null, amber: { armed: false } }),
   ];
-  const open = recordOf({ expiresAtMs: now + 60_000 });
+  const open = makeApproval({ expiresAtMs: now + 60_000 });
   const loud = surveyed({ polls, open, history: [], lease: makeLease() });
   expect(evaluateValidator(loud, { paused: false, nowMs: now })).toStrictEqual({
     ...noFindings,

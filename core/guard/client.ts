@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 
-const line = (maxLength: number): z.ZodString => z.string().overwrite(oneLine).max(maxLength);
+const line = (maxLength: number): z.ZodString => z.string().overwrite(toOneLine).max(maxLength);
 
 /** The chain's client on a node, as its guard sees it. Only `baton doctor` reads this. */
 export const clientInfo = z.strictObject({

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { kmsKeyArn } from '../config/kms-key.ts';
 import { nodeId, validatorId, type Term } from '../safety/ids.ts';
 import { sealed } from '../safety/lease.ts';
-import { oneLine } from '../safety/text.ts';
+import { toOneLine } from '../safety/text.ts';
 
 /**
  * With active-active signing the term never changes. Every key is sealed for term 1, which a
@@ -27,7 +27,7 @@ export const member = z
     /** The KMS key that the node signs with. */
     kmsKey: kmsKeyArn.optional(),
     /** The author and time, for display. */
-    by: z.string().overwrite(oneLine).min(1).max(300),
+    by: z.string().overwrite(toOneLine).min(1).max(300),
     atMs: z.number().min(0),
   })
   .refine(

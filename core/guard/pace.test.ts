@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeLease } from '../../test/support/core.ts';
-import { durationMs, steadyMs } from '../safety/time.ts';
+import { durationMs, monotonicMs } from '../safety/time.ts';
 import {
   alertMs,
   isAlert,
@@ -18,38 +18,38 @@ const call = '0123456789abcdef';
 const other = 'fedcba9876543210';
 
 describe('a wake-up signal', () => {
-  const seen = onWakeSignal(initialPace, makeLease({ call }), steadyMs(5));
+  const seen = onWakeSignal(initialPace, makeLease({ call }), monotonicMs(5));
   test('makes the guard alert for thirty seconds, as does the first read of a lease', () => {
     expect(seen).toEqual({ call, alertUntilMs: 30_005 });
-    expect(onWakeSignal(initialPace, makeLease(), steadyMs(1))).toEqual({
+    expect(onWakeSignal(initialPace, makeLease(), monotonicMs(1))).toEqual({
       call: '',
       alertUntilMs: 30_001,
     });
     expect(alertMs).toBe(30_000);
   });
   test('counts once', () => {
-    expect(onWakeSignal(seen, makeLease({ call }), steadyMs(9))).toBe(seen);
-    const uncalled: Pace = { call: '', alertUntilMs: steadyMs(0) };
-    expect(onWakeSignal(uncalled, makeLease(), steadyMs(9))).toBe(uncalled);
+    expect(onWakeSignal(seen, makeLease({ call }), monotonicMs(9))).toBe(seen);
+    const uncalled: Pace = { call: '', alertUntilMs: monotonicMs(0) };
+    expect(onWakeSignal(uncalled, makeLease(), monotonicMs(9))).toBe(uncalled);
   });
   test('counts again if it changes or is removed', () => {
-    expect(onWakeSignal(seen, makeLease({ call: other }), steadyMs(9))).toEqual({
+    expect(onWakeSignal(seen, makeLease({ call: other }), monotonicMs(9))).toEqual({
       call: other,
       alertUntilMs: 30_009,
     });
-    expect(onWakeSignal(seen, makeLease(), steadyMs(9))).toEqual({
+    expect(onWakeSignal(seen, makeLease(), monotonicMs(9))).toEqual({
       call: '',
       alertUntilMs: 30_009,
     });
   });
   test('is not implied by a missing lease', () => {
-    expect(onWakeSignal(seen, undefined, steadyMs(9))).toBe(seen);
+    expect(onWakeSignal(seen, undefined, monotonicMs(9))).toBe(seen);
   });
 });
 
 describe('alert', () => {
-  const quiet: Pace = { call, alertUntilMs: steadyMs(0) };
-  const called: Pace = { call, alertUntilMs: steadyMs(100) };
+  const quiet: Pace = { call, alertUntilMs: monotonicMs(0) };
+  const called: Pace = { call, alertUntilMs: monotonicMs(100) };
   test.each<[string, Pace, ReturnType<typeof makeLease> | undefined, number, boolean]>([
     ['is off before the first lease', initialPace, undefined, 0, false],
     ['is off in a quiet HELD', quiet, makeLease(), 0, false],
@@ -59,7 +59,7 @@ describe('alert', () => {
     ['is on in FENCING', quiet, makeLease({ phase: 'FENCING' }), 0, true],
     ['is on in RELEASED', quiet, makeLease({ phase: 'RELEASED' }), 0, true],
   ])('%s', (_, pace, lease, nowMs, alert) => {
-    expect(isAlert(pace, lease, steadyMs(nowMs))).toBe(alert);
+    expect(isAlert(pace, lease, monotonicMs(nowMs))).toBe(alert);
   });
 });
 

@@ -1,6 +1,12 @@
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { addMs, durationMs, steadyMs, type DurationMs, type SteadyMs } from '../safety/time.ts';
+import {
+  addMs,
+  durationMs,
+  monotonicMs,
+  type DurationMs,
+  type MonotonicMs,
+} from '../safety/time.ts';
 import type { Timing } from '../safety/timing.ts';
 
 /**
@@ -17,7 +23,7 @@ import type { Timing } from '../safety/timing.ts';
 export interface Pace {
   /** The last wake-up signal seen, or null before the first lease. */
   readonly call: string | null;
-  readonly alertUntilMs: SteadyMs;
+  readonly alertUntilMs: MonotonicMs;
 }
 
 /** How long a wake-up signal keeps a guard alert: longer than Assess takes. */
@@ -37,21 +43,21 @@ const retryMs = 1_000;
  */
 export const maxPeeks = 9;
 
-export const initialPace: Pace = { call: null, alertUntilMs: steadyMs(0) };
+export const initialPace: Pace = { call: null, alertUntilMs: monotonicMs(0) };
 
 /** @param lease the result of any read, consistent or not. */
-export const onWakeSignal = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): Pace => {
+export const onWakeSignal = (pace: Pace, lease: Lease | undefined, nowMs: MonotonicMs): Pace => {
   if (lease === undefined || (lease.call ?? '') === pace.call) return pace;
   return { call: lease.call ?? '', alertUntilMs: addMs(nowMs, alertMs) };
 };
 
-export const onLocalWake = (pace: Pace, nowMs: SteadyMs): Pace => ({
+export const onLocalWake = (pace: Pace, nowMs: MonotonicMs): Pace => ({
   ...pace,
   alertUntilMs: addMs(nowMs, alertMs),
 });
 
 /** @param lease the last successful read. */
-export const isAlert = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): boolean =>
+export const isAlert = (pace: Pace, lease: Lease | undefined, nowMs: MonotonicMs): boolean =>
   (lease !== undefined && lease.phase !== 'HELD') || nowMs < pace.alertUntilMs;
 
 export const getReadDelayMs = (

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { amber, reportOf } from '../../test/support/core.ts';
+import { amber, makeReport } from '../../test/support/core.ts';
 import { estimateReportAge, noteReports, type ReportNotes } from './report-age.ts';
 
 test('the true age is within the bounds, for any order of reports and reads', () => {
@@ -8,11 +8,11 @@ test('the true age is within the bounds, for any order of reports and reads', ()
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const notes: Record<string, ReportNotes> = {};
-      let [nowMs, writtenMs, report] = [0, 0, reportOf()];
+      let [nowMs, writtenMs, report] = [0, 0, makeReport()];
       for (const [actor, afterMs] of steps) {
         nowMs += afterMs;
         if (actor === 'guard') {
-          [writtenMs, report] = [nowMs, reportOf({ sequence: report.sequence + 1 })];
+          [writtenMs, report] = [nowMs, makeReport({ sequence: report.sequence + 1 })];
         } else {
           notes[actor] = noteReports(notes[actor], { [amber]: report }, nowMs);
         }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
+import { alex, amber, makeApproval, robin, run, sam, v } from '../../test/support/core.ts';
 import { countDecision, type DecideOutcome } from '../approvals/count-answer.ts';
 import { parseAttestedNode } from '../legacy-text.ts';
 import {
@@ -26,7 +26,7 @@ const eve = 'arn:aws:iam::123456789012:user/eve';
 
 /** The record as RequestApproval writes it. */
 const attestation = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
-  recordOf({
+  makeApproval({
     purpose: 'attestation',
     node: amber,
     sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
@@ -39,13 +39,13 @@ const example = refused(
 
 describe('counting a decision', () => {
   test('one approval meets a quorum of one', () => {
-    expect(countDecision(recordOf(), approvalBy(alex))).toMatchObject({
+    expect(countDecision(makeApproval(), approvalBy(alex))).toMatchObject({
       outcome: 'counted',
       record: { state: 'approved', version: 2 },
     });
   });
   test('a quorum of two needs two different operators', () => {
-    const first = countDecision(recordOf({ quorum: 2 }), approvalBy(alex));
+    const first = countDecision(makeApproval({ quorum: 2 }), approvalBy(alex));
     expect(first).toMatchObject({ outcome: 'counted', record: { state: 'pending' } });
     if (first.outcome !== 'counted') throw new Error('refused');
     expect(countDecision(first.record, approvalBy(alex))).toMatchObject({
@@ -64,7 +64,7 @@ describe('counting a decision', () => {
   });
   test('one denial denies', () => {
     expect(
-      countDecision(recordOf({ quorum: 2 }), approvalBy(sam, { answer: 'deny' })),
+      countDecision(makeApproval({ quorum: 2 }), approvalBy(sam, { answer: 'deny' })),
     ).toMatchObject({
       outcome: 'counted',
       record: { state: 'denied' },
@@ -73,50 +73,50 @@ describe('counting a decision', () => {
   test.each<[string, () => ApprovalRecord, Decision, DecideOutcome]>([
     [
       'a decision on a closed record',
-      () => recordOf({ state: 'approved' }),
+      () => makeApproval({ state: 'approved' }),
       approvalBy(alex),
       refused('ApprovalInvalid', 'it is approved already'),
     ],
     [
       'a decision at the deadline',
-      () => recordOf(),
+      () => makeApproval(),
       approvalBy(alex, { atMs: 1_000_000 }),
       refused('ApprovalExpired', 'the time to answer has passed'),
     ],
     [
       'a non-approver',
-      () => recordOf(),
+      () => makeApproval(),
       approvalBy(eve),
       refused('ApproverNotAllowed', `${eve} is not among the approvers`),
     ],
     [
       'a denial by a non-approver',
-      () => recordOf(),
+      () => makeApproval(),
       approvalBy(eve, { answer: 'deny' }),
       refused('ApproverNotAllowed', `${eve} is not among the approvers`),
     ],
     [
       'the requester',
-      () => recordOf({ approvers: ['role/requester'] }),
+      () => makeApproval({ approvers: ['role/requester'] }),
       approvalBy(robin),
       refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
       'the requester by another role',
-      () => recordOf(),
+      () => makeApproval(),
       approvalBy(alex.replace('/alex', '/robin')),
       refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
       'a second decision',
-      () => recordOf({ quorum: 2, decisions: [approvalBy(alex)] }),
+      () => makeApproval({ quorum: 2, decisions: [approvalBy(alex)] }),
       approvalBy(alex),
       refused('ApprovalInvalid', 'alex has answered already'),
     ],
     [
       'a second decision by another role',
       () =>
-        recordOf({
+        makeApproval({
           quorum: 2,
           decisions: [approvalBy(alex.replace('/approver/', '/other/')), approvalBy(sam)],
         }),
@@ -125,7 +125,7 @@ describe('counting a decision', () => {
     ],
     [
       'an attestation without a statement',
-      () => recordOf({ purpose: 'attestation' }),
+      () => makeApproval({ purpose: 'attestation' }),
       approvalBy(alex),
       refused('ApprovalInvalid', 'an attestation needs a statement of what was done'),
     ],
@@ -175,12 +175,12 @@ describe('counting a decision', () => {
   test.each<[string, () => ApprovalRecord, Decision]>([
     [
       'a decision a millisecond before the deadline',
-      () => recordOf(),
+      () => makeApproval(),
       approvalBy(alex, { atMs: 999_999 }),
     ],
     [
       'an attestation with a statement',
-      () => recordOf({ purpose: 'attestation' }),
+      () => makeApproval({ purpose: 'attestation' }),
       approvalBy(alex, { statement: 'I pulled the plug.' }),
     ],
     [
@@ -193,7 +193,7 @@ describe('counting a decision', () => {
       () => attestation(),
       approvalBy(alex, { statement: `${amber} is terminated.` }),
     ],
-    ['an approval without a statement', () => recordOf(), approvalBy(alex)],
+    ['an approval without a statement', () => makeApproval(), approvalBy(alex)],
   ])('%s counts', (_, record, decision) => {
     const before = record();
     expect(countDecision(before, decision)).toStrictEqual({
@@ -202,14 +202,14 @@ describe('counting a decision', () => {
     });
   });
   test('the requester may deny, and a denial of an attestation needs no statement', () => {
-    const record = recordOf({ approvers: ['role/requester'], purpose: 'attestation' });
+    const record = makeApproval({ approvers: ['role/requester'], purpose: 'attestation' });
     expect(countDecision(record, approvalBy(robin, { answer: 'deny' }))).toMatchObject({
       outcome: 'counted',
       record: { state: 'denied' },
     });
   });
   test('an earlier denial does not count towards the quorum', () => {
-    const record = recordOf({ quorum: 2, decisions: [approvalBy(alex, { answer: 'deny' })] });
+    const record = makeApproval({ quorum: 2, decisions: [approvalBy(alex, { answer: 'deny' })] });
     expect(countDecision(record, approvalBy(sam))).toMatchObject({
       outcome: 'counted',
       record: { state: 'pending' },
@@ -235,17 +235,17 @@ test('a second attester only needs a statement of their own', () => {
 
 test('a request from before an upgrade, which names its node only in its text, can still be decided', () => {
   const message = `Nothing proves that amber (${amber}) cannot sign for hub-1. State what you did so that it cannot (power cut, disk out).`;
-  const before = recordOf({ purpose: 'attestation', node: amber, sentence: message });
+  const before = makeApproval({ purpose: 'attestation', node: amber, sentence: message });
   expect(parseAttestedNode(before)).toEqual(['amber', amber]);
   expect(
     countDecision(before, approvalBy(alex, { statement: 'Power of amber cut at the PDU.' })),
   ).toMatchObject({
     outcome: 'counted',
   });
-  expect([parseAttestedNode(recordOf()), parseAttestedNode(recordOf({ node: amber }))]).toEqual([
-    [],
-    [amber],
-  ]);
+  expect([
+    parseAttestedNode(makeApproval()),
+    parseAttestedNode(makeApproval({ node: amber })),
+  ]).toEqual([[], [amber]]);
 });
 
 describe('isApprover', () => {
@@ -323,7 +323,7 @@ describe('checkApproval', () => {
     cause: { by: robin },
     approval: { quorum: 1, approvers: ['role/approver'] },
   };
-  const decision = recordOf({ state: 'approved', decisions: [approvalBy(alex)] });
+  const decision = makeApproval({ state: 'approved', decisions: [approvalBy(alex)] });
   const planHash = 'f'.repeat(64);
   test('accepts a record that approves exactly this plan', () => {
     expect(checkApproval({ record: decision, plan, planHash })).toEqual({ ok: true });

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { evidenceKinds } from './evidence.ts';
 import { executionName, nodeId, term, validatorId } from './ids.ts';
-import { oneLine } from './text.ts';
+import { toOneLine } from './text.ts';
 
 /**
  * One approver's decision. `by` comes from the request's signature (an ARN, or an approver's Slack
@@ -11,7 +11,7 @@ export const decision = z.strictObject({
   by: z.string().min(1).max(2_048),
   answer: z.enum(['approve', 'deny']),
   /** For an attestation: the operator's own description of what they did. */
-  statement: z.string().overwrite(oneLine).min(1).max(1_000).optional(),
+  statement: z.string().overwrite(toOneLine).min(1).max(1_000).optional(),
   /** Wall clock, for display. */
   atMs: z.number().int().min(0),
 });
@@ -38,7 +38,7 @@ export const approvalRecord = z.strictObject({
   /** On the same clock as `expiresAtMs`. Absent in records that older versions wrote. */
   createdAtMs: z.number().int().min(0).optional(),
   expiresAtMs: z.number().int().min(0),
-  sentence: z.string().overwrite(oneLine).max(2_000),
+  sentence: z.string().overwrite(toOneLine).max(2_000),
   token: z.string().min(1).max(2_048),
   version: z.number().int().min(1),
   /** The kinds of evidence that the plan accepts, for the Slack message. */

@@ -5,8 +5,8 @@ import {
   birch,
   makeFenceOutput,
   fencing,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   robin,
   run,
   sam,
@@ -45,12 +45,12 @@ describe('relinquished', () => {
     how: 'The guard closed the gate, verified it, dropped the key and gave up this term.',
   };
   test('the proof carries the watermark when the guard knows it', () => {
-    expect(proveRelinquished(lease, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual({
+    expect(proveRelinquished(lease, makeReport({ relinquished }), { atMs: 5 })).toStrictEqual({
       outcome: 'proof',
       evidence: { ...evidence, watermark: lastDuty },
     });
     expect(
-      proveRelinquished(lease, reportOf({ relinquished: { term: t(2), watermark: null } }), {
+      proveRelinquished(lease, makeReport({ relinquished: { term: t(2), watermark: null } }), {
         atMs: 5,
       }),
     ).toStrictEqual({
@@ -59,27 +59,27 @@ describe('relinquished', () => {
     });
   });
   test('explains why there is no proof', () => {
-    expect(proveRelinquished(fenced, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
+    expect(proveRelinquished(fenced, makeReport({ relinquished }), { atMs: 5 })).toStrictEqual(
       notFencing,
     );
     expect(proveRelinquished(lease, undefined, { atMs: 5 })).toStrictEqual(
       noProof('the guard has not relinquished'),
     );
-    expect(proveRelinquished(lease, reportOf(), { atMs: 5 })).toStrictEqual(
+    expect(proveRelinquished(lease, makeReport(), { atMs: 5 })).toStrictEqual(
       noProof('the guard has not relinquished'),
     );
     expect(
-      proveRelinquished(lease, reportOf({ node: birch, relinquished }), { atMs: 5 }),
+      proveRelinquished(lease, makeReport({ node: birch, relinquished }), { atMs: 5 }),
     ).toStrictEqual(
       noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
     expect(
-      proveRelinquished(otherValidator, reportOf({ relinquished }), { atMs: 5 }),
+      proveRelinquished(otherValidator, makeReport({ relinquished }), { atMs: 5 }),
     ).toStrictEqual(
       noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     expect(
-      proveRelinquished(lease, reportOf({ relinquished: { ...relinquished, term: t(1) } }), {
+      proveRelinquished(lease, makeReport({ relinquished: { ...relinquished, term: t(1) } }), {
         atMs: 5,
       }),
     ).toStrictEqual(noProof('it relinquished term 1, not term 2'));
@@ -146,7 +146,7 @@ describe('stopped', () => {
 describe('lapsed', () => {
   const of = { waitedMs: 18_579.9, timing: { drift: 0.05, marginMs: durationMs(2_000) }, atMs: 5 };
   test('the proof states the time waited and the time required', () => {
-    expect(proveLapsed(lease, reportOf(), of)).toStrictEqual({
+    expect(proveLapsed(lease, makeReport(), of)).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -159,22 +159,22 @@ describe('lapsed', () => {
     });
   });
   test('explains why there is no proof', () => {
-    expect(proveLapsed(fenced, reportOf(), of)).toStrictEqual(notFencing);
+    expect(proveLapsed(fenced, makeReport(), of)).toStrictEqual(notFencing);
     expect(proveLapsed(lease, undefined, of)).toStrictEqual(
       noProof('the recorded active never reported'),
     );
-    expect(proveLapsed(lease, reportOf({ node: birch }), of)).toStrictEqual(
+    expect(proveLapsed(lease, makeReport({ node: birch }), of)).toStrictEqual(
       noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
-    expect(proveLapsed(otherValidator, reportOf(), of)).toStrictEqual(
+    expect(proveLapsed(otherValidator, makeReport(), of)).toStrictEqual(
       noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
-      expect(proveLapsed(lease, reportOf(wrong), of)).toStrictEqual(
+      expect(proveLapsed(lease, makeReport(wrong), of)).toStrictEqual(
         noProof('its guard did not declare itself armed for term 1'),
       );
     }
-    expect(proveLapsed(lease, reportOf(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
+    expect(proveLapsed(lease, makeReport(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
       noProof('18578 of 18579 ms have passed'),
     );
   });
@@ -188,7 +188,7 @@ describe('attested', () => {
     atMs: 2,
     ...of,
   });
-  const input = recordOf({
+  const input = makeApproval({
     purpose: 'attestation',
     state: 'approved',
     term: t(2),

@@ -5,8 +5,8 @@ import {
   birch,
   makeFenceOutput,
   fencing,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   robin,
   run,
   sam,
@@ -37,7 +37,7 @@ describe('relinquished', () => {
     watermark: { kind: 'consensus' as const, height: 12, round: 1, step: 2 },
   };
   test("is proof in the holder's own report, for exactly this term, and carries its watermark", () => {
-    expect(proveRelinquished(lease, reportOf({ relinquished }), { atMs: 5 })).toMatchObject({
+    expect(proveRelinquished(lease, makeReport({ relinquished }), { atMs: 5 })).toMatchObject({
       outcome: 'proof',
       evidence: {
         kind: 'relinquished',
@@ -48,17 +48,17 @@ describe('relinquished', () => {
     });
   });
   test.each([
-    ['of an earlier term', reportOf({ relinquished: { ...relinquished, term: t(1) } })],
-    ['of a later term', reportOf({ relinquished: { ...relinquished, term: t(3) } })],
-    ['of another node', reportOf({ node: birch, relinquished })],
-    ['that was not given', reportOf()],
+    ['of an earlier term', makeReport({ relinquished: { ...relinquished, term: t(1) } })],
+    ['of a later term', makeReport({ relinquished: { ...relinquished, term: t(3) } })],
+    ['of another node', makeReport({ node: birch, relinquished })],
+    ['that was not given', makeReport()],
     ['of a node that never reported', undefined],
   ])('%s is not proof', (_, report) => {
     expect(proveRelinquished(lease, report, { atMs: 5 }).outcome).toBe('none');
   });
   test('is not proof in any phase but FENCING', () => {
     expect(
-      proveRelinquished(fencing({ phase: 'FENCED' }), reportOf({ relinquished }), { atMs: 5 }),
+      proveRelinquished(fencing({ phase: 'FENCED' }), makeReport({ relinquished }), { atMs: 5 }),
     ).toEqual({
       outcome: 'none',
       reason: 'the lease is FENCED, not FENCING',
@@ -67,7 +67,7 @@ describe('relinquished', () => {
 });
 
 describe('stopped', () => {
-  const input = { instance: amber, nonce, commandId: 'c-1', output, report: reportOf(), atMs: 5 };
+  const input = { instance: amber, nonce, commandId: 'c-1', output, report: makeReport(), atMs: 5 };
   test('is proof for exactly this instance, term and nonce, if every check passed', () => {
     expect(proveStopped(lease, input, deriveFenceNonce)).toMatchObject({
       outcome: 'proof',
@@ -109,7 +109,7 @@ describe('stopped', () => {
   });
   test('is not proof if it ran on a copy of the machine, whose disk names another guard', () => {
     const [mine, theirs] = ['a'.repeat(32), 'b'.repeat(32)];
-    const report = reportOf({ writer: mine });
+    const report = makeReport({ writer: mine });
     const ranOn = (writer: string | null, holderReport = report) =>
       proveStopped(
         lease,
@@ -125,7 +125,7 @@ describe('stopped', () => {
       outcome: 'none',
       reason: `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
     });
-    expect(ranOn(theirs, reportOf()).outcome).toBe('proof');
+    expect(ranOn(theirs, makeReport()).outcome).toBe('proof');
     expect(proveStopped(lease, { ...input, report: undefined }, deriveFenceNonce).outcome).toBe(
       'proof',
     );
@@ -161,24 +161,24 @@ describe('stopped', () => {
 describe('lapsed', () => {
   // 15,000 × 1.05 ÷ 0.95 + 2,000, rounded up
   test('is proof for an armed guard after lease × (1 + drift) ÷ (1 − drift) + margin', () => {
-    expect(proveLapsed(lease, reportOf(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe(
+    expect(proveLapsed(lease, makeReport(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
-    expect(proveLapsed(lease, reportOf(), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe(
+    expect(proveLapsed(lease, makeReport(), { waitedMs: 18_579, timing, atMs: 5 }).outcome).toBe(
       'proof',
     );
   });
   test('uses the lease length that the guard declared, not the configured one', () => {
     expect(
-      proveLapsed(lease, reportOf({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 })
+      proveLapsed(lease, makeReport({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 })
         .outcome,
     ).toBe('none');
   });
   test.each([
-    ['an unarmed guard', reportOf({ armed: false })],
-    ['a guard armed in another term', reportOf({ armedTerm: t(2) })],
-    ['a guard that declared nothing', (({ armedTerm: _, ...rest }) => rest)(reportOf())],
-    ['another node', reportOf({ node: birch })],
+    ['an unarmed guard', makeReport({ armed: false })],
+    ['a guard armed in another term', makeReport({ armedTerm: t(2) })],
+    ['a guard that declared nothing', (({ armedTerm: _, ...rest }) => rest)(makeReport())],
+    ['another node', makeReport({ node: birch })],
     ['no report', undefined],
   ])('%s is not proof, however long the wait', (_, report) => {
     expect(proveLapsed(lease, report, { waitedMs: 86_400_000, timing, atMs: 5 }).outcome).toBe(
@@ -188,18 +188,18 @@ describe('lapsed', () => {
   test('after a takeover by another execution, the guard must be armed for the term of its release', () => {
     const stolen = fencing({ term: t(5), releasedTerm: t(3) });
     expect(
-      proveLapsed(stolen, reportOf({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 })
+      proveLapsed(stolen, makeReport({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 })
         .outcome,
     ).toBe('proof');
     expect(
-      proveLapsed(stolen, reportOf({ armedTerm: t(4) }), { waitedMs: 20_000, timing, atMs: 5 })
+      proveLapsed(stolen, makeReport({ armedTerm: t(4) }), { waitedMs: 20_000, timing, atMs: 5 })
         .outcome,
     ).toBe('none');
   });
   test('a wait that is NaN is not proof', () => {
-    expect(proveLapsed(lease, reportOf(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome).toBe(
-      'none',
-    );
+    expect(
+      proveLapsed(lease, makeReport(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome,
+    ).toBe('none');
   });
 });
 
@@ -207,7 +207,7 @@ describe('attested', () => {
   const decisions = [
     { by: alex, answer: 'approve' as const, statement: 'I pulled the plug.', atMs: 2 },
   ];
-  const input = recordOf({
+  const input = makeApproval({
     purpose: 'attestation',
     state: 'approved',
     term: t(2),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nodeId, term } from './ids.ts';
-import { oneLine } from './text.ts';
+import { toOneLine } from './text.ts';
 import { watermark } from './watermark.ts';
 
 export const evidenceKinds = [
@@ -22,7 +22,7 @@ export const evidence = z.strictObject({
   /** The recorder's wall clock, for display only. */
   atMs: z.number().int().min(0),
   /** A one-line description, for operators. */
-  how: z.string().overwrite(oneLine).min(1).max(1_000),
+  how: z.string().overwrite(toOneLine).min(1).max(1_000),
   /** The exact last duty that the node signed, if the proof includes it. */
   watermark: watermark.optional(),
 });

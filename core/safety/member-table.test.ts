@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, attempt, birch, reportOf, v } from '../../test/support/core.ts';
+import { amber, attempt, birch, makeReport, v } from '../../test/support/core.ts';
 import { applyRaise, planRaise, type Arbiter } from './arbiter.ts';
 import {
   bindToTable,
@@ -61,8 +61,8 @@ describe('the arbiter of a table', () => {
     adoption: { table: table.id, validators: adoptedFor, without: [], by: 'kim', atMs: 0 },
     voidNodes,
     reports: {
-      [amber]: reportOf({ rest: { table: table.id, term: 0 } }),
-      [birch]: reportOf({ node: birch, rest: { table: birchUses, term: 0 } }),
+      [amber]: makeReport({ rest: { table: table.id, term: 0 } }),
+      [birch]: makeReport({ node: birch, rest: { table: birchUses, term: 0 } }),
     },
   });
 
@@ -83,7 +83,7 @@ describe('the arbiter of a table', () => {
   });
   test('is not the only one after adoption while a node is not known to use it', () => {
     const adopted = status(copy, { adoptedFor: [v] });
-    const reports = { ...adopted.reports, [birch]: reportOf({ node: birch }) };
+    const reports = { ...adopted.reports, [birch]: makeReport({ node: birch }) };
     expect(checkSoleArbiter({ ...adopted, reports })?.sentence).toContain('birch');
   });
 });

@@ -6,7 +6,7 @@ import {
   cedar,
   fencing,
   makePromiseRequest,
-  reportOf,
+  makeReport,
   t,
   v,
 } from '../../test/support/core.ts';
@@ -28,10 +28,10 @@ import {
 import { proveLapsed } from './proofs.ts';
 import { maySign, createHoldState, onPromises } from './right-to-sign.ts';
 import { createWriterState, onAcknowledged, onReportRead, checkTakeover } from './sole-writer.ts';
-import { durationMs, steadyMs, type SteadyMs } from './time.ts';
+import { durationMs, monotonicMs, type MonotonicMs } from './time.ts';
 import { lapseMs, usablePromiseMs } from './timing.ts';
 
-const at = (ms: number): SteadyMs => steadyMs(ms);
+const at = (ms: number): MonotonicMs => monotonicMs(ms);
 const timing = { drift: 0.05, marginMs: durationMs(2_000), stopMs: durationMs(3_000) };
 const responder = (of: Partial<ResponderState> = {}): ResponderState => ({
   validator: v,
@@ -152,7 +152,7 @@ describe('a promise request', () => {
 
 describe('the promises that a guard assumes when it takes over', () => {
   const previousReport = (promised: boolean | undefined) =>
-    promised === undefined ? reportOf() : reportOf({ promised });
+    promised === undefined ? makeReport() : makeReport({ promised });
   test('the longest promise, if the previous guard has exited and had promised nothing', () => {
     expect(
       assumePromisesAtStart({ before: previousReport(false), ended: true, timing }, at(100)),
@@ -287,7 +287,7 @@ describe("the holder's deadline", () => {
  * clone takes over its report.
  */
 test("a standby's clone reports no live promise only after the isolated original has stopped promising", () => {
-  const item = reportOf({
+  const item = makeReport({
     node: birch,
     writer: 'b'.repeat(32),
     sequence: 7,
@@ -309,9 +309,9 @@ test("a standby's clone reports no live promise only after the isolated original
   ).toBe(null);
   const promises = assumePromisesAtStart({ before: item, ended: false, timing }, at(waits));
   const fieldsAt = (ms: number) =>
-    reportOf({ node: birch, ...buildPromiseFields({ highestTermSeen: 2 }, promises, at(ms)) });
+    makeReport({ node: birch, ...buildPromiseFields({ highestTermSeen: 2 }, promises, at(ms)) });
   const lapse = (ms: number) =>
-    proveLapsed(fencing(), reportOf({ asks: [birch] }), {
+    proveLapsed(fencing(), makeReport({ asks: [birch] }), {
       waitedMs: ms,
       timing,
       atMs: 0,
@@ -332,7 +332,7 @@ test("a standby's clone reports no live promise only after the isolated original
  * amber's disk waits for amber's report to stop changing.
  */
 test('a clone of a holder under policy ask does not open when the report stops changing', () => {
-  const item = reportOf({ writer: 'a'.repeat(32), sequence: 7, asks: [birch] });
+  const item = makeReport({ writer: 'a'.repeat(32), sequence: 7, asks: [birch] });
   const held = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: false };
   const holder = onAcknowledged(createWriterState('a'.repeat(32)), item, {
     ...held,
@@ -360,7 +360,7 @@ test('a clone of a holder under policy ask does not open when the report stops c
     ended: false,
   };
   expect(checkTakeover(copy, now)).toContain('NodeUnproven');
-  const plain = reportOf({ writer: 'a'.repeat(32), sequence: 7 });
+  const plain = makeReport({ writer: 'a'.repeat(32), sequence: 7 });
   expect(checkTakeover(onReportRead(createWriterState('c'.repeat(32)), plain, at(0)), now)).toBe(
     null,
   );
@@ -368,9 +368,9 @@ test('a clone of a holder under policy ask does not open when the report stops c
 
 describe('a lapse under policy ask', () => {
   const of = { waitedMs: 100_000, timing, atMs: 0 };
-  const holder = reportOf({ asks: [birch, cedar] });
+  const holder = makeReport({ asks: [birch, cedar] });
   const candidateReport = (more: object = {}) =>
-    reportOf({ node: birch, floor: 2, promised: false, ...more });
+    makeReport({ node: birch, floor: 2, promised: false, ...more });
   const reason = (
     candidate: ReturnType<typeof candidateReport> | undefined,
     lease = fencing(),
@@ -397,9 +397,11 @@ describe('a lapse under policy ask', () => {
   test("needs a candidate that is one of the holder's peers", () => {
     const refusal = (node: string) =>
       `${node} is none of the nodes that the recorded active asks in term 1: its word says nothing about it`;
-    expect(reason(candidateReport(), fencing(), reportOf({ asks: [cedar] }))).toBe(refusal(birch));
+    expect(reason(candidateReport(), fencing(), makeReport({ asks: [cedar] }))).toBe(
+      refusal(birch),
+    );
     expect(
-      reason(candidateReport(), fencing({ candidate: amber }), reportOf({ asks: [amber] })),
+      reason(candidateReport(), fencing({ candidate: amber }), makeReport({ asks: [amber] })),
     ).toBe(refusal(amber));
   });
   test('needs a report from the candidate itself', () => {
@@ -419,7 +421,7 @@ describe('a lapse under policy ask', () => {
     );
     const live = `the guard of ${birch} says that a promise to the recorded active may be live: it may sign until that is over`;
     expect(reason(candidateReport({ promised: true }))).toBe(live);
-    expect(reason(reportOf({ node: birch, floor: 2 }))).toBe(live);
+    expect(reason(makeReport({ node: birch, floor: 2 }))).toBe(live);
   });
   test('still needs the wait', () => {
     expect(

@@ -3,8 +3,15 @@ import { nodeId, term, validatorId, type NodeId, type Term, type ValidatorId } f
 import type { NodeReport } from './report.ts';
 import type { HoldState } from './right-to-sign.ts';
 import type { WriterState } from './sole-writer.ts';
-import { oneLine } from './text.ts';
-import { addMs, durationMs, elapsedMs, steadyMs, type DurationMs, type SteadyMs } from './time.ts';
+import { toOneLine } from './text.ts';
+import {
+  addMs,
+  durationMs,
+  elapsedMs,
+  monotonicMs,
+  type DurationMs,
+  type MonotonicMs,
+} from './time.ts';
 import { lapseMs, maxPromiseMs, type Timing } from './timing.ts';
 
 /**
@@ -41,7 +48,7 @@ export type PromiseRequest = z.infer<typeof promiseRequest>;
 export const promiseResponse = z.strictObject({
   ...requestFields,
   outcome: z.enum(['promised', 'refused']),
-  why: z.string().overwrite(oneLine).min(1).max(200),
+  why: z.string().overwrite(toOneLine).min(1).max(200),
 });
 export type PromiseResponse = z.infer<typeof promiseResponse>;
 
@@ -50,7 +57,7 @@ export type PromiseResponse = z.infer<typeof promiseResponse>;
  * guard knows what its predecessors on this node may have promised.
  */
 export interface Promises {
-  readonly untilMs: SteadyMs;
+  readonly untilMs: MonotonicMs;
 }
 
 /**
@@ -68,7 +75,7 @@ export const assumePromisesAtStart = (
     timing: Pick<Timing, 'drift' | 'marginMs'>;
     promiseMs?: DurationMs;
   },
-  takenOverMs: SteadyMs,
+  takenOverMs: MonotonicMs,
 ): Promises => {
   const { before, ended, promiseMs = maxPromiseMs } = options;
   const noOtherPromiser = before === undefined || (ended && before.promised === false);
@@ -81,7 +88,7 @@ export const assumePromisesAtStart = (
 };
 
 /** True if a promise may be unexpired. The guard's report must then say so. */
-export const hasLivePromise = (promises: Promises | null, nowMs: SteadyMs): boolean =>
+export const hasLivePromise = (promises: Promises | null, nowMs: MonotonicMs): boolean =>
   promises === null || nowMs < promises.untilMs;
 
 /**
@@ -91,7 +98,7 @@ export const hasLivePromise = (promises: Promises | null, nowMs: SteadyMs): bool
 export const buildPromiseFields = (
   hold: Pick<HoldState, 'highestTermSeen'>,
   promises: Promises | null,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
 ): Pick<NodeReport, 'floor' | 'promised'> => ({
   floor: hold.highestTermSeen,
   promised: hasLivePromise(promises, nowMs),
@@ -112,7 +119,7 @@ export interface ResponderState {
  * Until the table acknowledges a report from this guard, a delayed report from the previous guard
  * could still be stored, and deny all promises.
  */
-const hasRecentAck = ({ mode, ackedMs }: ResponderState['writer'], nowMs: SteadyMs): boolean =>
+const hasRecentAck = ({ mode, ackedMs }: ResponderState['writer'], nowMs: MonotonicMs): boolean =>
   mode === 'writer' && ackedMs !== null && elapsedMs(ackedMs, nowMs) < maxSilenceMs;
 
 const noRecentAckReason = 'the table has acknowledged no report of this guard for too long';
@@ -120,7 +127,7 @@ const noRecentAckReason = 'the table has acknowledged no report of this guard fo
 const findRefusal = (
   guard: ResponderState,
   { validator, asker, asked: recipient, term: holderTerm }: PromiseRequest,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
 ): string | null => {
   if (validator !== guard.validator || recipient !== guard.hold.node)
     return 'it asks another guard';
@@ -143,7 +150,7 @@ const findRefusal = (
 export const respondToRequest = (
   guard: ResponderState,
   request: PromiseRequest,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
 ): { readonly answer: PromiseResponse; readonly promises: Promises | null } => {
   const { promises } = guard;
   const refuse = (reason: string) => ({
@@ -153,7 +160,7 @@ export const respondToRequest = (
   if (promises === null) return refuse(noRecentAckReason);
   const reason = findRefusal(guard, request, nowMs);
   if (reason !== null) return refuse(reason);
-  const untilMs = steadyMs(Math.max(promises.untilMs, addMs(nowMs, request.promiseMs)));
+  const untilMs = monotonicMs(Math.max(promises.untilMs, addMs(nowMs, request.promiseMs)));
   return {
     answer: {
       ...request,
@@ -168,7 +175,7 @@ export const respondToRequest = (
 export interface PromiseRound {
   readonly term: Term;
   /** When the round began, before the first request was sent. */
-  readonly sentMs: SteadyMs;
+  readonly sentMs: MonotonicMs;
   readonly promiseMs: DurationMs;
   readonly requests: readonly PromiseRequest[];
 }

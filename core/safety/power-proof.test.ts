@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
+import { amber, birch, cedar, fencing, makeReport, t, v } from '../../test/support/core.ts';
 import type { PowerConfig } from '../config/power.ts';
 import {
   provePoweredOff,
@@ -65,9 +65,9 @@ interface Overrides {
 }
 const prove = (reading: PowerReading, of: Overrides = {}) =>
   provePoweredOff(of.lease ?? lease, {
-    ask: of.ask ?? requestFor(of.power ?? (reading.kind === 'webhook' ? webhook : redfish)),
+    request: of.ask ?? requestFor(of.power ?? (reading.kind === 'webhook' ? webhook : redfish)),
     ordered: of.ordered ?? true,
-    said: reading,
+    reading,
     atMs: 9,
     report: of.report,
   });
@@ -262,7 +262,7 @@ describe('EC2', () => {
 });
 
 describe('a machine that was reported off before its power was cut', () => {
-  const silent = reportOf({ node: cedar, floor: 1 });
+  const silent = makeReport({ node: cedar, floor: 1 });
   const [early, earlyHook] = [
     { ...redfishReading, wasOn: false, chassis: 'Off' },
     { ...webhookReading, wasOn: false },
@@ -283,14 +283,14 @@ describe('a machine that was reported off before its power was cut', () => {
   test.each<[string, NodeReport | undefined, string]>([
     [
       'has reported in this term',
-      reportOf({ node: cedar, floor: 2 }),
+      makeReport({ node: cedar, floor: 2 }),
       'its guard has reported since this term was taken',
     ],
     ['cannot be read', undefined, 'no report of its guard can be read'],
-    ['is that of another node', reportOf({ node: amber }), 'no report of its guard can be read'],
+    ['is that of another node', makeReport({ node: amber }), 'no report of its guard can be read'],
     [
       'is that of another validator',
-      reportOf({ node: cedar, validator: 'hub-2' as typeof v }),
+      makeReport({ node: cedar, validator: 'hub-2' as typeof v }),
       'no report of its guard can be read',
     ],
   ])("is not known to be off if its guard's report %s", (_, report, reason) => {
@@ -304,7 +304,7 @@ describe('a machine that was reported off before its power was cut', () => {
     });
   });
   test('needs neither check if it went off after the request', () => {
-    expect(prove(redfishReading, { report: reportOf({ node: cedar, floor: 2 }) }).outcome).toBe(
+    expect(prove(redfishReading, { report: makeReport({ node: cedar, floor: 2 }) }).outcome).toBe(
       'proof',
     );
   });

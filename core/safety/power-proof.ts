@@ -211,14 +211,14 @@ const checkAlreadyOff = (
 export const provePoweredOff = (
   lease: Lease,
   options: {
-    ask: PowerRequest;
+    request: PowerRequest;
     ordered: boolean;
-    said: PowerReading;
+    reading: PowerReading;
     atMs: number;
     report?: NodeReport | undefined;
   },
 ): Proof => {
-  const { ask: request, said: reading } = options;
+  const { request, reading } = options;
   if (lease.phase !== 'FENCING') return noProof(`the lease is ${lease.phase}, not FENCING`);
   if (
     request.node !== lease.holder ||

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, proof, reportOf, t } from '../../test/support/core.ts';
+import { amber, birch, cedar, proof, makeReport, t } from '../../test/support/core.ts';
 import type { NodeId } from './ids.ts';
 import {
   appendVotes,
@@ -17,7 +17,7 @@ const estimate = estimateWatermark(90, { kind: 'consensus' });
 const slot: Watermark = { kind: 'slot', slot: 5 };
 
 const relinquishedBy = (node: NodeId, watermark: Watermark | null, handover?: string) =>
-  reportOf({
+  makeReport({
     node,
     relinquished: {
       term: t(2),
@@ -49,7 +49,7 @@ describe('findVotes', () => {
     const evidence = proof({ kind: 'stopped', node: birch, watermark: at(86) });
     const reports = [
       undefined,
-      reportOf({ node: birch }),
+      makeReport({ node: birch }),
       relinquishedBy(cedar, at(85)),
       relinquishedBy(amber, estimate, `${JSON.stringify(at(87))}\n{}\n`),
     ];

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, makeLease, reportOf, t } from '../../test/support/core.ts';
+import { amber, birch, makeLease, makeReport, t } from '../../test/support/core.ts';
 import { getHandover, nodeReport, type NodeReport } from './report.ts';
 
 const reportWithHandover = (
   of: { term?: number; signedIn?: number; node?: typeof amber } = {},
 ): NodeReport =>
-  reportOf({
+  makeReport({
     node: of.node ?? amber,
     relinquished: {
       term: t(of.term ?? 4),
@@ -25,8 +25,8 @@ describe('getHandover', () => {
     ['of a term before others signed', reportWithHandover({ signedIn: 2 })],
     ["of the fence's own term, in which nothing was signed", reportWithHandover({ signedIn: 4 })],
     ['of another node', reportWithHandover({ node: birch })],
-    ['that is not there', reportOf({ relinquished: { term: t(4), watermark: null } })],
-    ['of a node that relinquished nothing', reportOf()],
+    ['that is not there', makeReport({ relinquished: { term: t(4), watermark: null } })],
+    ['of a node that relinquished nothing', makeReport()],
     ['of a node that never reported', undefined],
   ])('ignores a handover %s', (_, report) => {
     expect(getHandover(report, lease)).toBe(undefined);

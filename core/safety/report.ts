@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nodeId, term, validatorId } from './ids.ts';
-import { oneLine } from './text.ts';
+import { toOneLine } from './text.ts';
 import { ceiling, watermark } from './watermark.ts';
 
 /** 16 KB in base64. */
@@ -60,9 +60,9 @@ export const nodeReport = z.strictObject({
   synced: z.boolean(),
   /** The chain's height or slot as the node sees it, or null if unknown. */
   height: z.number().int().min(0).nullable(),
-  build: z.string().overwrite(oneLine).max(80),
+  build: z.string().overwrite(toOneLine).max(80),
   /** The problem that the guard currently reports, as `Code: message`, or null. */
-  distress: z.string().overwrite(oneLine).max(500).nullable(),
+  distress: z.string().overwrite(toOneLine).max(500).nullable(),
   diskFreeBytes: z.number().min(0).nullable(),
   /**
    * The term for which the guard closed the gate, verified that the validator cannot sign, and

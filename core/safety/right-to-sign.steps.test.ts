@@ -11,7 +11,7 @@ import {
   type HoldState,
   type HoldStep,
 } from './right-to-sign.ts';
-import { durationMs, steadyMs } from './time.ts';
+import { durationMs, monotonicMs } from './time.ts';
 
 /**
  * The complete result of each step: the next state, the action on the gate, the term to relinquish,
@@ -31,10 +31,10 @@ const holding: HoldState = {
   highestTermSeen: 2,
   relinquished: 1,
   term: t(2),
-  deadlineMs: steadyMs(13_000),
+  deadlineMs: monotonicMs(13_000),
 };
 const read = (state: HoldState, lease: Lease | undefined, sentMs = 5_000): HoldStep =>
-  onRead(state, { sentMs: steadyMs(sentMs), lease }, timing);
+  onRead(state, { sentMs: monotonicMs(sentMs), lease }, timing);
 
 describe('the initial state', () => {
   test('holds no term and keeps the highest term seen', () => {
@@ -89,7 +89,7 @@ describe('onRead', () => {
       holding,
       makeLease({ term: t(2) }),
       {
-        state: { ...holding, deadlineMs: steadyMs(17_000) },
+        state: { ...holding, deadlineMs: monotonicMs(17_000) },
         action: 'keep',
         relinquish: null,
         message: 'Holds term 2.',
@@ -111,7 +111,7 @@ describe('onRead', () => {
       idle,
       makeLease({ term: t(3), phase: 'RELEASED' }),
       {
-        state: { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: steadyMs(17_000) },
+        state: { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: monotonicMs(17_000) },
         action: 'open',
         relinquish: null,
         message: 'May sign in term 3.',
@@ -193,18 +193,18 @@ describe('onRead', () => {
 
 describe('maySign', () => {
   test('is true before the deadline and false at it', () => {
-    expect(maySign(holding, steadyMs(12_999))).toBe(true);
-    expect(maySign(holding, steadyMs(13_000))).toBe(false);
+    expect(maySign(holding, monotonicMs(12_999))).toBe(true);
+    expect(maySign(holding, monotonicMs(13_000))).toBe(false);
   });
   test('is false without a term or a deadline, at any time', () => {
-    expect(maySign({ ...holding, term: null }, steadyMs(0))).toBe(false);
-    expect(maySign({ ...holding, deadlineMs: null }, steadyMs(-1))).toBe(false);
+    expect(maySign({ ...holding, term: null }, monotonicMs(0))).toBe(false);
+    expect(maySign({ ...holding, deadlineMs: null }, monotonicMs(-1))).toBe(false);
   });
 });
 
 describe('onDeadline', () => {
   test('stays closed without a term', () => {
-    expect(onDeadline(idle, steadyMs(0))).toStrictEqual({
+    expect(onDeadline(idle, monotonicMs(0))).toStrictEqual({
       state: idle,
       action: 'stay-closed',
       relinquish: null,
@@ -212,7 +212,7 @@ describe('onDeadline', () => {
     });
   });
   test('keeps the term before the deadline', () => {
-    expect(onDeadline(holding, steadyMs(12_999))).toStrictEqual({
+    expect(onDeadline(holding, monotonicMs(12_999))).toStrictEqual({
       state: holding,
       action: 'keep',
       relinquish: null,
@@ -220,7 +220,7 @@ describe('onDeadline', () => {
     });
   });
   test('closes after the deadline and relinquishes nothing, because no later term was seen', () => {
-    expect(onDeadline(holding, steadyMs(13_000))).toStrictEqual({
+    expect(onDeadline(holding, monotonicMs(13_000))).toStrictEqual({
       state: idle,
       action: 'close',
       relinquish: null,

@@ -6,7 +6,7 @@ import {
   birch,
   fencing,
   makeLease,
-  reportOf,
+  makeReport,
   run,
   t,
 } from '../../test/support/core.ts';
@@ -21,29 +21,29 @@ import {
   onRelinquished,
   type HoldState,
 } from './right-to-sign.ts';
-import { durationMs, steadyMs } from './time.ts';
+import { durationMs, monotonicMs } from './time.ts';
 
 const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
 const fresh = (): HoldState => createHoldState(amber, { relinquished: 0, highestTermSeen: 0 });
 const holding = (): HoldState =>
-  onRead(fresh(), { sentMs: steadyMs(1_000), lease: makeLease() }, timing).state;
+  onRead(fresh(), { sentMs: monotonicMs(1_000), lease: makeLease() }, timing).state;
 
 describe('a read of the lease', () => {
   test('lets the holder sign until the read was sent + lease − stop', () => {
-    const step = onRead(fresh(), { sentMs: steadyMs(1_000), lease: makeLease() }, timing);
+    const step = onRead(fresh(), { sentMs: monotonicMs(1_000), lease: makeLease() }, timing);
     expect(step).toMatchObject({
       action: 'open',
       relinquish: null,
       state: { term: 1, deadlineMs: 13_000, highestTermSeen: 1 },
     });
-    expect(maySign(step.state, steadyMs(12_999))).toBe(true);
-    expect(maySign(step.state, steadyMs(13_000))).toBe(false);
+    expect(maySign(step.state, monotonicMs(12_999))).toBe(true);
+    expect(maySign(step.state, monotonicMs(13_000))).toBe(false);
   });
   test('a standby stays closed', () => {
     expect(
       onRead(
         createHoldState(birch, { relinquished: 0, highestTermSeen: 0 }),
-        { sentMs: steadyMs(0), lease: makeLease() },
+        { sentMs: monotonicMs(0), lease: makeLease() },
         timing,
       ),
     ).toMatchObject({
@@ -52,21 +52,31 @@ describe('a read of the lease', () => {
     });
   });
   test('a holder that sees itself being fenced closes, and must relinquish that term', () => {
-    expect(onRead(holding(), { sentMs: steadyMs(2_000), lease: fencing() }, timing)).toMatchObject({
+    expect(
+      onRead(holding(), { sentMs: monotonicMs(2_000), lease: fencing() }, timing),
+    ).toMatchObject({
       action: 'close',
       relinquish: 2,
       state: { term: null, deadlineMs: null, highestTermSeen: 2 },
     });
   });
   test('a holder whose gate is already closed must relinquish the term too', () => {
-    expect(onRead(fresh(), { sentMs: steadyMs(2_000), lease: fencing() }, timing)).toMatchObject({
-      action: 'stay-closed',
-      relinquish: 2,
-    });
+    expect(onRead(fresh(), { sentMs: monotonicMs(2_000), lease: fencing() }, timing)).toMatchObject(
+      {
+        action: 'stay-closed',
+        relinquish: 2,
+      },
+    );
   });
   test('a read of a term below the highest seen is ignored', () => {
-    const closed = onRead(holding(), { sentMs: steadyMs(2_000), lease: fencing() }, timing).state;
-    expect(onRead(closed, { sentMs: steadyMs(3_000), lease: makeLease() }, timing)).toMatchObject({
+    const closed = onRead(
+      holding(),
+      { sentMs: monotonicMs(2_000), lease: fencing() },
+      timing,
+    ).state;
+    expect(
+      onRead(closed, { sentMs: monotonicMs(3_000), lease: makeLease() }, timing),
+    ).toMatchObject({
       action: 'ignore',
       state: closed,
     });
@@ -74,18 +84,21 @@ describe('a read of the lease', () => {
   test('after a relinquish the gate never opens for that term, only for a later one', () => {
     const gone = onRelinquished(fresh(), t(2));
     expect(
-      onRead(gone, { sentMs: steadyMs(0), lease: fencing({ phase: 'RELEASED' }) }, timing).action,
+      onRead(gone, { sentMs: monotonicMs(0), lease: fencing({ phase: 'RELEASED' }) }, timing)
+        .action,
     ).toBe('stay-closed');
     expect(
       onRead(
         gone,
-        { sentMs: steadyMs(0), lease: makeLease({ term: t(3), phase: 'RELEASED' }) },
+        { sentMs: monotonicMs(0), lease: makeLease({ term: t(3), phase: 'RELEASED' }) },
         timing,
       ).action,
     ).toBe('open');
   });
   test('a missing lease closes the gate', () => {
-    expect(onRead(holding(), { sentMs: steadyMs(2_000), lease: undefined }, timing)).toMatchObject({
+    expect(
+      onRead(holding(), { sentMs: monotonicMs(2_000), lease: undefined }, timing),
+    ).toMatchObject({
       action: 'close',
       relinquish: null,
     });
@@ -94,27 +107,31 @@ describe('a read of the lease', () => {
     expect(
       onRead(
         holding(),
-        { sentMs: steadyMs(2_000), lease: makeLease({ term: t(3), phase: 'RELEASED' }) },
+        { sentMs: monotonicMs(2_000), lease: makeLease({ term: t(3), phase: 'RELEASED' }) },
         timing,
       ).action,
     ).toBe('close');
   });
   test('a late response to an earlier read does not move the deadline back', () => {
-    const later = onRead(holding(), { sentMs: steadyMs(5_000), lease: makeLease() }, timing).state;
+    const later = onRead(
+      holding(),
+      { sentMs: monotonicMs(5_000), lease: makeLease() },
+      timing,
+    ).state;
     expect(
-      onRead(later, { sentMs: steadyMs(2_000), lease: makeLease() }, timing).state.deadlineMs,
+      onRead(later, { sentMs: monotonicMs(2_000), lease: makeLease() }, timing).state.deadlineMs,
     ).toBe(17_000);
   });
 });
 
 test('an expired deadline closes the gate and relinquishes nothing', () => {
-  expect(onDeadline(holding(), steadyMs(12_999)).action).toBe('keep');
-  expect(onDeadline(holding(), steadyMs(13_000))).toMatchObject({
+  expect(onDeadline(holding(), monotonicMs(12_999)).action).toBe('keep');
+  expect(onDeadline(holding(), monotonicMs(13_000))).toMatchObject({
     action: 'close',
     relinquish: null,
     state: { term: null },
   });
-  expect(onDeadline(fresh(), steadyMs(0)).action).toBe('stay-closed');
+  expect(onDeadline(fresh(), monotonicMs(0)).action).toBe('stay-closed');
 });
 
 /** Two guards and one lease, with delayed responses in any order. */
@@ -177,7 +194,7 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
           }
           if (now.phase === 'RELEASED') return settle(driven, { attempt: id });
           const given = world.relinquished.get(now.holder);
-          const report = reportOf({
+          const report = makeReport({
             node: now.holder,
             armedTerm: t(world.armed.get(now.holder) ?? 1),
             ...(given === undefined ? {} : { relinquished: { term: t(given), watermark: null } }),
@@ -206,7 +223,7 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
           if ((boots.get(node) ?? 0) !== boot) continue;
           const step = onRead(
             holds.get(node) as HoldState,
-            { sentMs: steadyMs(sentMs), lease },
+            { sentMs: monotonicMs(sentMs), lease },
             timing,
           );
           holds.set(node, step.state);
@@ -242,7 +259,7 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
         }
         deliverResponses();
         const signers = [...holds.values()].filter((state) =>
-          maySign(state, steadyMs(world.nowMs)),
+          maySign(state, monotonicMs(world.nowMs)),
         );
         expect(
           signers.length,

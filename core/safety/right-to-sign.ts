@@ -1,6 +1,6 @@
 import type { NodeId, Term } from './ids.ts';
 import type { Lease } from './lease.ts';
-import { addMs, durationMs, steadyMs, type DurationMs, type SteadyMs } from './time.ts';
+import { addMs, durationMs, monotonicMs, type DurationMs, type MonotonicMs } from './time.ts';
 import { usablePromiseMs, type Timing } from './timing.ts';
 
 /**
@@ -24,7 +24,7 @@ export interface HoldState {
   /**
    * When the gate must close, on this machine's monotonic clock. Null exactly when `term` is null.
    */
-  readonly deadlineMs: SteadyMs | null;
+  readonly deadlineMs: MonotonicMs | null;
 }
 
 export interface HoldTiming {
@@ -76,7 +76,7 @@ const dropTerm = (state: HoldState, highestTermSeen: number): HoldState => ({
  */
 export const onRead = (
   state: HoldState,
-  read: { sentMs: SteadyMs; lease: Lease | undefined },
+  read: { sentMs: MonotonicMs; lease: Lease | undefined },
   timing: HoldTiming,
 ): HoldStep => {
   const { lease } = read;
@@ -115,7 +115,7 @@ export const onRead = (
   }
   const deadlineMs = addMs(read.sentMs, durationMs(timing.leaseMs - timing.stopMs));
   if (state.term === lease.term) {
-    const extendedMs = steadyMs(Math.max(state.deadlineMs ?? deadlineMs, deadlineMs));
+    const extendedMs = monotonicMs(Math.max(state.deadlineMs ?? deadlineMs, deadlineMs));
     return {
       state: { ...state, highestTermSeen: lease.term, deadlineMs: extendedMs },
       action: 'keep',
@@ -140,7 +140,7 @@ export const onRead = (
 };
 
 /** The gate checks this before it signs, and again before the signature leaves the node. */
-export const maySign = (state: HoldState, nowMs: SteadyMs): boolean =>
+export const maySign = (state: HoldState, nowMs: MonotonicMs): boolean =>
   state.term !== null && state.deadlineMs !== null && nowMs < state.deadlineMs;
 
 /**
@@ -150,20 +150,20 @@ export const maySign = (state: HoldState, nowMs: SteadyMs): boolean =>
  */
 export const onPromises = (
   state: HoldState,
-  round: { term: Term; sentMs: SteadyMs; promiseMs: DurationMs },
+  round: { term: Term; sentMs: MonotonicMs; promiseMs: DurationMs },
   timing: Pick<Timing, 'drift' | 'stopMs' | 'marginMs'>,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
 ): HoldState => {
   if (state.term !== round.term || !maySign(state, nowMs)) return state;
   const untilMs = addMs(round.sentMs, usablePromiseMs(round.promiseMs, timing));
-  return { ...state, deadlineMs: steadyMs(Math.max(Number(state.deadlineMs), untilMs)) };
+  return { ...state, deadlineMs: monotonicMs(Math.max(Number(state.deadlineMs), untilMs)) };
 };
 
 /**
  * Drops the term if the deadline has passed without a successful read. It is not relinquished,
  * because no newer term was seen, so a later read can open the gate again.
  */
-export const onDeadline = (state: HoldState, nowMs: SteadyMs): HoldStep => {
+export const onDeadline = (state: HoldState, nowMs: MonotonicMs): HoldStep => {
   if (state.term === null) {
     return { state, action: 'stay-closed', relinquish: null, message: 'Holds nothing.' };
   }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, makeLease, reportOf, t } from '../../test/support/core.ts';
+import { amber, birch, makeLease, makeReport, t } from '../../test/support/core.ts';
 import type { NodeReport } from './report.ts';
 import {
   isFromThisDisk,
@@ -21,16 +21,16 @@ import {
   type TakeoverInput,
   type WriterState,
 } from './sole-writer.ts';
-import { durationMs, steadyMs } from './time.ts';
+import { durationMs, monotonicMs } from './time.ts';
 
 const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
 const writerTiming = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: true };
 const timing = { drift: 0.05, marginMs: durationMs(2_000) };
-const at = steadyMs;
+const at = monotonicMs;
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
-  reportOf({ writer: other, sequence: 7, after: 6, ...of });
+  makeReport({ writer: other, sequence: 7, after: 6, ...of });
 const own = (sequence: number, after: number): NodeReport =>
-  reportOf({ writer: me, sequence, after });
+  makeReport({ writer: me, sequence, after });
 const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
   nowMs: at(ms),
   timing,
@@ -178,7 +178,7 @@ describe('the writer record on disk', () => {
     expect(isStatedEnded(stored(), other)).toBe(true);
     expect(isStatedEnded(stored(), me)).toBe(false);
     expect(isStatedEnded(stored(), null)).toBe(false);
-    expect(isStatedEnded(reportOf(), null)).toBe(false);
+    expect(isStatedEnded(makeReport(), null)).toBe(false);
   });
   test('if the disk does not match the report, the declared term is given up and its last duty is unknown', () => {
     const lost = { relinquished: { term: 1, watermark: null } };
@@ -239,7 +239,7 @@ describe('the writer', () => {
       me,
       base: { writer: me, sequence: 1 },
     });
-    expect(buildReportCondition(seenAt(0, reportOf()))).toEqual({
+    expect(buildReportCondition(seenAt(0, makeReport()))).toEqual({
       me,
       base: { writer: null, sequence: 7 },
     });
@@ -287,7 +287,7 @@ describe('meetsReportCondition', () => {
     ['over the same number of another guard', stored({ writer: 'c'.repeat(32) }), over, 8, false],
     [
       'over one of a guard that names none',
-      reportOf({ sequence: 7 }),
+      makeReport({ sequence: 7 }),
       { me, base: { writer: null, sequence: 7 } },
       8,
       true,
@@ -374,7 +374,7 @@ describe('the writer state', () => {
     const reasonFor = (writer: string | undefined) =>
       checkTakeover(
         seenAt(0, {
-          ...reportOf({ armed: false, armedTerm: t(1), sequence: 7 }),
+          ...makeReport({ armed: false, armedTerm: t(1), sequence: 7 }),
           ...(writer === undefined ? {} : { writer }),
         }),
         nowAt(60_000),
@@ -399,7 +399,7 @@ describe('the writer state', () => {
       of(4),
       of(5),
       findLostTerm(undefined, null),
-      findLostTerm(reportOf({ armedTerm: undefined }), null),
+      findLostTerm(makeReport({ armedTerm: undefined }), null),
     ]).toEqual([{}, {}, {}, {}]);
   });
   test('the record counts as lost in exactly the term that was given up', () => {

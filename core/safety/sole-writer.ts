@@ -1,7 +1,7 @@
 import type { Term } from './ids.ts';
 import type { Lease } from './lease.ts';
 import type { NodeReport } from './report.ts';
-import { addMs, durationMs, elapsedMs, type DurationMs, type SteadyMs } from './time.ts';
+import { addMs, durationMs, elapsedMs, type DurationMs, type MonotonicMs } from './time.ts';
 import { lapseMs, type Timing } from './timing.ts';
 
 /**
@@ -68,12 +68,12 @@ export interface WriterState {
    * The last report seen in the table, and since when it has been unchanged. Null before the first
    * read.
    */
-  readonly seen: { readonly report: NodeReport | undefined; readonly sinceMs: SteadyMs } | null;
+  readonly seen: { readonly report: NodeReport | undefined; readonly sinceMs: MonotonicMs } | null;
   /**
    * When the last acknowledged write was sent. Null before the first one, and after another guard
    * has written.
    */
-  readonly ackedMs: SteadyMs | null;
+  readonly ackedMs: MonotonicMs | null;
   /**
    * False after a lapse until two consecutive reports are acknowledged, because a clone of this
    * guard may have written in between.
@@ -101,7 +101,7 @@ export const createWriterState = (me: string): WriterState => ({
 export const onReportRead = (
   state: WriterState,
   report: NodeReport | undefined,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
 ): WriterState => {
   const previous = state.seen;
   const unchanged =
@@ -186,7 +186,7 @@ const requiredSilenceMs = (
 };
 
 export interface TakeoverInput {
-  readonly nowMs: SteadyMs;
+  readonly nowMs: MonotonicMs;
   readonly timing: Pick<Timing, 'drift' | 'marginMs'>;
   /** The maximum interval between two reports of a guard that holds no term. */
   readonly idleReportMs: DurationMs;
@@ -249,7 +249,7 @@ export interface WriterTiming {
 /** True while no other guard with this node's identity can have taken over. */
 export const isProvenWriter = (
   { ackedMs, confirmed }: WriterState,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
   { leaseMs, stopMs, timed }: WriterTiming,
 ): boolean =>
   ackedMs !== null && confirmed && (!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)));
@@ -258,7 +258,7 @@ export const isProvenWriter = (
 export const onAcknowledged = (
   state: WriterState,
   report: NodeReport,
-  timing: WriterTiming & { sentMs: SteadyMs },
+  timing: WriterTiming & { sentMs: MonotonicMs },
 ): WriterState => {
   if (state.mode === 'displaced') return state;
   // A new guard has no earlier acknowledgement that could have lapsed.
@@ -286,7 +286,7 @@ const isRolledBack = ({ seen }: WriterState, stored: NodeReport | undefined): bo
 export const onRefused = (
   state: WriterState,
   stored: NodeReport | undefined,
-  nowMs: SteadyMs,
+  nowMs: MonotonicMs,
 ): WriterState => {
   const tableRolledBack = isRolledBack(state, stored);
   return state.mode === 'new' && !tableRolledBack

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, makeLease, reportOf, t, v } from '../../test/support/core.ts';
+import { amber, birch, cedar, makeLease, makeReport, t, v } from '../../test/support/core.ts';
 import { createWriterState, onRefused, onReportRead } from './sole-writer.ts';
 import {
   findAbandonedTerm,
@@ -11,7 +11,7 @@ import {
   type TableStatus,
   type TableFacts,
 } from './table-identity.ts';
-import { steadyMs } from './time.ts';
+import { monotonicMs } from './time.ts';
 
 const original: TableFacts = { id: 'table-a', restored: null };
 const copy: TableFacts = {
@@ -36,7 +36,7 @@ const reportOn = (
   id?: string,
   of: Partial<ReportWithTable> = {},
 ): ReportWithTable =>
-  reportOf({
+  makeReport({
     node,
     armedTerm: undefined,
     ...(id === undefined ? {} : { rest: { table: id, term: 1 } }),
@@ -167,9 +167,9 @@ describe('a lease that was restored from a backup', () => {
 });
 
 describe("a report's sequence", () => {
-  const [me, sent] = ['a'.repeat(32), steadyMs(0)];
-  const seen = onReportRead(createWriterState(me), reportOf({ sequence: 7 }), sent);
-  test.each([reportOf({ sequence: 6 }), undefined])(
+  const [me, sent] = ['a'.repeat(32), monotonicMs(0)];
+  const seen = onReportRead(createWriterState(me), makeReport({ sequence: 7 }), sent);
+  test.each([makeReport({ sequence: 6 }), undefined])(
     'that has decreased means a restore, even for a guard that is waiting to take over',
     (found) => {
       expect(onRefused(seen, found, sent)).toMatchObject({
@@ -179,14 +179,16 @@ describe("a report's sequence", () => {
     },
   );
   test('that has increased means another guard', () => {
-    expect(onRefused(seen, reportOf({ sequence: 8 }), sent)).toMatchObject({
+    expect(onRefused(seen, makeReport({ sequence: 8 }), sent)).toMatchObject({
       mode: 'new',
       tableRolledBack: false,
     });
-    expect(onRefused({ ...seen, mode: 'writer' }, reportOf({ sequence: 7 }), sent)).toMatchObject({
-      mode: 'displaced',
-      tableRolledBack: false,
-    });
+    expect(onRefused({ ...seen, mode: 'writer' }, makeReport({ sequence: 7 }), sent)).toMatchObject(
+      {
+        mode: 'displaced',
+        tableRolledBack: false,
+      },
+    );
   });
 });
 
@@ -205,7 +207,7 @@ describe('a starting guard gives up', () => {
       node: amber,
       moved: false,
       highestTermSeen: 1,
-      report: reportOf(),
+      report: makeReport(),
       lease: makeLease(),
       ...more,
     });
@@ -221,6 +223,6 @@ describe('a starting guard gives up', () => {
     expect(of({ moved: true, report: undefined, lease: undefined })).toBe(0);
   });
   test('every term that it was given, if the lease is older than a term that it has seen', () => {
-    expect(of({ highestTermSeen: 2, report: reportOf({ armedTerm: t(2) }) })).toBe(2);
+    expect(of({ highestTermSeen: 2, report: makeReport({ armedTerm: t(2) }) })).toBe(2);
   });
 });

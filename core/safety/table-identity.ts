@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { nextTerm, nodeId, validatorId, type NodeId, type Term, type ValidatorId } from './ids.ts';
 import type { NodeReport } from './report.ts';
-import { oneLine } from './text.ts';
+import { toOneLine } from './text.ts';
 
 /**
  * Checks that every node reads the same table.
@@ -34,8 +34,8 @@ export interface TableFacts {
 const excludedNode = z.object({
   validator: validatorId,
   node: nodeId,
-  statement: z.string().overwrite(oneLine).max(1_000),
-  by: z.string().overwrite(oneLine).max(2_048),
+  statement: z.string().overwrite(toOneLine).max(1_000),
+  by: z.string().overwrite(toOneLine).max(2_048),
   atMs: z.number(),
 });
 
@@ -49,7 +49,7 @@ export const adoption = z.object({
   validators: z.array(validatorId).max(10_000),
   /** Nodes that, according to an operator's statement, can never sign again. */
   without: z.array(excludedNode).max(500),
-  by: z.string().overwrite(oneLine).max(2_048),
+  by: z.string().overwrite(toOneLine).max(2_048),
   atMs: z.number(),
 });
 export type Adoption = z.infer<typeof adoption>;

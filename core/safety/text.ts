@@ -17,7 +17,7 @@ export const toPrintable = (text: string): string => text.replaceAll(unsafeChara
  * Sanitizes a single value. Long runs of spaces are collapsed, because they could push text onto
  * the next row. The result is never longer than the input.
  */
-export const oneLine = (text: string): string =>
+export const toOneLine = (text: string): string =>
   toPrintable(text).replaceAll(/\s{4,}|[\t\n]/g, ' ');
 
 const escapeCodeUnit = (unit: string): string =>

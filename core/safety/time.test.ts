@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { addMs, durationMs, elapsedMs, epochMs, steadyMs, utcOf } from './time.ts';
+import { addMs, durationMs, elapsedMs, epochMs, monotonicMs, formatUtc } from './time.ts';
 
 describe('a duration', () => {
   test.each([0, 0.5, 1, Number.MAX_VALUE])('of %d ms is valid', (value) => {
@@ -13,18 +13,18 @@ describe('a duration', () => {
 });
 
 test('the time between two instants is never negative', () => {
-  expect(elapsedMs(steadyMs(3), steadyMs(5))).toBe(2);
-  expect(elapsedMs(steadyMs(5), steadyMs(3))).toBe(0);
+  expect(elapsedMs(monotonicMs(3), monotonicMs(5))).toBe(2);
+  expect(elapsedMs(monotonicMs(5), monotonicMs(3))).toBe(0);
 });
 
 test('addMs moves an instant by a duration', () => {
-  expect(addMs(steadyMs(5), durationMs(3))).toBe(8);
+  expect(addMs(monotonicMs(5), durationMs(3))).toBe(8);
 });
 
 test('branding does not change the value of an instant', () => {
-  expect([epochMs(7), steadyMs(7)]).toEqual([7, 7]);
+  expect([epochMs(7), monotonicMs(7)]).toEqual([7, 7]);
 });
 
 test('formatUtc formats to the second', () => {
-  expect(utcOf(1_764_064_805_999)).toBe('2025-11-25 10:00:05 UTC');
+  expect(formatUtc(1_764_064_805_999)).toBe('2025-11-25 10:00:05 UTC');
 });

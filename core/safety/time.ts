@@ -12,7 +12,7 @@ declare const unit: unique symbol;
 export type EpochMs = number & { readonly [unit]: 'EpochMs' };
 
 /** Milliseconds on one machine's monotonic clock. Meaningless on any other machine. */
-export type SteadyMs = number & { readonly [unit]: 'SteadyMs' };
+export type MonotonicMs = number & { readonly [unit]: 'SteadyMs' };
 
 /** A length of time in milliseconds, finite and not negative. */
 export type DurationMs = number & { readonly [unit]: 'DurationMs' };
@@ -26,14 +26,14 @@ export const durationMs = (value: number): DurationMs => {
 };
 
 export const epochMs = (value: number): EpochMs => value as EpochMs;
-export const steadyMs = (value: number): SteadyMs => value as SteadyMs;
+export const monotonicMs = (value: number): MonotonicMs => value as MonotonicMs;
 
 /** Time from `from` to `to` on one machine; 0 when `to` is earlier. */
-export const elapsedMs = (from: SteadyMs, to: SteadyMs): DurationMs =>
+export const elapsedMs = (from: MonotonicMs, to: MonotonicMs): DurationMs =>
   durationMs(Math.max(0, to - from));
 
-export const addMs = (instant: SteadyMs, length: DurationMs): SteadyMs =>
-  steadyMs(instant + length);
+export const addMs = (instant: MonotonicMs, length: DurationMs): MonotonicMs =>
+  monotonicMs(instant + length);
 
 /**
  * The only source of time. Production code uses `adapters/os/clock.ts` and tests use a virtual
@@ -43,7 +43,7 @@ export interface Clock {
   /** The wall clock. */
   epochMs(): EpochMs;
   /** A monotonic clock that keeps counting while the machine is suspended. */
-  steadyMs(): SteadyMs;
+  monotonicMs(): MonotonicMs;
   /** Resolves after `length`, or rejects with the signal's reason. */
   sleep(length: DurationMs, signal?: AbortSignal): Promise<void>;
   /** A signal that aborts after `length`. */
@@ -53,5 +53,5 @@ export interface Clock {
 export const dayMs = 86_400_000;
 
 /** Formats an instant for display, such as `2025-01-31 12:00:00 UTC`. */
-export const utcOf = (atMs: number): string =>
+export const formatUtc = (atMs: number): string =>
   `${new Date(atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

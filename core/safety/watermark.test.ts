@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import {
   compareWatermarks,
   covers,
-  dutyOf,
+  formatDuty,
   getLastCoveredHeight,
   computeStartingWatermark,
   getHeight,
@@ -302,7 +302,7 @@ test.each<[Watermark, string, string]>([
   ],
   [{ kind: 'slot', slot: 98 }, 'slot 98', 'slot-98'],
 ])('formats and encodes a watermark', (value, text, encoded) => {
-  expect([dutyOf(value), encodeWatermark(value)]).toEqual([text, encoded]);
+  expect([formatDuty(value), encodeWatermark(value)]).toEqual([text, encoded]);
 });
 
 describe('the exact last duty in a proof', () => {
@@ -432,7 +432,7 @@ describe('Ethereum: slot, source and target are compared separately', () => {
     expect(getLastCoveredHeight(slot(70), eth)).toBe(70);
   });
   test('is formatted, encoded and reduced to its slot', () => {
-    expect(dutyOf(ethereumWatermark(70, 1, 2))).toBe('slot 70, source 1, target 2');
+    expect(formatDuty(ethereumWatermark(70, 1, 2))).toBe('slot 70, source 1, target 2');
     expect(encodeWatermark(ethereumWatermark(70, 1, 2))).toBe('eip3076-70-1-2');
     expect(getHeight(ethereumWatermark(70, 1, 2))).toBe(70);
   });

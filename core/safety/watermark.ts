@@ -54,7 +54,7 @@ export type DutyNumbering =
       readonly slotsPerEpoch: number;
     };
 
-export const dutyOf = (value: Watermark): string => {
+export const formatDuty = (value: Watermark): string => {
   if (value.kind === 'consensus') {
     return `height ${value.height}, round ${value.round}, step ${value.step}`;
   }

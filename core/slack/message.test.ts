@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { alex, recordOf, run, sam } from '../../test/support/core.ts';
+import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { blocks as asSlackTakesThem } from '../../test/support/slack.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
-import { atStake } from '../watch/still-signing.ts';
+import { falseAttestationWarning } from '../watch/still-signing.ts';
 import {
   escapeSlackText,
   isOpen,
@@ -17,7 +17,7 @@ const nowMs = 1_700_000_000_000;
 const until = '<!date^1700000900^{date_short_pretty} {time_secs}|2023-11-14 22:28:20 UTC>';
 const then = '<!date^1700000000^{date_short_pretty} {time_secs}|2023-11-14 22:13:20 UTC>';
 const waiting = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
-  recordOf({
+  makeApproval({
     expiresAtMs: nowMs + 900_000,
     token: 'task-token',
     sentence: 'Fence amber, then let birch sign for hub-1. Reason: it <died>.',
@@ -167,7 +167,9 @@ describe('the message for a pending request', () => {
         section(
           '*What will happen* Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
         ),
-        section(`*What can go wrong* ${atStake} Attest only what you did and checked yourself.`),
+        section(
+          `*What can go wrong* ${falseAttestationWarning} Attest only what you did and checked yourself.`,
+        ),
         time,
         {
           type: 'actions',

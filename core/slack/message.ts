@@ -11,9 +11,9 @@ import { getDecisionCommands, planPrefixLength, isPending } from '../approvals/a
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import { getPrincipalName, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
-import { oneLine } from '../safety/text.ts';
-import { utcOf } from '../safety/time.ts';
-import { atStake } from '../watch/still-signing.ts';
+import { toOneLine } from '../safety/text.ts';
+import { formatUtc } from '../safety/time.ts';
+import { falseAttestationWarning } from '../watch/still-signing.ts';
 import { approveAction, attestAction, encodeButtonValue, denyAction } from './request.ts';
 
 /**
@@ -34,7 +34,7 @@ const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', 
  * markup or forge one of Baton's lines.
  */
 export const escapeSlackText = (text: string, maxLength: number): string => {
-  const letters = [...oneLine(text).replaceAll(/\s+/g, ' ')].map(
+  const letters = [...toOneLine(text).replaceAll(/\s+/g, ' ')].map(
     (letter) => entities[letter] ?? letter,
   );
   let result = '';
@@ -47,7 +47,7 @@ export const escapeSlackText = (text: string, maxLength: number): string => {
 
 /** Slack shows this in each reader's time zone, and falls back to UTC. */
 export const formatSlackDate = (atMs: number): string =>
-  `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${utcOf(atMs)}>`;
+  `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${formatUtc(atMs)}>`;
 
 const withLocalTimes = (text: string): string =>
   text.replaceAll(utcTimestampPattern, (utc) => `${utc} (${formatSlackDate(Date.parse(utc))})`);
@@ -72,7 +72,7 @@ const effects = {
 const risks = {
   approval:
     'The validator stays down until Baton has one of these proofs. Without proof, no key is released. First make sure that no other machine has this key.',
-  attestation: `${atStake} Attest only what you did and checked yourself.`,
+  attestation: `${falseAttestationWarning} Attest only what you did and checked yourself.`,
 };
 
 /** No formatting or emoji, so that a reason cannot pose as anything else. */

@@ -1,7 +1,7 @@
 import { decideRepeat, hasYielded } from '../failover/repeat-request.ts';
 import { parseCommand, parseEndCode } from '../legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
-import { utcOf } from '../safety/time.ts';
+import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { NodeView } from './nodes.ts';
@@ -86,7 +86,7 @@ export const getNextRequestMs = (snapshot: ValidatorSnapshot): number | null => 
 /** What Baton will do next about a validator that has no running execution. */
 export const describeOutlook = (snapshot: ValidatorSnapshot): string => {
   const atMs = getNextRequestMs(snapshot);
-  return atMs === null ? 'No failover is running.' : `Baton asks again from ${utcOf(atMs)}.`;
+  return atMs === null ? 'No failover is running.' : `Baton asks again from ${formatUtc(atMs)}.`;
 };
 
 const isWatermarkAdvice = (next: string): boolean => {
@@ -237,7 +237,7 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
     );
   }
   if (pause) {
-    const until = pause.untilMs === undefined ? 'resume' : utcOf(pause.untilMs);
+    const until = pause.untilMs === undefined ? 'resume' : formatUtc(pause.untilMs);
     all.push(
       note(
         'paused',

@@ -9,8 +9,8 @@ import {
 import { parseEnding } from '../legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
 import type { Lease } from '../safety/lease.ts';
-import { oneLine } from '../safety/text.ts';
-import { utcOf } from '../safety/time.ts';
+import { toOneLine } from '../safety/text.ts';
+import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { getNodeName, formatDuration } from './format.ts';
@@ -106,7 +106,7 @@ export const describeHealth = (
 export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): string | null => {
   const sinceMs = downSince(outage);
   if (sinceMs === null) return null;
-  const since = `No signature since ${utcOf(sinceMs)}, for ${formatDuration(nowMs - sinceMs)}.`;
+  const since = `No signature since ${formatUtc(sinceMs)}, for ${formatDuration(nowMs - sinceMs)}.`;
   const missed = countMissed(outage);
   if (!missed) return since;
   // Only on CometBFT is each block one duty.
@@ -123,9 +123,9 @@ export const formatSigningStatus = (facts: HealthFacts, nowMs: number): string =
 };
 
 export const formatDeadline = (expiresAtMs: number, nowMs: number): string =>
-  `Answer by ${utcOf(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`;
+  `Answer by ${formatUtc(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`;
 
-const line = z.string().overwrite(oneLine);
+const line = z.string().overwrite(toOneLine);
 const concluded = z.union([
   z
     .object({ sentence: line, who: line, next: line })

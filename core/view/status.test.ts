@@ -7,7 +7,15 @@ import {
   makeSnapshot,
   states,
 } from '../../test/support/console.ts';
-import { amber, birch, configOf, makeLease, reportOf, run, t } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  makeConfig,
+  makeLease,
+  makeReport,
+  run,
+  t,
+} from '../../test/support/core.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { buildCards, fleetHeadline } from './fleet.ts';
 import { buildValidatorStatus } from './status.ts';
@@ -15,7 +23,7 @@ import { buildValidatorStatus } from './status.ts';
 const viewIn = (state: string, validator = 'hub-1') =>
   buildValidatorStatus(states[state]!(validator));
 const viewWith = (change: SnapshotOverrides) => buildValidatorStatus(makeSnapshot(change));
-const standby = reportOf({ node: birch, signing: false });
+const standby = makeReport({ node: birch, signing: false });
 const ended = (name: string, what: string, next = 'baton failover hub-1'): Attempt => ({
   execution: run('hub-1.t1.e'),
   startedMs: nowMs - 100_000,
@@ -182,7 +190,7 @@ describe('a report', () => {
     [{ distress: 'KeyMissing: no key' }, {}, 'amber asks for help: KeyMissing: no key. On amber:'],
     [{}, { signing: true }, 'amber and birch both report an open gate.'],
   ])('that shows a problem names its node: %#', (first, second, text) => {
-    const reports = { [amber]: reportOf(first), [birch]: { ...standby, ...second } };
+    const reports = { [amber]: makeReport(first), [birch]: { ...standby, ...second } };
     expect(viewWith({ reports }).remarks[0]?.text).toBe(text);
   });
 });
@@ -214,9 +222,9 @@ test('a restored table does not show who may sign', () => {
 
 test('for active-active, several open gates are healthy and a silent member is not', () => {
   const gate = {
-    config: { ...configOf(), custody: 'gate' as const },
+    config: { ...makeConfig(), custody: 'gate' as const },
     lease: undefined,
-    reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch }) },
+    reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch }) },
   };
   expect(viewWith(gate)).toMatchObject({
     level: 'calm',

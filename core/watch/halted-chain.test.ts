@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, reportOf } from '../../test/support/core.ts';
+import { amber, makeReport } from '../../test/support/core.ts';
 import { findAgreedCause, isHolderDown, isBlockedByWatermark } from './halted-chain.ts';
 
 describe('whose duty a halted chain waits for', () => {
@@ -17,7 +17,7 @@ describe('whose duty a halted chain waits for', () => {
 });
 
 describe('a holder is down', () => {
-  const now = reportOf({ node: amber, sequence: 9, signing: true });
+  const now = makeReport({ node: amber, sequence: 9, signing: true });
   test('if it reports so or is silent', () => {
     expect(
       isHolderDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } }),

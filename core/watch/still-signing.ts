@@ -6,7 +6,7 @@ import type { Observation } from './verdict.ts';
  * signing?
  */
 
-export const atStake =
+export const falseAttestationWarning =
   'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
 
 const count = z.number().int().min(0);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { steadyMs } from '../../core/safety/time.ts';
+import { monotonicMs } from '../../core/safety/time.ts';
 import { HeartbeatTracker } from './heartbeat.ts';
 
-const at = steadyMs;
+const at = monotonicMs;
 const trackerWith = (
   ...notes: readonly (readonly [atMs: number, sequence: number])[]
 ): HeartbeatTracker<{ sequence: number }> => {

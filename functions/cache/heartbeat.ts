@@ -1,4 +1,9 @@
-import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
+import {
+  durationMs,
+  elapsedMs,
+  type DurationMs,
+  type MonotonicMs,
+} from '../../core/safety/time.ts';
 
 /**
  * Tracks whether other watchers keep increasing their sequence number. A stored number alone does
@@ -23,8 +28,8 @@ interface Sequenced {
 interface Heartbeat<T> {
   readonly latest: T;
 
-  readonly firstMs: SteadyMs;
-  readonly increasedMs: SteadyMs | null;
+  readonly firstMs: MonotonicMs;
+  readonly increasedMs: MonotonicMs | null;
 }
 
 export class HeartbeatTracker<T extends Sequenced> {
@@ -36,7 +41,7 @@ export class HeartbeatTracker<T extends Sequenced> {
     this.#withinMs = durationMs(withinMs);
   }
 
-  record(key: string, value: T, atMs: SteadyMs): void {
+  record(key: string, value: T, atMs: MonotonicMs): void {
     const previous = this.#heartbeats.get(key);
     if (!previous) this.#heartbeats.set(key, { latest: value, firstMs: atMs, increasedMs: null });
     else if (value.sequence > previous.latest.sequence) {
@@ -47,7 +52,7 @@ export class HeartbeatTracker<T extends Sequenced> {
   }
 
   /** `unknown` means that the watcher has not been observed for long enough. */
-  getState(key: string, atMs: SteadyMs): 'alive' | 'silent' | 'unknown' {
+  getState(key: string, atMs: MonotonicMs): 'alive' | 'silent' | 'unknown' {
     const previous = this.#heartbeats.get(key);
     if (!previous) return 'unknown';
     if (previous.increasedMs !== null && elapsedMs(previous.increasedMs, atMs) < this.#withinMs)

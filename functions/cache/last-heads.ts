@@ -1,12 +1,12 @@
 import type { ProbeMemory } from '../../chains/index.ts';
-import { type SteadyMs, elapsedMs } from '../../core/safety/time.ts';
+import { type MonotonicMs, elapsedMs } from '../../core/safety/time.ts';
 
 /** Each vantage's state from the previous probe, by vantage name. */
 export type ProbeMemories = Readonly<Record<string, ProbeMemory | undefined>>;
 
 export interface HeadsEntry {
   readonly memories: ProbeMemories;
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
 }
 
 /**
@@ -17,12 +17,12 @@ export interface HeadsEntry {
 export class LastHeads {
   readonly #heads = new Map<string, HeadsEntry>();
 
-  save(name: string, memories: ProbeMemories, atMs: SteadyMs): void {
+  save(name: string, memories: ProbeMemories, atMs: MonotonicMs): void {
     this.#heads.set(name, { memories, atMs });
   }
 
   /** Adds to a first probe's state the time that the same head had already been unchanged. */
-  restore(name: string, memories: ProbeMemories, atMs: SteadyMs): ProbeMemories {
+  restore(name: string, memories: ProbeMemories, atMs: MonotonicMs): ProbeMemories {
     const previous = this.#heads.get(name);
     if (!previous) return memories;
     const agoMs = elapsedMs(previous.atMs, atMs);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
-import { steadyMs } from '../../core/safety/time.ts';
+import { monotonicMs } from '../../core/safety/time.ts';
 import { idleReportTimeoutMs } from '../queries/reports.ts';
 import { v } from '../../test/support/core.ts';
 import { makeReports } from '../../test/support/survey-reports.ts';
@@ -18,16 +18,16 @@ describe('the previous snapshot', () => {
     ['is forgotten after that', 150_001, false],
   ])('%s', (_, agoMs, counts) => {
     const cache = new LastReports();
-    cache.save(v, makeReports(1), steadyMs(7_000));
-    expect(cache.getPrevious(v, steadyMs(7_000 + agoMs))).toEqual(
+    cache.save(v, makeReports(1), monotonicMs(7_000));
+    expect(cache.getPrevious(v, monotonicMs(7_000 + agoMs))).toEqual(
       counts ? makeReports(1) : undefined,
     );
   });
   test('is the last one saved for this validator', () => {
     const cache = new LastReports();
-    cache.save(v, makeReports(1), steadyMs(0));
-    cache.save(v, makeReports(2), steadyMs(0));
-    expect(cache.getPrevious(v, steadyMs(60_000))).toEqual(makeReports(2));
-    expect(cache.getPrevious(validatorId.parse('other-1'), steadyMs(60_000))).toBe(undefined);
+    cache.save(v, makeReports(1), monotonicMs(0));
+    cache.save(v, makeReports(2), monotonicMs(0));
+    expect(cache.getPrevious(v, monotonicMs(60_000))).toEqual(makeReports(2));
+    expect(cache.getPrevious(validatorId.parse('other-1'), monotonicMs(60_000))).toBe(undefined);
   });
 });

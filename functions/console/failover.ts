@@ -1,4 +1,4 @@
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { signerLabel } from '../../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
@@ -128,7 +128,7 @@ export const renderFailoverBody = (mode: Mode, view: FailoverView): Html =>
   html`<p class="meta">
       ${tag(...(statusSigns[view.status] ?? (['✕', 'bad'] as const)), view.status)}
       ${view.validator !== null && html` of ${link(mode, { page: 'validator', validator: view.validator }, view.validator)}`}
-      ${view.startedMs !== null && html` <span class="dim">began ${utcOf(view.startedMs)}</span>`}
+      ${view.startedMs !== null && html` <span class="dim">began ${formatUtc(view.startedMs)}</span>`}
     </p>
     ${renderOpenRequest(mode, view)} ${renderOutcome(view)} ${renderMilestones(view)}
     ${

@@ -1,4 +1,4 @@
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import {
   needsAttention,
   getSeverityRank,
@@ -119,7 +119,7 @@ const renderLastMove = (mode: Mode, { last }: ValidatorStatus, atMs: number): Ht
     relativeTime(last.atMs, atMs),
   );
   return html`<span class="k">Failed over </span>${ago}<small
-      >${utcOf(last.atMs).slice(0, 10)}</small
+      >${formatUtc(last.atMs).slice(0, 10)}</small
     >`;
 };
 

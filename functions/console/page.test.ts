@@ -7,7 +7,7 @@ import {
   makeSnapshot,
   states,
 } from '../../test/support/console.ts';
-import { configOf, recordOf } from '../../test/support/core.ts';
+import { makeConfig, makeApproval } from '../../test/support/core.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { defaultFilter } from './fleet.ts';
 import { buildFleetView } from './fleet-view.ts';
@@ -84,13 +84,16 @@ describe.each(all)('the page of a %s', (_, view) => {
 describe('hostile text', () => {
   const hostile = '</td><script>alert(1)</script><img src=x onerror=alert(2)>"\'`';
   const base = makeSnapshot();
-  const { token: _token, ...record } = recordOf({ sentence: hostile, expiresAtMs: nowMs + 1_000 });
+  const { token: _token, ...record } = makeApproval({
+    sentence: hostile,
+    expiresAtMs: nowMs + 1_000,
+  });
   const snapshots: ValidatorSnapshot = {
     ...base,
     config: {
-      ...configOf(),
+      ...makeConfig(),
       chain: { kind: 'cometbft', chainId: hostile, publicKey: '' },
-      nodes: configOf().nodes.map((node) => ({ ...node, name: hostile })),
+      nodes: makeConfig().nodes.map((node) => ({ ...node, name: hostile })),
     },
     pause: { by: hostile, reason: hostile, atMs: nowMs },
     open: record,

@@ -1,4 +1,4 @@
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import type { Level } from '../../core/view/remarks.ts';
 import { renderFailoverBody } from './failover.ts';
 import { defaultFilter, renderFleetBody, getWorstLevel } from './fleet.ts';
@@ -112,7 +112,7 @@ const renderContent = (
       <p class="at">
         as of
         <time datetime="${new Date(pageView.view.atMs).toISOString()}"
-          >${utcOf(pageView.view.atMs)}</time
+          >${formatUtc(pageView.view.atMs)}</time
         >
       </p>
     </header>

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
 import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
@@ -43,7 +43,7 @@ const evidenceFacts = (snapshot: ValidatorSnapshot): Fact[] => {
     ...fact('node', getNodeName(snapshot, evidence.node)),
     ...fact('term', evidence.term),
     ...fact('by', evidence.by),
-    ...fact('at', utcOf(evidence.atMs)),
+    ...fact('at', formatUtc(evidence.atMs)),
     ...fact('how', evidence.how),
   ];
 };
@@ -73,8 +73,8 @@ const pauseFacts = ({ pause }: ValidatorSnapshot): Fact[] =>
   pause
     ? [
         ...fact('by', pause.by),
-        ...fact('since', utcOf(pause.atMs)),
-        ...fact('until', pause.untilMs === undefined ? 'resume' : utcOf(pause.untilMs)),
+        ...fact('since', formatUtc(pause.atMs)),
+        ...fact('until', pause.untilMs === undefined ? 'resume' : formatUtc(pause.untilMs)),
         ...fact('reason', pause.reason),
       ]
     : [];

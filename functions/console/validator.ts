@@ -1,4 +1,4 @@
-import { utcOf } from '../../core/safety/time.ts';
+import { formatUtc } from '../../core/safety/time.ts';
 import { formatAttempt } from '../../core/view/attempt.ts';
 import type { NodeView } from '../../core/view/nodes.ts';
 import { signerLabel } from '../../core/view/standing.ts';
@@ -117,7 +117,7 @@ const renderHistory = (mode: Mode, view: ValidatorView): Html => {
   const lines = entries.map(
     ({ execution, atMs, end, lines }) =>
       html`<tr>
-        <th scope="row">${relativeTime(atMs, view.atMs)}<small>${utcOf(atMs)}</small></th>
+        <th scope="row">${relativeTime(atMs, view.atMs)}<small>${formatUtc(atMs)}</small></th>
         <td>
           ${link(mode, { page: 'failover', execution }, execution)}
           <b>${end}</b>${lines.map((line) => html`<small>${line}</small>`)}

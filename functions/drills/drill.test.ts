@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
-import { amber, birch, configOf, makeLease, proof, run, t } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, makeLease, proof, run, t } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
 import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
@@ -13,7 +13,7 @@ const allDay = { everyDays: 30, window: { from: '00:00', to: '23:59' } };
 
 const dueWorld = (policy: Record<string, unknown> = {}): FakeWorld => {
   const world = makeHealthyWorld();
-  world.config = configOf((one) => {
+  world.config = makeConfig((one) => {
     one['policy'] = { approvers: ['role/approver'], drill: allDay, ...policy };
   });
   world.history = [{ execution: 'one', atMs: world.clock.epochMs() - 30 * dayMs }];
@@ -84,7 +84,7 @@ describe('nothing is started', () => {
       execution: null,
       sentence: 'No validator asks for drills.',
     });
-    expect(world.clock.steadyMs()).toBe(0);
+    expect(world.clock.monotonicMs()).toBe(0);
   });
   test.each<[string, (world: FakeWorld) => void, string]>([
     [

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, configOf, makeLease, v } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, makeLease, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { makeInspectOutput } from '../../test/support/remote-power.ts';
 import { fenceTest } from './fence-test.ts';
@@ -50,7 +50,7 @@ describe('fence-test', () => {
     const { failed, sentence } = await call(world);
     expect(failed).toBe(2);
     expect(sentence).toContain(`hub-1 ${amber} stopped (${code})`);
-    expect(world.clock.steadyMs()).toBeLessThanOrEqual(76_000);
+    expect(world.clock.monotonicMs()).toBeLessThanOrEqual(76_000);
   });
   test('a power switch that would not work is a failure', async () => {
     const world = createWorld();
@@ -77,7 +77,7 @@ describe('fence-test', () => {
   });
   test('a machine with a management controller is tested through it', async () => {
     const world = createWorld();
-    world.config = configOf((one) => {
+    world.config = makeConfig((one) => {
       const power = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'amber' };
       (one['nodes'] as Record<string, unknown>[])[0] = {
         ...(one['nodes'] as Record<string, unknown>[])[0],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, reportOf, run, v } from '../../test/support/core.ts';
+import { amber, birch, cedar, makeConfig, makeReport, run, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { getMetric, runSurvey } from '../../test/support/survey.ts';
 import { startOnAlarm } from '../watch/start-on-alarm.ts';
@@ -10,7 +10,7 @@ import { assess } from './assess.ts';
 
 const activeActive = (): FakeWorld => {
   const world = new FakeWorld();
-  world.config = configOf((one) => {
+  world.config = makeConfig((one) => {
     one['custody'] = 'gate';
     const nodes = one['nodes'] as unknown[];
     nodes.push({
@@ -22,7 +22,7 @@ const activeActive = (): FakeWorld => {
   world.lease = undefined;
   world.silent = new Set();
   world.reports = new Map(
-    [amber, birch, cedar].map((node) => [node, reportOf({ node, signing: true })]),
+    [amber, birch, cedar].map((node) => [node, makeReport({ node, signing: true })]),
   );
   return world;
 };
@@ -67,7 +67,7 @@ test('an alarm starts nothing and is not an error', async () => {
 test('when no signature lands, Watch starts nothing and pages operators once with the command to run', async () => {
   const world = activeActive();
   world.observe = () => 'failing';
-  const startMs = world.clock.steadyMs();
+  const startMs = world.clock.monotonicMs();
   const deps = world.deps();
   const messages: string[] = [];
   const send = deps.notify.send.bind(deps.notify);
@@ -76,7 +76,7 @@ test('when no signature lands, Watch starts nothing and pages operators once wit
     return send(notice, signal);
   };
   const result = await world.clock.run(
-    watch({}, deps, never, () => 60_000 - (world.clock.steadyMs() - startMs)),
+    watch({}, deps, never, () => 60_000 - (world.clock.monotonicMs() - startMs)),
   );
   expect(result.started).toEqual([]);
   expect(world.started).toEqual([]);
@@ -103,7 +103,7 @@ test('Survey reports which member is down', async () => {
   world.silent.add(cedar);
   world.reports.set(
     birch,
-    reportOf({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }),
+    makeReport({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }),
   );
   await runSurvey(world);
   expect(getMetric(world, 'GuardsSilent')).toBe(1);

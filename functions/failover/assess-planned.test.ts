@@ -4,10 +4,10 @@ import {
   amber,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -52,7 +52,7 @@ const move = {
   by: robin,
   reason: 'Upgrade.',
 };
-const three = configOf((one) => {
+const three = makeConfig((one) => {
   one['nodes'] = [
     ...(one['nodes'] as unknown[]),
     { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
@@ -87,7 +87,7 @@ describe('a planned move whose window has opened', () => {
   test('after a failover to a third node moves from that node, in the new term', async () => {
     const moved = world((of) => {
       of.lease = makeLease({ term: t(4), holder: cedar, releasedTerm: t(4) });
-      of.reports.set(cedar, reportOf({ node: cedar }));
+      of.reports.set(cedar, makeReport({ node: cedar }));
       of.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
     });
     expect(await runAssess(moved)).toMatchObject({
@@ -113,7 +113,7 @@ describe('a planned move whose window has opened', () => {
     [
       'whose node was taken out of the file',
       (of) =>
-        (of.config = configOf(
+        (of.config = makeConfig(
           (one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)),
         )),
       'NoCandidate',

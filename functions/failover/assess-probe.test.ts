@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, reportOf, robin, run } from '../../test/support/core.ts';
+import { amber, makeReport, robin, run } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 
@@ -26,7 +26,7 @@ const runAssess = async (
     ...of,
   } as const;
   const { decision } = await world.clock.run(assess(input, world.deps(), never, () => 100_000));
-  return { decision, afterMs: world.clock.steadyMs() };
+  return { decision, afterMs: world.clock.monotonicMs() };
 };
 
 /**
@@ -73,11 +73,11 @@ test.each(['failover', 'switchover'] as const)(
 
 describe('a first probe', () => {
   const dead = (world: FakeWorld): void => {
-    world.reports.set(amber, reportOf({ distress: formatDistress(unitDead) }));
+    world.reports.set(amber, makeReport({ distress: formatDistress(unitDead) }));
   };
   const quickly = (change: (world: FakeWorld) => void) => (world: FakeWorld) => {
     // The chain has no new block for a minute.
-    world.observe = () => (world.clock.steadyMs() === 0 ? 'failing' : 'unobservable');
+    world.observe = () => (world.clock.monotonicMs() === 0 ? 'failing' : 'unobservable');
     change(world);
   };
   test("that shows a missed duty confirms Watch's verdict", async () => {

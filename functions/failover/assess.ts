@@ -202,7 +202,7 @@ export const assess: typeof decide = async (input, deps, signal, remainingMs) =>
   };
   const attempt = { ...createAttempt(input, startedMs), move };
   await deps.records.journal
-    .noteAttempt(
+    .recordAttempt(
       plan.validator,
       attempt,
       AbortSignal.any([signal, deps.clock.timeout(journalTimeoutMs)]),

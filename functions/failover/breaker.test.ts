@@ -8,7 +8,7 @@ import {
   fencing,
   makeLease,
   proof,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -191,7 +191,7 @@ describe('a frozen fleet: no key is released', () => {
 describe('what freezes the fleet', () => {
   test('Survey freezes it once on two signers, and needs an operator until it is cleared', async () => {
     const world = makeHealthyWorld();
-    world.reports.set(birch, reportOf({ node: birch }));
+    world.reports.set(birch, makeReport({ node: birch }));
     await runSurvey(world);
     expect(world.breaker.suspicions).toMatchObject({
       last: 1,
@@ -210,7 +210,7 @@ describe('what freezes the fleet', () => {
   });
   test('Survey fails if it cannot write the freeze, so that its alarm fires', async () => {
     const world = makeHealthyWorld();
-    world.reports.set(birch, reportOf({ node: birch }));
+    world.reports.set(birch, makeReport({ node: birch }));
     const deps = world.deps();
     deps.records.suspect = async () => {
       throw new Error('no answer');
@@ -223,7 +223,9 @@ describe('what freezes the fleet', () => {
       const world = new FakeWorld();
       world.observe = () => observed;
       world.slashed = 'Block 9 holds evidence.';
-      await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
+      await world.clock.run(
+        watch({}, world.deps(), never, () => 30_000 - world.clock.monotonicMs()),
+      );
       expect(world.breaker.suspicions?.found).toMatchObject([
         { kind: 'slashed', validator: v, by: 'watch home', what: 'east: Block 9 holds evidence.' },
       ]);

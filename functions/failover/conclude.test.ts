@@ -4,7 +4,7 @@ import {
   birch,
   fencing,
   makeLease,
-  recordOf,
+  makeApproval,
   robin,
   run,
   t,
@@ -71,7 +71,7 @@ test('names no signer if the lease cannot be read', async () => {
 
 test('records the attempt once, and resolves the page of its open approval request', async () => {
   const world = new FakeWorld();
-  world.approvals.set('a', recordOf());
+  world.approvals.set('a', makeApproval());
   await end(world, 'Expired');
   expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
   await end(world, 'Expired');

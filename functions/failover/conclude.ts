@@ -1,7 +1,7 @@
 import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
 import { parseCommand } from '../../core/legacy-text.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
-import { oneLine } from '../../core/safety/text.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
@@ -42,7 +42,7 @@ export const conclude: Task<
     ? describeStateFailure(thrown.state, thrown.error, thrown.cause)
     : '';
   const summary = truncateText(
-    replaceIdsWithNames(snapshot, `${input.what} ${oneLine(failureReason)}`.trim()),
+    replaceIdsWithNames(snapshot, `${input.what} ${toOneLine(failureReason)}`.trim()),
     1_500,
   );
   const end = {
@@ -60,7 +60,7 @@ export const conclude: Task<
   const attempt = { ...createAttempt(input, snapshot.atMs), end };
   // Watch requests approval again only if this record exists, so throw on an unreachable table and
   // let the state machine retry.
-  await deps.records.journal.noteAttempt(validator, attempt, signal).catch((error: Error) => {
+  await deps.records.journal.recordAttempt(validator, attempt, signal).catch((error: Error) => {
     if (error.name !== 'LeaseInvalid') throw error;
   });
   if (snapshot.open?.execution === execution && snapshot.open.state === 'pending') {

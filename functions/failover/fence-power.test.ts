@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
-import { amber, configOf, fencing, run, t, v } from '../../test/support/core.ts';
+import { amber, makeConfig, fencing, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { fence } from './fence.ts';
 
@@ -21,7 +21,7 @@ const remaining = (): number => 100_000;
 const createWorld = (): FakeWorld => {
   const world = new FakeWorld();
   world.lease = fencing();
-  world.config = configOf((one) => {
+  world.config = makeConfig((one) => {
     one['policy'] = { approvers: ['role/approver'], evidence: ['powered-off'] };
   });
   return world;
@@ -58,7 +58,7 @@ test('EC2 receives at most one stop order per second, however often it is polled
   const deps = world.deps();
   const ordered: number[] = [];
   deps.power.off = async () => {
-    ordered.push(world.clock.steadyMs());
+    ordered.push(world.clock.monotonicMs());
     throw new Error('RequestLimitExceeded');
   };
   deps.power.describe = async () => stopped;

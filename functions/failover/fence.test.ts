@@ -5,11 +5,11 @@ import {
   alex,
   amber,
   birch,
-  configOf,
+  makeConfig,
   makeFenceOutput,
   fencing,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   run,
   t,
   v,
@@ -36,7 +36,7 @@ describe('fence', () => {
     policy: Record<string, unknown> = { approvers: ['role/approver'] },
   ): FakeWorld => {
     const world = new FakeWorld();
-    world.config = configOf((one) => {
+    world.config = makeConfig((one) => {
       one['policy'] = policy;
     });
     world.lease = fencing();
@@ -46,7 +46,7 @@ describe('fence', () => {
     makeFenceOutput({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...of });
   test('accepts a relinquish immediately, before sending any command', async () => {
     const world = createWorld();
-    world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
+    world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
     expect(await call(world, fence, input)).toMatchObject({
       state: 'fenced',
       kind: 'relinquished',
@@ -65,10 +65,10 @@ describe('fence', () => {
     ['at the usual pace when the watch saw the guard silent', 120, true, 250],
   ])('sees a relinquish %s', async (_, atMs, isSilent, waitedMs) => {
     const world = createWorld();
-    if (isSilent) world.journal.silence = reportOf();
+    if (isSilent) world.journal.silence = makeReport();
     void world.clock.sleep(durationMs(atMs)).then(() => {
       const relinquished = { term: t(2), watermark: null };
-      world.reports.set(amber, reportOf({ sequence: 9, relinquished }));
+      world.reports.set(amber, makeReport({ sequence: 9, relinquished }));
     });
     expect(await call(world, fence, input)).toMatchObject({ kind: 'relinquished', waitedMs });
   });
@@ -80,7 +80,7 @@ describe('fence', () => {
   ])('the wait before the power is cut %s', async (_, recorded, timing, offs, sentImmediately) => {
     const world = createWorld();
     Object.assign(world.config.timing, timing);
-    world.journal.silence = reportOf(recorded);
+    world.journal.silence = makeReport(recorded);
     const passing = fence(input, world.deps(), never, remaining);
     await world.clock.run(world.clock.sleep(durationMs(100)));
     expect(world.sent.length > 0).toBe(sentImmediately);
@@ -174,7 +174,7 @@ describe('fence', () => {
   });
   test('only accepted kinds are tried', async () => {
     const world = createWorld({ approvers: ['role/approver'], evidence: ['stopped'] });
-    world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
+    world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
     world.powerState = 'stopped';
     expect((await call(world, fence, { ...input, waitedMs: 60_000 })).state).toBe('pending');
     expect(world.powerOffs).toBe(0);
@@ -220,14 +220,14 @@ describe('fence', () => {
       onControlPlaneLoss: 'ask',
     };
     const world = createWorld(policy);
-    world.reports.set(amber, reportOf({ asks: [birch] }));
-    world.reports.set(birch, reportOf({ node: birch, floor: 2, promised: true }));
+    world.reports.set(amber, makeReport({ asks: [birch] }));
+    world.reports.set(birch, makeReport({ node: birch, floor: 2, promised: true }));
     const late = { ...input, waitedMs: 18_579 };
     expect(await call(world, fence, late)).toMatchObject({
       state: 'pending',
       sentence: `No proof yet. lapsed: the guard of ${birch} says that a promise to the recorded active may be live: it may sign until that is over`,
     });
-    world.reports.set(birch, reportOf({ node: birch, floor: 2, promised: false }));
+    world.reports.set(birch, makeReport({ node: birch, floor: 2, promised: false }));
     const deps = world.deps();
     const readReport = deps.records.readReport.bind(deps.records);
     deps.records.readReport = async (validator, node, signal) => {
@@ -253,7 +253,7 @@ describe('fence', () => {
     });
     let sequence = 7;
     const deps = alive.deps();
-    deps.records.readReport = async () => reportOf({ sequence: (sequence += 1) });
+    deps.records.readReport = async () => makeReport({ sequence: (sequence += 1) });
     expect(
       await alive.clock.run(fence({ ...input, waitedMs: 119_000 }, deps, never, remaining)),
     ).toMatchObject({
@@ -268,7 +268,7 @@ describe('fence', () => {
       evidence: ['attested'],
       assumptions: { attested: 'Whoever attests has pulled the plug.' },
     });
-    const record = recordOf({
+    const record = makeApproval({
       purpose: 'attestation',
       state: 'approved',
       term: t(2),
@@ -288,7 +288,7 @@ describe('fence', () => {
   });
   test('an existing proof is returned again after a lost response', async () => {
     const world = createWorld();
-    world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
+    world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
     world.loseReply = true;
     await expect(call(world, fence, input)).rejects.toMatchObject({ name: 'LeaseUnreachable' });
     expect(await call(world, fence, input)).toMatchObject({
@@ -310,7 +310,7 @@ describe('a power switch outside EC2', () => {
   const remote = (evidence: string[] = ['relinquished', 'powered-off']): FakeWorld => {
     const world = new FakeWorld();
     world.lease = fencing();
-    world.config = configOf((one) => {
+    world.config = makeConfig((one) => {
       one['policy'] = { approvers: ['role/approver'], evidence };
       const power = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'amber' };
       (one['nodes'] as Record<string, unknown>[])[0] = {
@@ -367,7 +367,7 @@ describe('a power switch outside EC2', () => {
   });
   test('that responds slowly delays no other proof, and is cancelled', async () => {
     const world = remote();
-    world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
+    world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
     let ended = false;
     const deps = withPower(world, {
       off: async (_, signal) => {
@@ -382,7 +382,7 @@ describe('a power switch outside EC2', () => {
       state: 'fenced',
       kind: 'relinquished',
     });
-    expect(world.clock.steadyMs()).toBe(0);
+    expect(world.clock.monotonicMs()).toBe(0);
     expect(ended).toBe(true);
   });
 });

@@ -81,7 +81,7 @@ const runPass: Task<
   | 'tableCheck'
 > = async (input, deps, signal) => {
   const { clock, records } = deps;
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   const [initialLease, { config }, silence] = await Promise.all([
     requireOwnedLease(deps, input, signal),
     requireConfig(deps, input.validator, signal),
@@ -89,7 +89,7 @@ const runPass: Task<
       .readSilence(input.validator, homeVantage, signal)
       .catch(logAndReturn(undefined, 'Could not read whether the holder is silent.')),
   ]);
-  const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
+  const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
   const attestation =
     input.approvalId === null ? undefined : await deps.approvals.read(input.approvalId, signal);
@@ -129,7 +129,7 @@ const runPass: Task<
       return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
     }
     reason = proof.reason;
-    const passedMs = elapsedMs(startedMs, clock.steadyMs());
+    const passedMs = elapsedMs(startedMs, clock.monotonicMs());
     const leftMs = getLapseDueMs(config, lastReport) - waitedMs();
     const isLapseNear = leftMs > 0 && passedMs + leftMs < maxPassMs;
     if (passedMs >= passMs && !isLapseNear) break;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { amber, birch, fencing, proof, reportOf, run, t, v } from '../../test/support/core.ts';
+import { amber, birch, fencing, proof, makeReport, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import type { Action } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
@@ -11,7 +11,7 @@ const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promi
   world.clock.run(act(input, world.deps(), never, () => 100_000));
 const driven = { validator: v, term: t(2), claim: run('one') };
 const tower = (signedIn: number, term = 2) =>
-  reportOf({
+  makeReport({
     relinquished: {
       term: t(term),
       watermark: null,
@@ -33,7 +33,7 @@ test('the handover data goes with the key if the holder relinquished in this ter
   expect(await sealedAfter({ kind: 'stopped' })).toBe(undefined);
   expect(await sealedAfter({}, tower(2))).toBe(undefined);
   expect(await sealedAfter({}, tower(1, 1))).toBe(undefined);
-  expect(await sealedAfter({}, reportOf())).toBe(undefined);
+  expect(await sealedAfter({}, makeReport())).toBe(undefined);
 });
 test('the handover data returns to a holder that is reinstated', async () => {
   const world = new FakeWorld();

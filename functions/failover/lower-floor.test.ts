@@ -5,9 +5,9 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
   amber,
   birch,
-  configOf,
+  makeConfig,
   makeLease,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -51,7 +51,7 @@ const getPlan = async (world: FakeWorld): Promise<Plan> => {
 describe('Assess', () => {
   test('plans it for the current holder, states the risk, and requires approval under any policy', async () => {
     const world = stuck((one) => {
-      one.config = configOf((config) => {
+      one.config = makeConfig((config) => {
         config['policy'] = { mode: 'auto' };
       });
     });
@@ -180,7 +180,7 @@ describe('Reinstate', () => {
     };
     const found = await runReinstate({
       approvedBy: [approver],
-      later: (world) => world.reports.set(birch, reportOf({ node: birch, relinquished })),
+      later: (world) => world.reports.set(birch, makeReport({ node: birch, relinquished })),
     });
     expect(found).toMatchObject({ term: 5, order: '' });
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../core/failover/plan.ts';
-import { alex, configOf, recordOf, robin } from '../../test/support/core.ts';
+import { alex, makeConfig, makeApproval, robin } from '../../test/support/core.ts';
 import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import { watch } from '../watch/watch.ts';
@@ -30,7 +30,7 @@ describe('a pause that has not ended', () => {
   test('starts nothing', async () => {
     const world = failing();
     pausedFor(world, 60_000);
-    await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
+    await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.monotonicMs()));
     expect(world.started).toEqual([]);
     expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({
       decision: 'refused',
@@ -44,7 +44,7 @@ describe('a pause that has not ended', () => {
   });
   test('that began after approval blocks TakeTerm until it ends', async () => {
     const world = failing();
-    world.config = configOf((one) => (one['policy'] = { approvers: ['role/approver'] }));
+    world.config = makeConfig((one) => (one['policy'] = { approvers: ['role/approver'] }));
     const found = await world.clock.run(assess(request, world.deps(), never, remaining));
     if (found.decision !== 'proceed') throw new Error(found.code);
     const { planHash } = found;
@@ -52,7 +52,7 @@ describe('a pause that has not ended', () => {
     const decisions = [{ by: alex, answer: 'approve' as const, atMs: 1 }];
     world.approvals.set(
       'a'.repeat(32),
-      recordOf({ state: 'approved', planHash, requester: 'watch', decisions }),
+      makeApproval({ state: 'approved', planHash, requester: 'watch', decisions }),
     );
     const take = () =>
       takeTerm({ plan, planHash, approvalId: 'a'.repeat(32) }, world.deps(), never, remaining);
@@ -67,9 +67,9 @@ describe('a pause that has ended', () => {
   test('lets the delayed failover start', async () => {
     const world = failing();
     pausedFor(world, 40_000);
-    await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.steadyMs()));
+    await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.monotonicMs()));
     expect(world.started.length).toBe(1);
-    expect(world.clock.steadyMs()).toBeGreaterThan(40_000);
+    expect(world.clock.monotonicMs()).toBeGreaterThan(40_000);
     expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({
       decision: 'proceed',
     });

@@ -5,7 +5,7 @@ import {
   fencing,
   makeLease,
   proof,
-  reportOf,
+  makeReport,
   robin,
   run,
   t,
@@ -54,7 +54,7 @@ describe('a node that was fenced', () => {
     world.observe = () => 'failing';
     world.lease = makeLease({ holder: birch, candidate: birch });
     world.silent = new Set([birch]);
-    world.reports.set(amber, reportOf({ signing: false }));
+    world.reports.set(amber, makeReport({ signing: false }));
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });
     world.quarantines.set(amber, record);
     expect(await call(world, assess, verdictRequest)).toMatchObject({

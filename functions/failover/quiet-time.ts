@@ -50,10 +50,10 @@ export const waitForNextBlock = async (
 ): Promise<void> => {
   const { clock } = deps;
   if (getChain(config).signsEachBlock !== true) return;
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   const limitMs = Math.min(maxBlockWaitMs, config.timing.quietWaitMs);
   let firstHead: number | null = null;
-  while (elapsedMs(startedMs, clock.steadyMs()) < limitMs) {
+  while (elapsedMs(startedMs, clock.monotonicMs()) < limitMs) {
     const head = await deps.chains.getHead(
       config,
       AbortSignal.any([signal, clock.timeout(headTimeoutMs)]),

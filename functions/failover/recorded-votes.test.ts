@@ -12,7 +12,7 @@ import {
   cedar,
   makeLease,
   proof,
-  reportOf,
+  makeReport,
   run,
   t,
   v,
@@ -100,7 +100,7 @@ const verifyMessage = async (world: FakeWorld) => {
 const relinquish = (world: FakeWorld, watermark: Watermark, vote?: Watermark) => {
   const handover = vote && { term: t(1), bytes: btoa(`${JSON.stringify(vote)}\n{}\n`) };
   const relinquished = { term: t(2), watermark, ...(handover && { handover }) };
-  world.reports.set(amber, reportOf({ relinquished }));
+  world.reports.set(amber, makeReport({ relinquished }));
 };
 
 describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
@@ -128,7 +128,7 @@ describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
       relinquish(world, prevote);
       await take(world, birch);
       await reinstateHolder(world);
-      world.reports.set(amber, reportOf());
+      world.reports.set(amber, makeReport());
     },
   ],
   [
@@ -205,7 +205,7 @@ describe('the watermark stays, with no node to fail back to,', () => {
         const evidence = proof({ kind: 'lapsed', node: cedar });
         const relinquished = { term: t(2), watermark: prevote };
         world.lease = makeLease({ term: t(2), watermark: estimate, evidence });
-        world.reports.set(cedar, reportOf({ node: cedar, relinquished }));
+        world.reports.set(cedar, makeReport({ node: cedar, relinquished }));
       },
     ],
   ])('%s', async (_, arrange) => {

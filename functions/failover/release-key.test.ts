@@ -6,7 +6,7 @@ import {
   cedar,
   fencing,
   proof,
-  reportOf,
+  makeReport,
   run,
   t,
   v,
@@ -82,10 +82,10 @@ describe('release-key', () => {
   });
   test('vantages that lag behind the fenced node or the candidate do not put the watermark below what was signed', async () => {
     const ofFenced = fenced();
-    ofFenced.reports.set(amber, reportOf({ height: 104 }));
+    ofFenced.reports.set(amber, makeReport({ height: 104 }));
     expect(await call(ofFenced, releaseKey, input)).toMatchObject({ watermark: { height: 106 } });
     const ofCandidate = fenced();
-    ofCandidate.reports.set(birch, reportOf({ node: birch, height: 105 }));
+    ofCandidate.reports.set(birch, makeReport({ node: birch, height: 105 }));
     expect(await call(ofCandidate, releaseKey, input)).toMatchObject({
       watermark: { height: 107 },
     });
@@ -179,7 +179,7 @@ describe('release-key', () => {
     [
       'a candidate that is not synced',
       (world) => {
-        world.reports.set(birch, reportOf({ node: birch, synced: false }));
+        world.reports.set(birch, makeReport({ node: birch, synced: false }));
       },
       'CandidateNotReady',
     ],
@@ -200,14 +200,14 @@ describe('release-key', () => {
     [
       'vantages that the fenced node was far ahead of',
       (world) => {
-        world.reports.set(amber, reportOf({ height: 106 }));
+        world.reports.set(amber, makeReport({ height: 106 }));
       },
       'WatermarkUnknown',
     ],
     [
       'vantages that the candidate is far ahead of',
       (world) => {
-        world.reports.set(birch, reportOf({ node: birch, height: 106 }));
+        world.reports.set(birch, makeReport({ node: birch, height: 106 }));
       },
       'WatermarkUnknown',
     ],

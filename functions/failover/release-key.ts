@@ -5,7 +5,7 @@ import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
-import { dutyOf } from '../../core/safety/watermark.ts';
+import { formatDuty } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
@@ -131,7 +131,7 @@ export const releaseKey: Task<
   return {
     holder: next.holder,
     watermark,
-    sentence: `Released the key to ${candidate.name} (${next.holder}) for term ${next.term}; it signs nothing at or below ${dutyOf(watermark)}.`,
+    sentence: `Released the key to ${candidate.name} (${next.holder}) for term ${next.term}; it signs nothing at or below ${formatDuty(watermark)}.`,
   };
 };
 

@@ -7,7 +7,7 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
+import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
@@ -91,7 +91,7 @@ export const requestApproval: Task<
   const lines = [
     status,
     sentence,
-    purpose === 'attestation' && atStake,
+    purpose === 'attestation' && falseAttestationWarning,
     deadline,
     `Next: ${command}   (or: ${deny})`,
     'Runbook: docs/runbooks/ApprovalWaiting.md',

@@ -24,7 +24,7 @@ const tryWith = async (results: readonly CommandResult[], limitMs = 45_000) => {
     runDocument({
       clock,
       send: async (attempt) => {
-        sentMs.push(clock.steadyMs());
+        sentMs.push(clock.monotonicMs());
         return String(attempt);
       },
       result: async (commandId) => results[Number(commandId)] ?? { outcome: 'pending' },

@@ -26,8 +26,8 @@ const retryDelayMs = 3_000;
 /** Returns the result of the last attempt, which is `pending` if time ran out. */
 export const runDocument = async (options: RunDocumentOptions): Promise<CommandResult> => {
   const { clock, signal, limitMs } = options;
-  const startedMs = clock.steadyMs();
-  const leftMs = (): number => limitMs - elapsedMs(startedMs, clock.steadyMs());
+  const startedMs = clock.monotonicMs();
+  const leftMs = (): number => limitMs - elapsedMs(startedMs, clock.monotonicMs());
   for (let attempt = 0; ; attempt += 1) {
     const commandId = await options.send(attempt);
     let result = await options.result(commandId);

@@ -94,9 +94,9 @@ const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
     powerState.kind === 'ec2' &&
     [powerState.instance.state, powerState.stopResponse].includes('stopping');
   return provePoweredOff(lease, {
-    ask: request,
+    request,
     ordered,
-    said: powerState,
+    reading: powerState,
     report,
     atMs: deps.clock.epochMs(),
   });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { ReportWithTable } from '../../core/safety/table-identity.ts';
-import { amber, configOf, makeLease, proof, reportOf, t } from '../../test/support/core.ts';
+import { amber, makeConfig, makeLease, proof, makeReport, t } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
 /** Ethereum after a crash in epoch 100, when the chain has justified nothing since epoch 40. */
 
-const config = configOf((one) => {
+const config = makeConfig((one) => {
   one['chain'] = {
     kind: 'ethereum',
     mode: 'signer',
@@ -28,7 +28,7 @@ const getStartingWatermark = (of: Case) => {
   const world = new FakeWorld();
   const ceiling = { term: t(2), source: 40 };
   world.reports.set(amber, {
-    ...reportOf({ node: amber, height: 3_200, floor: 2, ceiling }),
+    ...makeReport({ node: amber, height: 3_200, floor: 2, ceiling }),
     ...of.report,
   });
   world.identity = {

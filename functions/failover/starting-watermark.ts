@@ -15,7 +15,7 @@ import {
   validateLastDuty,
   type NodeHeights,
   type Watermark,
-  dutyOf,
+  formatDuty,
 } from '../../core/safety/watermark.ts';
 import { readValidReport } from '../queries/recorded-votes.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -120,7 +120,7 @@ const requireNearHead = (claimed: ClaimedWatermark): void => {
   const { mark, head } = claimed;
   throw new BatonError(
     'WatermarkUnknown',
-    `the fenced node's record ends at ${dutyOf(mark)}, far above the head (${head ?? 'not seen'}): see docs/far-record.md`,
+    `the fenced node's record ends at ${formatDuty(mark)}, far above the head (${head ?? 'not seen'}): see docs/far-record.md`,
     { field: 'watermark', fix: 'Read docs/far-record.md before you fail over again.' },
   );
 };

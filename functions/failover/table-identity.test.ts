@@ -11,7 +11,7 @@ import {
   fencing,
   makeLease,
   proof,
-  reportOf,
+  makeReport,
   run,
   t,
   v,
@@ -39,7 +39,7 @@ const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
   for (const node of [amber, birch]) {
     world.reports.set(
       node,
-      reportOf({
+      makeReport({
         node,
         signing: false,
         ...(node === missing ? {} : { rest: { table: copy.id, term: 1 } }),
@@ -117,14 +117,18 @@ test('TakeTerm takes a term above all that the nodes have seen', async () => {
   const world = restoredWorld(amber);
   world.reports.set(
     birch,
-    reportOf({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } }),
+    makeReport({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } }),
   );
   expect(await take(world)).toMatchObject({ state: 'taken', term: 8 });
 });
 
 test('TakeTerm sends exactly the write that the kernel builds from the reports', async () => {
   const world = restoredWorld(amber);
-  const ahead = reportOf({ node: birch, armedTerm: undefined, rest: { table: copy.id, term: 7 } });
+  const ahead = makeReport({
+    node: birch,
+    armedTerm: undefined,
+    rest: { table: copy.id, term: 7 },
+  });
   world.reports.set(birch, ahead);
   const expected = takeTermWrite(world.lease!, {
     claim: run('one'),
@@ -159,7 +163,7 @@ describe('a holder that has relinquished its term', () => {
     world.silent.clear();
     world.reports.set(
       amber,
-      reportOf({
+      makeReport({
         signing: false,
         relinquished: { term: t(1), watermark: null },
         rest: { table: copy.id, term: 4 },
@@ -192,7 +196,7 @@ describe('a holder that has relinquished its term', () => {
       plan: { candidate: birch },
     });
     const holds = (world: FakeWorld): void =>
-      void world.reports.set(amber, reportOf({ rest: { table: copy.id, term: 1 } }));
+      void world.reports.set(amber, makeReport({ rest: { table: copy.id, term: 1 } }));
     expect(await runAssess(holds, amber)).toMatchObject({
       decision: 'refused',
       code: 'CandidateIsHolder',

@@ -6,7 +6,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import {
   attempt,
   birch,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
   robin,
@@ -34,7 +34,7 @@ const setUp = async (
   kind: 'switchover' | 'failover' = 'switchover',
 ) => {
   const world = new FakeWorld();
-  world.config = configOf((one) => {
+  world.config = makeConfig((one) => {
     one['policy'] = { mode: 'auto' };
     one['timing'] = { quietWaitMs: 60_000 };
   });
@@ -72,11 +72,11 @@ describe('a switchover', () => {
   test('wakes the guards before its checks, so a pause set in the meantime counts', async () => {
     const { world, take } = await setUp();
     world.heads = [100, 101];
-    const before = [world.wakeUps.length, world.clock.steadyMs()];
+    const before = [world.wakeUps.length, world.clock.monotonicMs()];
     await take();
     expect([
       world.wakeUps.length - (before[0] ?? 0),
-      world.clock.steadyMs() - (before[1] ?? 0),
+      world.clock.monotonicMs() - (before[1] ?? 0),
     ]).toEqual([1, 3_225]);
     const late = await setUp();
     const paused = late.world.clock.sleep(durationMs(3_000)).then(() => {
@@ -107,19 +107,19 @@ describe('a switchover', () => {
     ],
   ])('begins %s, when the guards are awake', async (_, waitedMs, change) => {
     const { world, take } = await setUp(change);
-    const beforeMs = world.clock.steadyMs();
+    const beforeMs = world.clock.monotonicMs();
     expect(await take()).toMatchObject({ state: 'taken', term: 2 });
-    expect(world.clock.steadyMs() - beforeMs).toBe(3_200 + waitedMs);
+    expect(world.clock.monotonicMs() - beforeMs).toBe(3_200 + waitedMs);
   });
   test('waits for no block in a failover', async () => {
     const { world, asked: input } = await setUp(undefined, 'failover');
-    const beforeMs = world.clock.steadyMs();
+    const beforeMs = world.clock.monotonicMs();
     expect(
       await world.clock.run(
         takeTerm(contract.input.parse(input), world.deps(), never, () => 100_000),
       ),
     ).toMatchObject({ state: 'taken' });
-    expect(world.clock.steadyMs() - beforeMs).toBe(0);
+    expect(world.clock.monotonicMs() - beforeMs).toBe(0);
   });
   test('waits while a duty is due, and leaves the lease unchanged', async () => {
     const { world, take } = await setUp();

@@ -8,10 +8,10 @@ import {
   attempt,
   birch,
   cedar,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
-  recordOf,
+  makeApproval,
   robin,
   run,
   t,
@@ -33,7 +33,7 @@ const planned = async (world: FakeWorld): Promise<{ plan: Plan; planHash: string
   return { plan: found.plan as Plan, planHash: found.planHash };
 };
 const approvedFor = (planHash: string, plan: Plan) =>
-  recordOf({
+  makeApproval({
     state: 'approved',
     planHash,
     execution: plan.execution,
@@ -54,7 +54,7 @@ describe('assess', () => {
   test('requires approval if the stack does, even when the policy does not', async () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
-    world.config = configOf((one) => {
+    world.config = makeConfig((one) => {
       one['policy'] = { mode: 'auto' };
     });
     expect(await call(world, assess, request)).toMatchObject({ approvalRequired: false });
@@ -117,7 +117,7 @@ describe('assess', () => {
     world.observe = () => 'failing';
     world.silent.add(birch);
     await call(world, assess, request);
-    expect(world.clock.steadyMs()).toBe(6_000);
+    expect(world.clock.monotonicMs()).toBe(6_000);
   });
   test('a standby whose guard reports during the wait is ready', async () => {
     const world = new FakeWorld();
@@ -171,9 +171,9 @@ describe('take-term', () => {
   });
   test('does not make a failover wait for the guards', async () => {
     const { world, input } = await setUp();
-    const beforeMs = world.clock.steadyMs();
+    const beforeMs = world.clock.monotonicMs();
     await call(world, takeTerm, input);
-    expect(world.clock.steadyMs()).toBe(beforeMs);
+    expect(world.clock.monotonicMs()).toBe(beforeMs);
   });
   test('after a lost response, detects that the term was taken', async () => {
     const { world, input } = await setUp();
@@ -202,7 +202,7 @@ describe('take-term', () => {
     [
       'a configuration that was changed',
       (world) => {
-        world.config = configOf((one) => {
+        world.config = makeConfig((one) => {
           one['timing'] = { leaseMs: 20_000 };
         });
       },
@@ -220,7 +220,10 @@ describe('take-term', () => {
       (world) => {
         world.approvals.set(
           'a'.repeat(32),
-          recordOf({ state: 'approved', decisions: [{ by: alex, answer: 'approve', atMs: 1 }] }),
+          makeApproval({
+            state: 'approved',
+            decisions: [{ by: alex, answer: 'approve', atMs: 1 }],
+          }),
         );
       },
       'ApprovalInvalid',
@@ -280,7 +283,7 @@ describe('take-term', () => {
   });
   test('requires approval if the stack does, even when the policy does not', async () => {
     const world = new FakeWorld();
-    world.config = configOf((one) => {
+    world.config = makeConfig((one) => {
       one['policy'] = { mode: 'auto' };
     });
     const { plan, planHash } = await planned(world);

@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { covers, dutyOf, getHeight } from '../../core/safety/watermark.ts';
+import { covers, formatDuty, getHeight } from '../../core/safety/watermark.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
@@ -27,7 +27,7 @@ const explainWatermarkBlock = async (
   const watermark = lease.watermark;
   const awaited = watermark && (await deps.chains.findAwaitedDuty(config, signal));
   if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return null;
-  const explanation = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(watermark)}.`;
+  const explanation = `The chain waits for ${formatDuty(awaited)}, and the holder may sign nothing up to ${formatDuty(watermark)}.`;
   const input = await readLoweringInput(deps, { config, lease }, signal);
   const lowering = planLowering(input);
   // The definitions of earlier releases take the command from the brackets, so keep them.
@@ -51,14 +51,14 @@ export const verify: Task<
   'clock' | 'measure' | 'records' | 'lease' | 'chains'
 > = async (input, deps, signal) => {
   const { clock } = deps;
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   const { config } = await requireConfig(deps, input.validator, signal);
   const lease = await requireOwnedLease(deps, input, signal);
   const { watermark } = lease;
   const watermarkHeight = watermark === undefined ? 0 : getHeight(watermark);
   const getThreshold = (head: number | null): number | null =>
     head === null ? null : Math.max(head, watermarkHeight);
-  const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
+  const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   let { baseline } = input;
   for (let poll = 0; poll < maxPolls; poll += 1) {
     baseline ??= await deps.chains.getHead(config, signal);
@@ -82,7 +82,7 @@ export const verify: Task<
         sentence: `${getNodeName({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
       };
     }
-    if (elapsedMs(startedMs, clock.steadyMs()) >= passMs) break;
+    if (elapsedMs(startedMs, clock.monotonicMs()) >= passMs) break;
     await clock.sleep(pollMs, signal);
   }
   const isOverdue = waitedMs() >= config.timing.verifyDeadlineMs;

@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import { parseCompatible } from '../../core/other-builds.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Deps, Factories } from './deps.ts';
 import { logFailure, logger } from './log.ts';
 
@@ -52,18 +52,18 @@ const getLogMessage = (value: unknown): string =>
   value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
 
 export const loggingMiddleware = (name: string, { clock, measure }: Pick<Deps, MiddlewareDeps>) => {
-  let startedMs: SteadyMs | undefined;
+  let startedMs: MonotonicMs | undefined;
   const recordOutcome = (outcome: 'Done' | 'Failed'): void => {
     if (outcome === 'Done' && scheduledFunctions.includes(name)) return;
     measure.split(outcome, name, 1);
     if (startedMs !== undefined) {
-      measure.split('StepMs', name, elapsedMs(startedMs, clock.steadyMs()));
+      measure.split('StepMs', name, elapsedMs(startedMs, clock.monotonicMs()));
     }
     measure.flush();
   };
   return {
     before: () => {
-      startedMs = clock.steadyMs();
+      startedMs = clock.monotonicMs();
     },
     after: ({ response }: { response: unknown }) => {
       logger.info(getLogMessage(response), { function: name });

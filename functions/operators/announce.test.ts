@@ -14,7 +14,7 @@ import {
   invokeAnnounce,
   makeWaitingWorld,
 } from '../../test/support/announce-fixtures.ts';
-import { alex, recordOf, run, sam } from '../../test/support/core.ts';
+import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { never, type FakeWorld } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';
 
@@ -45,7 +45,7 @@ describe('a message published to the topic', () => {
     ['nothing waits', (world) => world.approvals.clear(), { kind: 'trouble', validator: 'hub-1' }],
     [
       'what waited has expired',
-      (world) => world.approvals.set(id, recordOf({ execution, expiresAtMs: nowMs })),
+      (world) => world.approvals.set(id, makeApproval({ execution, expiresAtMs: nowMs })),
       { kind: 'trouble', validator: 'hub-1' },
     ],
     ['another validator waits', () => undefined, { kind: 'trouble', validator: 'hub-2' }],

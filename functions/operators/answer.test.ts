@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { alex, recordOf, robin, v } from '../../test/support/core.ts';
+import { alex, makeApproval, robin, v } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import { answer as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
@@ -29,9 +29,9 @@ const buildEvent = (
   isBase64Encoded: false,
   ...of,
 });
-const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): FakeWorld => {
+const withOpenRequest = (of: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
   const world = new FakeWorld();
-  world.approvals.set(id, recordOf({ expiresAtMs: 2_000_000_000_000, token: secret, ...of }));
+  world.approvals.set(id, makeApproval({ expiresAtMs: 2_000_000_000_000, token: secret, ...of }));
   return world;
 };
 const call = async (
@@ -219,14 +219,14 @@ describe('every refusal has its status', () => {
       409,
       'ApprovalInvalid',
       alex,
-      (world) => void world.approvals.set(id, recordOf({ state: 'denied', token: secret })),
+      (world) => void world.approvals.set(id, makeApproval({ state: 'denied', token: secret })),
       approval,
     ],
     [
       410,
       'ApprovalExpired',
       alex,
-      (world) => void world.approvals.set(id, recordOf({ expiresAtMs: 1, token: secret })),
+      (world) => void world.approvals.set(id, makeApproval({ expiresAtMs: 1, token: secret })),
       approval,
     ],
     [

@@ -1,7 +1,7 @@
 import type { Context } from 'aws-lambda';
 import { describe, expect, test } from 'vitest';
 import { makeFailoverEvents } from '../../test/support/console.ts';
-import { amber, makeLease, proof, recordOf, run } from '../../test/support/core.ts';
+import { amber, makeLease, proof, makeApproval, run } from '../../test/support/core.ts';
 import { toFactories, type FakeWorld } from '../../test/support/deps.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
 import { console as contract } from '../contract.ts';
@@ -55,7 +55,7 @@ describe('the fleet', () => {
     expect(text).toContain('hub-1 signs. Who may sign now: amber, in term 1.');
     expect(text).toContain('data-theme="dark"');
     expect(text).toContain(`endpoint="${endpoint}"`);
-    expect(at.world.clock.steadyMs()).toBe(0);
+    expect(at.world.clock.monotonicMs()).toBe(0);
   });
   test('has unknown health if the watcher is dead, however healthy it was', async () => {
     const world = makeHealthyWorld();
@@ -118,7 +118,7 @@ describe('secrets never appear on a page', () => {
           grantToken: 'GRANT-SECRET',
         },
       });
-      const record = recordOf({
+      const record = makeApproval({
         token: 'TASK-TOKEN',
         expiresAtMs: at.world.clock.epochMs() + 900_000,
       });

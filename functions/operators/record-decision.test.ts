@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { DecisionRequest } from '../../core/approvals/answer.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
+import { alex, amber, makeApproval, robin, run, sam, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { stopSigning } from '../../test/support/stop-signing.ts';
 import { recordDecision } from './record-decision.ts';
@@ -18,9 +18,9 @@ const approval: DecisionRequest = {
   answer: 'approve',
   plan: 'f'.repeat(12),
 };
-const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): FakeWorld => {
+const withOpenRequest = (of: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
   const world = new FakeWorld();
-  world.approvals.set(id, recordOf({ expiresAtMs: later, ...of }));
+  world.approvals.set(id, makeApproval({ expiresAtMs: later, ...of }));
   return world;
 };
 const submit = (world: FakeWorld, by: string, of: Partial<DecisionRequest> = {}) =>
@@ -127,7 +127,7 @@ describe('refused decisions', () => {
       string,
       string,
       Partial<DecisionRequest>,
-      Parameters<typeof recordOf>[0],
+      Parameters<typeof makeApproval>[0],
       Record<string, unknown>,
     ]
   >([
@@ -283,7 +283,7 @@ describe('a repeated decision', () => {
 });
 
 describe('approvers are notified of a decision', () => {
-  const withNotices = (of: Parameters<typeof recordOf>[0] = {}) => {
+  const withNotices = (of: Parameters<typeof makeApproval>[0] = {}) => {
     const world = withOpenRequest(of);
     const notices: Notice[] = [];
     const send = async (notice: Notice): Promise<boolean> => notices.push(notice) > 0;
@@ -346,7 +346,7 @@ describe('an attestation is checked against the chain', () => {
   /** One block per second. */
   const moving = (world: FakeWorld, observe: FakeWorld['observe']): FakeWorld => {
     Object.defineProperty(world, 'head', {
-      get: () => 100 + Math.floor(world.clock.steadyMs() / 1_000),
+      get: () => 100 + Math.floor(world.clock.monotonicMs() / 1_000),
     });
     world.observe = observe;
     return world;

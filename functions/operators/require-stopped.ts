@@ -4,7 +4,7 @@ import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approva
 import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
+import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -37,7 +37,7 @@ export const recordBaselineProbe = async (
       { config, forMs: durationMs(0) },
       AbortSignal.any([signal, deps.clock.timeout(baselineTimeoutMs)]),
     );
-    await deps.approvals.keepLooks(record.id, compared, signal);
+    await deps.approvals.saveBaselines(record.id, compared, signal);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     logFailure('Could not record the baseline probe.', error);
@@ -61,7 +61,7 @@ export const requireStopped = async (
   const { record } = options;
   const [{ config }, baseline] = await Promise.all([
     requireConfig(deps, record.validator, signal),
-    deps.approvals.looks(record.id, signal),
+    deps.approvals.readBaselines(record.id, signal),
   ]);
   const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
   const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
@@ -73,7 +73,7 @@ export const requireStopped = async (
   if (signs.state === 'stopped') return;
   // Without the saved probes, the next attempt only takes longer.
   await deps.approvals
-    .keepLooks(record.id, compared, signal)
+    .saveBaselines(record.id, compared, signal)
     .catch(logAndReturn(undefined, 'Could not store the probes.'));
   const [name = 'the node'] = parseAttestedNode(record);
   const command = `baton attest ${record.validator}`;
@@ -82,9 +82,13 @@ export const requireStopped = async (
       signs.state === 'signs'
         ? `${record.validator} is still signing, so ${name} may be running`
         : `Baton cannot tell yet whether ${name} has stopped`;
-    throw new BatonError('HolderSigns', `${problem}. ${signs.sentence} ${atStake}`, {
-      fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
-    });
+    throw new BatonError(
+      'HolderSigns',
+      `${problem}. ${signs.sentence} ${falseAttestationWarning}`,
+      {
+        fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
+      },
+    );
   }
   // A vantage that had not responded yet might have shown signatures. Slack leaves no time to wait
   // for it, but the terminal does.
@@ -92,7 +96,7 @@ export const requireStopped = async (
   if (acknowledgesChainNotSeen(options.statement) && !ranOutOfTime) return;
   throw new BatonError(
     'ProbeFailed',
-    `the chain cannot confirm that ${name} has stopped. ${signs.sentence} ${atStake}`,
+    `the chain cannot confirm that ${name} has stopped. ${signs.sentence} ${falseAttestationWarning}`,
     {
       fix: ranOutOfTime
         ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`

@@ -11,7 +11,7 @@ import {
   statementField,
   type SlackClick,
 } from '../../core/slack/request.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
+import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { formatApprover, formatFailure } from './slack-approver.ts';
 
 /** The Slack dialog for an attestation, and the dialog that replaces it after a refusal. */
@@ -54,7 +54,7 @@ export const buildAttestDialog = (
       `*Node* ${escapeSlackText(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator* ${escapeSlackText(record.validator, 100)}\n` +
         `*Asked by* ${formatApprover(record.requester)}\n*Until* ${formatSlackDate(record.expiresAtMs)}`,
     ),
-    section(`${atStake} Attest only what you did and checked yourself.`),
+    section(`${falseAttestationWarning} Attest only what you did and checked yourself.`),
     buildInput(statementField, {
       label: 'What did you do?',
       hint: `Say what you did and how you checked it, in ${minStatementLength} to ${maxTypedLength} letters. Baton keeps this as proof, with your name.`,

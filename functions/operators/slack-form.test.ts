@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { amber, recordOf, robin, sam, t } from '../../test/support/core.ts';
+import { amber, makeApproval, robin, sam, t } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
   botToken,
@@ -50,7 +50,7 @@ const withOpenRequest = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
   };
   world.approvals.set(
     id,
-    recordOf({ ...attestation, expiresAtMs: nowMs + 60_000, token: secret, ...of }),
+    makeApproval({ ...attestation, expiresAtMs: nowMs + 60_000, token: secret, ...of }),
   );
   return stopSigning(world);
 };

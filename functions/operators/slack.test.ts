@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
-import { alex, recordOf, robin, sam, t } from '../../test/support/core.ts';
+import { alex, makeApproval, robin, sam, t } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
   botToken,
@@ -29,14 +29,14 @@ const robinInSlack = 'slack/T0BATON/U0ROBIN/robin';
 const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
 
-const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): FakeWorld => {
+const withOpenRequest = (of: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
   const world = new FakeWorld();
   world.slack.up = true;
   world.slack.settings = settings;
   const approvers = ['role/approver', alexInSlack, samInSlack, robinInSlack];
   world.approvals.set(
     id,
-    recordOf({ expiresAtMs: nowMs + 60_000, token: secret, approvers, ...of }),
+    makeApproval({ expiresAtMs: nowMs + 60_000, token: secret, approvers, ...of }),
   );
   return world;
 };
@@ -327,7 +327,9 @@ describe('an unauthorized or late click is explained to the user and not counted
       `${who} is not among the approvers`,
       'List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.',
     );
-  test.each<[string, Parameters<typeof recordOf>[0], Parameters<typeof clickPayload>[0], string]>([
+  test.each<
+    [string, Parameters<typeof makeApproval>[0], Parameters<typeof clickPayload>[0], string]
+  >([
     ['a stranger', {}, { user: 'U0EVE' }, asStranger('T0BATON/U0EVE')],
     [
       'an approver by IAM alone',
@@ -408,8 +410,8 @@ describe('an unauthorized or late click is explained to the user and not counted
     const world = withOpenRequest();
     const old = 'c'.repeat(32);
     world.approvals = new Map([
-      [old, recordOf({ id: old, expiresAtMs: nowMs + 60_000, approvers: [alexInSlack] })],
-      [id, world.approvals.get(id) ?? recordOf()],
+      [old, makeApproval({ id: old, expiresAtMs: nowMs + 60_000, approvers: [alexInSlack] })],
+      [id, world.approvals.get(id) ?? makeApproval()],
     ]);
     await click(world, { value: `${old}.${plan}` });
     expect([decisions(world), world.approvals.get(old)?.decisions, world.sentDecisions]).toEqual([

@@ -57,14 +57,14 @@ export const waitForNewReports = async (
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {
   const { pollMs = defaultPollMs } = options;
-  const startedMs = deps.clock.steadyMs();
+  const startedMs = deps.clock.monotonicMs();
   for (let poll = 1; ; poll += 1) {
     const reports = await readReports(deps, options.validator, options.nodes, signal);
     const silent = findSilentNodes(options.watched, [options.before, reports]);
     if (
       silent.length === 0 ||
       poll * pollMs > options.withinMs ||
-      elapsedMs(startedMs, deps.clock.steadyMs()) >= options.withinMs
+      elapsedMs(startedMs, deps.clock.monotonicMs()) >= options.withinMs
     ) {
       return { reports, silent };
     }

@@ -83,8 +83,8 @@ export const probeForSignatures = async (
   signal: AbortSignal,
 ): Promise<{ signs: SigningCheck; compared: Baselines; alive: boolean }> => {
   const maxProbes = Math.floor(options.forMs / probeIntervalMs);
-  const startedMs = deps.clock.steadyMs();
-  const isOver = (): boolean => elapsedMs(startedMs, deps.clock.steadyMs()) >= options.forMs;
+  const startedMs = deps.clock.monotonicMs();
+  const isOver = (): boolean => elapsedMs(startedMs, deps.clock.monotonicMs()) >= options.forMs;
   const first = await probeOnce(
     deps,
     { config: options.config, compared: options.compared ?? {} },

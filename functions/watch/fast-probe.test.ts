@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, birch, configOf, fencing, reportOf } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, fencing, makeReport } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
 
@@ -16,7 +16,7 @@ const failing = async (change: (world: FakeWorld) => void, sendsWakeUp = true) =
   const start = deps.workflow.start.bind(deps.workflow);
   let afterMs: number | null = null;
   deps.workflow.start = (...args) => {
-    afterMs ??= world.clock.steadyMs() - faultMs;
+    afterMs ??= world.clock.monotonicMs() - faultMs;
     return start(...args);
   };
   const states: string[] = [];
@@ -28,17 +28,17 @@ const failing = async (change: (world: FakeWorld) => void, sendsWakeUp = true) =
   const fault = async (): Promise<void> => {
     await world.clock.sleep(durationMs(faultMs));
     world.observe = () => 'failing';
-    if (sendsWakeUp) await deps.records.journal.sendWakeUp(reportOf({ node: birch }));
+    if (sendsWakeUp) await deps.records.journal.sendWakeUp(makeReport({ node: birch }));
     change(world);
   };
-  const watching = watch({}, deps, never, () => 45_000 - world.clock.steadyMs());
+  const watching = watch({}, deps, never, () => 45_000 - world.clock.monotonicMs());
   await world.clock.run(Promise.all([fault(), watching]));
   return { world, afterMs, states };
 };
 
 const reports = (report: Partial<NodeReport>) => (world: FakeWorld) => {
   world.silent.clear();
-  world.reports.set(amber, reportOf(report));
+  world.reports.set(amber, makeReport(report));
 };
 
 test.each<[string, (world: FakeWorld) => void, number, string]>([
@@ -71,7 +71,7 @@ test.each<[string, (world: FakeWorld) => void, number, string]>([
 test('a dead holder is failing before the commit without its signature is final', async () => {
   const { afterMs, states } = await failing((world) => {
     reports({ distress: formatDistress(unitDead) })(world);
-    world.observe = () => (world.clock.steadyMs() < faultMs + 11_000 ? 'signing' : 'failing');
+    world.observe = () => (world.clock.monotonicMs() < faultMs + 11_000 ? 'signing' : 'failing');
   });
   expect(afterMs).toBe(250);
   expect(states).toEqual(['failing', 'suspect', 'failing']);
@@ -110,7 +110,7 @@ test.each<[string, (world: FakeWorld) => void]>([
   ['it is paused', (world) => (world.paused = { by: 'x', reason: 'x', atMs: 1 })],
   [
     'the mode is watch',
-    (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))),
+    (world) => (world.config = makeConfig((one) => (one['policy'] = { mode: 'watch' }))),
   ],
   ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],
 ])('a wake-up signal and a dead holder start nothing when %s', async (name, change) => {
@@ -123,7 +123,7 @@ test.each<[string, (world: FakeWorld) => void]>([
 
 test('a wake-up signal from before this watcher started is ignored', async () => {
   const world = new FakeWorld();
-  world.journal.bell = reportOf();
-  await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
+  world.journal.bell = makeReport();
+  await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.monotonicMs()));
   expect(world.wakeUps).toEqual([]);
 });

@@ -89,7 +89,7 @@ export const runFastProbe = async (
   // the guard is alive.
   const before = await records.readReport(config.id, lease.holder, signal);
   if (!before || !(await deps.lease.call(config.id, deps.randomHex(8), signal))) return null;
-  const wokenMs = clock.steadyMs();
+  const wokenMs = clock.monotonicMs();
   const controller = new AbortController();
   const loop = new FastProbeLoop();
   const loopSignal = AbortSignal.any([signal, controller.signal]);
@@ -101,7 +101,7 @@ export const runFastProbe = async (
   try {
     for (;;) {
       await clock.sleep(durationMs(minIntervalMs), signal);
-      const sinceCallMs = elapsedMs(wokenMs, clock.steadyMs());
+      const sinceCallMs = elapsedMs(wokenMs, clock.monotonicMs());
       const report = await records.readReport(config.id, lease.holder, signal);
       if (!report || sinceCallMs > maxDurationMs || report.floor > lease.term) return null;
       const holderState = getHolderHealth({ before, now: report, sinceCallMs }, config.timing);

@@ -7,7 +7,7 @@ import { hourMs, maxRefused } from '../../core/failover/hourly-limit.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf, makeLease, reportOf, robin, run } from '../../test/support/core.ts';
+import { makeConfig, makeLease, makeReport, robin, run } from '../../test/support/core.ts';
 import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
@@ -23,7 +23,7 @@ import { watch } from './watch.ts';
 
 const names = (count: number): ValidatorId[] =>
   Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
-const hub = chainLabel(configOf().chain);
+const hub = chainLabel(makeConfig().chain);
 
 /**
  * Many validators on one chain. Each call of `deps` is a separate process, and all share the table.
@@ -47,7 +47,7 @@ const createChain = (count: number, change: (world: FakeWorld) => void = () => u
     };
     // Every holder's guard is alive and reports that it signs.
     made.records.readReport = async (validator, node) =>
-      reportOf({ validator, node, signing: true, sequence: (reports += 1) });
+      makeReport({ validator, node, signing: true, sequence: (reports += 1) });
     const lease: Deps['lease'] = {
       ...made.lease,
       read: async (validator) => makeLease({ validator }),
@@ -67,8 +67,8 @@ const createChain = (count: number, change: (world: FakeWorld) => void = () => u
 type Chain = ReturnType<typeof createChain>;
 
 const runWatch = (of: Chain, forMs: number, input = {}, deps = of.deps()) => {
-  const endsMs = of.world.clock.steadyMs() + forMs;
-  return watch(input, deps, never, () => endsMs - of.world.clock.steadyMs());
+  const endsMs = of.world.clock.monotonicMs() + forMs;
+  return watch(input, deps, never, () => endsMs - of.world.clock.monotonicMs());
 };
 
 describe('two vantages with the same fault', () => {
@@ -115,7 +115,7 @@ describe('two vantages with the same fault', () => {
   test('on one chain do not block failovers on another', async () => {
     const chain = createChain(30);
     await chain.world.clock.run(runWatch(chain, 42_000));
-    chain.world.config = configOf((one) =>
+    chain.world.config = makeConfig((one) =>
       Object.assign(one['chain'] as object, { chainId: 'other' }),
     );
     await chain.world.clock.run(runWatch(chain, 42_000));
@@ -134,7 +134,7 @@ describe('a page without a failover', () => {
     ['a chain that nobody sees', (world) => (world.observe = () => 'unobservable'), 'unobservable'],
     [
       'validators that are only watched',
-      (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))),
+      (world) => (world.config = makeConfig((one) => (one['policy'] = { mode: 'watch' }))),
       'failing',
     ],
   ])('for 300 validators is one message: %s', async (_, change, state) => {
@@ -386,7 +386,7 @@ test('a failed notification is sent by the next caller', async () => {
   const tell = () =>
     notifyHeldBack(
       { ...deps, notify },
-      { held: { by: 'limit', sentence: '' }, config: configOf(), share: null },
+      { held: { by: 'limit', sentence: '' }, config: makeConfig(), share: null },
       never,
     );
   await tell();

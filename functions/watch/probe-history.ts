@@ -1,6 +1,6 @@
 import type { RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import type { Sample, Verdict } from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
@@ -13,7 +13,7 @@ export interface ProbeHistory {
   readonly uncounted: Gathered['uncounted'];
   readonly memories: ProbeMemories;
   /** The time of the last probe on this watcher's monotonic clock, or null before the first. */
-  readonly probedMs: SteadyMs | null;
+  readonly probedMs: MonotonicMs | null;
 }
 
 export const emptyProbeHistory: ProbeHistory = {
@@ -24,7 +24,7 @@ export const emptyProbeHistory: ProbeHistory = {
 };
 
 export interface LatestProbe extends ProbeHistory {
-  readonly probedMs: SteadyMs;
+  readonly probedMs: MonotonicMs;
   readonly result: ProbeRound;
 }
 
@@ -45,7 +45,7 @@ export const probeAgain = async (
   signal: AbortSignal,
 ): Promise<LatestProbe> => {
   const { config, before } = options;
-  const probedMs = clock.steadyMs();
+  const probedMs = clock.monotonicMs();
   const agoMs = before.probedMs === null ? 0 : elapsedMs(before.probedMs, probedMs);
   const result = await probeAll(
     chains,

@@ -1,6 +1,6 @@
 import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { oneLine } from '../../core/safety/text.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import { findAgreedCause, type WaitsFor } from '../../core/watch/halted-chain.ts';
@@ -80,7 +80,7 @@ export const probeAll = async (
       probes.flatMap(({ name, result }) =>
         result.slashed === undefined ? [] : [`${name}: ${result.slashed}`],
       )[0] ?? null,
-    messages: probes.map(({ name, result }) => `${name}: ${oneLine(result.sentence)}`),
+    messages: probes.map(({ name, result }) => `${name}: ${toOneLine(result.sentence)}`),
   };
 };
 
@@ -132,15 +132,15 @@ export const probeUntilVerdict = async (
   let latest: FreshVerdict = { state: 'unobservable', head: null, waitsFor: null };
   const intervalMs = durationMs(Math.min(maxProbeIntervalMs, Math.ceil(config.timing.probeMs / 2)));
   const maxProbes = Math.ceil(maxVerdictMs / intervalMs);
-  const startedMs = deps.clock.steadyMs();
+  const startedMs = deps.clock.monotonicMs();
   let probedMs = startedMs;
   for (
     let probe = 0;
-    probe < maxProbes && elapsedMs(startedMs, deps.clock.steadyMs()) < maxVerdictMs;
+    probe < maxProbes && elapsedMs(startedMs, deps.clock.monotonicMs()) < maxVerdictMs;
     probe += 1
   ) {
-    const agoMs = elapsedMs(probedMs, deps.clock.steadyMs());
-    probedMs = deps.clock.steadyMs();
+    const agoMs = elapsedMs(probedMs, deps.clock.monotonicMs());
+    probedMs = deps.clock.monotonicMs();
     const result = await probeAll(deps.chains, config, { memories, agoMs }, signal);
     memories = result.memories;
     gathered = gatherSample(result, gathered.uncounted, config.policy.verdict);

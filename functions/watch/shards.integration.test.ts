@@ -3,7 +3,7 @@ import type { Chains } from '../../chains/index.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf, makeLease } from '../../test/support/core.ts';
+import { makeConfig, makeLease } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics } from '../../test/support/fake-metrics.ts';
 import { watch as contract } from '../contract.ts';
@@ -40,8 +40,8 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
   const looks: ProbeRecord[] = [];
   const figures: string[] = [];
   const failing = new Set(fleet.filter((_, index) => index % 100 === 0));
-  const configs = new Map(fleet.map((id) => [id, { ...configOf(), id }]));
-  const hash = hashJson(configOf());
+  const configs = new Map(fleet.map((id) => [id, { ...makeConfig(), id }]));
+  const hash = hashJson(makeConfig());
   const start = (
     of: { shard: number; shards: number },
     lastMs: number,
@@ -55,7 +55,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
       if (chain === null) throw new Error('unreadable');
       return { asks: `chain-${chain}`, probeMs: durationMs(5_000) };
     };
-    deps.records.readConfig = async (id) => ({ config: configs.get(id) ?? configOf(), hash });
+    deps.records.readConfig = async (id) => ({ config: configs.get(id) ?? makeConfig(), hash });
     deps.records.readWatcher = async (name) => watchers.get(name);
     deps.records.takeWatcher = async (name, { owner, plan }) => {
       watchers.set(name, {
@@ -75,7 +75,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
       ...deps.chains,
       probe: async (config, vantage) => {
         if (vantage === config.vantages[0]?.name) {
-          looks.push({ validator: config.id, by: of.shard, atMs: world.clock.steadyMs() });
+          looks.push({ validator: config.id, by: of.shard, atMs: world.clock.monotonicMs() });
         }
         const observation = failing.has(config.id) ? 'failing' : 'signing';
         const seen = { head: 1, lastSigned: 1 };
@@ -94,8 +94,8 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
         add: (name: string, value: number) => figures.push(`${of.shard} ${name} ${value}`),
       },
     };
-    const fromMs = world.clock.steadyMs();
-    return watch(of, own, never, () => fromMs + lastMs - world.clock.steadyMs());
+    const fromMs = world.clock.monotonicMs();
+    return watch(of, own, never, () => fromMs + lastMs - world.clock.monotonicMs());
   };
   /** The longest time that any validator went unprobed between these two moments. */
   const longestGapMs = (fromMs: number, toMs: number): number => {

@@ -80,13 +80,17 @@ export class Shards {
       this.#plans.set(shard, watcher?.plan ?? '');
       // A new owner restarts its count at 0, but a new generation or a newly created item also
       // shows life.
-      this.#heartbeats.record(String(shard), { sequence: getSequence(watcher) }, clock.steadyMs());
+      this.#heartbeats.record(
+        String(shard),
+        { sequence: getSequence(watcher) },
+        clock.monotonicMs(),
+      );
     };
     await Promise.all(this.#others.map(readPeer));
   }
 
   #liveShards(): number[] {
-    const nowMs = this.#deps.clock.steadyMs();
+    const nowMs = this.#deps.clock.monotonicMs();
     return [
       this.#position.shard,
       ...this.#others.filter(

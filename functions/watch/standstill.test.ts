@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { advancedHead, unchangedHead } from '../../chains/probe.ts';
-import { amber, reportOf, robin, run } from '../../test/support/core.ts';
+import { amber, makeReport, robin, run } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from '../failover/assess.ts';
 import { watch } from './watch.ts';
@@ -18,7 +18,7 @@ const halted = (change: (world: FakeWorld) => void = () => undefined): FakeWorld
   return world;
 };
 const distressed = (distress: string) => (world: FakeWorld) => {
-  world.reports.set(amber, reportOf({ distress }));
+  world.reports.set(amber, makeReport({ distress }));
 };
 const silent = (world: FakeWorld): void => {
   world.silent = new Set([amber]);
@@ -26,7 +26,7 @@ const silent = (world: FakeWorld): void => {
 
 describe('Watch', () => {
   const startedIn = async (world: FakeWorld): Promise<string[]> => {
-    await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.steadyMs()));
+    await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.monotonicMs()));
     return world.started;
   };
   test("starts a failover when the holder's guard reports that it is not signing", async () => {
@@ -56,12 +56,12 @@ describe('Watch', () => {
         : unchangedHead(before, 100, config.policy.haltAfterMs);
     const watchers = async (): Promise<void> => {
       for (let minute = 0; minute < 4; minute += 1) {
-        const beganMs = world.clock.steadyMs();
+        const beganMs = world.clock.monotonicMs();
         await watch(
           {},
           { ...deps, chains: { ...deps.chains, probe } },
           never,
-          () => 55_000 - (world.clock.steadyMs() - beganMs),
+          () => 55_000 - (world.clock.monotonicMs() - beganMs),
         );
       }
     };

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { isHolderDown, type WaitsFor } from '../../core/watch/halted-chain.ts';
 import { getWakeTimeoutMs, type Reports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -15,7 +15,7 @@ import { logAndReturn } from '../middleware/log.ts';
 export interface HolderStatus {
   readonly report: NodeReport | undefined;
   /** When this report was first seen, on the watcher's monotonic clock. */
-  readonly sinceMs: SteadyMs;
+  readonly sinceMs: MonotonicMs;
   readonly down: boolean;
 }
 
@@ -27,7 +27,7 @@ export const readHolderStatus = async (
   { lease, before }: { readonly lease: Lease; readonly before: HolderStatus | null },
   signal: AbortSignal,
 ): Promise<HolderStatus> => {
-  const nowMs = clock.steadyMs();
+  const nowMs = clock.monotonicMs();
   // An unreadable report is no evidence either way.
   const report = await records
     .readReport(lease.validator, lease.holder, signal)
@@ -68,11 +68,11 @@ export const findHaltCause = async (
 ): Promise<WaitsFor> => {
   const { config, verdict, lease, reports } = options;
   if (verdict.state !== 'halted' || verdict.waitsFor !== null || !lease) return verdict.waitsFor;
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   for (;;) {
     const report = await records.readReport(lease.validator, lease.holder, signal);
     if (isHolderDown({ before: undefined, now: report })) return 'validator';
-    if (elapsedMs(startedMs, clock.steadyMs()) >= getWakeTimeoutMs(config.timing)) {
+    if (elapsedMs(startedMs, clock.monotonicMs()) >= getWakeTimeoutMs(config.timing)) {
       return isHolderDown({ before: reports[lease.holder], now: report }) ? 'validator' : null;
     }
     await clock.sleep(config.timing.fencePollMs, signal);

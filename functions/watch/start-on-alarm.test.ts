@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { configOf, fencing, makeLease, run, t } from '../../test/support/core.ts';
+import { makeConfig, fencing, makeLease, run, t } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
@@ -145,7 +145,7 @@ describe('nothing is started', () => {
 
 test('the policy is not evaluated here', async () => {
   const world = new FakeWorld();
-  world.config = configOf((one) => {
+  world.config = makeConfig((one) => {
     one['policy'] = { mode: 'watch' };
   });
   world.paused = { by: 'x', reason: 'y', atMs: 1 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, fencing, makeLease, reportOf } from '../../test/support/core.ts';
+import { birch, fencing, makeLease, makeReport } from '../../test/support/core.ts';
 import {
   getMetric,
   makeFleetDeps,
@@ -80,7 +80,7 @@ describe('read errors', () => {
   });
   test('a lease that cannot be read does not hide two signers', async () => {
     const world = makeHealthyWorld();
-    world.reports.set(birch, reportOf({ node: birch }));
+    world.reports.set(birch, makeReport({ node: birch }));
     const deps = world.deps();
     const read = () => Promise.reject(new BatonError('LeaseInvalid', 'x', { fix: 'x' }));
     await runSurvey(world, { ...deps, lease: { ...deps.lease, read } });
@@ -174,18 +174,18 @@ describe('a large fleet', () => {
     expect((await runSurvey(world, world.deps(), () => 9_999)).sentence).toBe(
       'Looked at 0 of 1 validators. Could not be checked: hub-1.',
     );
-    expect(world.clock.steadyMs()).toBe(0);
+    expect(world.clock.monotonicMs()).toBe(0);
   });
   test('is polled only while there is time, and validators with too few polls are not reported on', async () => {
     const world = makeHealthyWorld();
     world.silent = new Set([birch]);
-    await runSurvey(world, world.deps(), () => 40_000 - world.clock.steadyMs());
-    expect(world.clock.steadyMs()).toBe(24_000);
+    await runSurvey(world, world.deps(), () => 40_000 - world.clock.monotonicMs());
+    expect(world.clock.monotonicMs()).toBe(24_000);
     expect([getMetric(world, 'GuardsSilent'), getMetric(world, 'SurveyDone')]).toEqual([0, 0]);
     const longer = makeHealthyWorld();
     longer.silent = new Set([birch]);
-    await runSurvey(longer, longer.deps(), () => 60_000 - longer.clock.steadyMs());
-    expect(longer.clock.steadyMs()).toBe(36_000);
+    await runSurvey(longer, longer.deps(), () => 60_000 - longer.clock.monotonicMs());
+    expect(longer.clock.monotonicMs()).toBe(36_000);
     expect([getMetric(longer, 'GuardsSilent'), getMetric(longer, 'SurveyDone')]).toEqual([1, 1]);
   });
 });

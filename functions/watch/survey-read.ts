@@ -41,12 +41,12 @@ export const readAll = (
       {
         validator,
         vantage,
-        before: deps.lastReports.getPrevious(validator, deps.clock.steadyMs()),
+        before: deps.lastReports.getPrevious(validator, deps.clock.monotonicMs()),
       },
       signal,
     );
     const [first] = reading.polls;
-    if (first) deps.lastReports.save(validator, first, deps.clock.steadyMs());
+    if (first) deps.lastReports.save(validator, first, deps.clock.monotonicMs());
     return reading;
   });
 

@@ -5,8 +5,8 @@ import {
   birch,
   fencing,
   makeLease,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   robin,
   run,
   t,
@@ -49,7 +49,7 @@ test('a healthy fleet produces every metric', async () => {
     'Verdict/hub-1 0',
   ]);
   // Every guard had written a new report by the second poll.
-  expect(world.clock.steadyMs()).toBe(12_000);
+  expect(world.clock.monotonicMs()).toBe(12_000);
 });
 
 describe('the second survey of a process', () => {
@@ -63,9 +63,9 @@ describe('the second survey of a process', () => {
     between();
     await world.clock.run(world.clock.sleep(durationMs(restMs)));
     world.measured.figures.length = 0;
-    const startedMs = world.clock.steadyMs();
+    const startedMs = world.clock.monotonicMs();
     await runSurvey(world, deps);
-    return world.clock.steadyMs() - startedMs;
+    return world.clock.monotonicMs() - startedMs;
   };
   test('does not wait for guards that have reported since the first survey', async () => {
     const world = makeHealthyWorld();
@@ -87,7 +87,7 @@ describe('the second survey of a process', () => {
   test('polls four times when two nodes sign', async () => {
     const world = makeHealthyWorld();
     expect(
-      await twice(world, 48_000, () => world.reports.set(birch, reportOf({ node: birch }))),
+      await twice(world, 48_000, () => world.reports.set(birch, makeReport({ node: birch }))),
     ).toBe(36_000);
     expect(getMetric(world, 'TwoSigners')).toBe(1);
   });
@@ -102,14 +102,14 @@ test('an empty fleet is surveyed too', async () => {
     sentence: 'Looked at 0 of 0 validators.',
   });
   expect(getMetric(world, 'SurveyDone')).toBe(1);
-  expect(world.clock.steadyMs()).toBe(0);
+  expect(world.clock.monotonicMs()).toBe(0);
 });
 
 describe('findings for operators', () => {
   test('guards that are silent, unarmed, and a standby that is not ready', async () => {
     const world = makeHealthyWorld();
     world.silent = new Set([birch]);
-    world.reports.set(amber, reportOf({ armedTerm: t(3) }));
+    world.reports.set(amber, makeReport({ armedTerm: t(3) }));
     expect((await runSurvey(world)).sentence).toBe(
       `Looked at 1 of 1 validators. Guards silent: hub-1 (${birch}). Guard not armed: hub-1. No standby ready: hub-1.`,
     );
@@ -117,11 +117,11 @@ describe('findings for operators', () => {
       ['GuardsSilent', 'GuardsUnarmed', 'StandbysNotReady'].map((name) => getMetric(world, name)),
     ).toEqual([1, 1, 1]);
     // It polled for the full time.
-    expect(world.clock.steadyMs()).toBe(36_000);
+    expect(world.clock.monotonicMs()).toBe(36_000);
   });
   test('two nodes that sign', async () => {
     const world = makeHealthyWorld();
-    world.reports.set(birch, reportOf({ node: birch }));
+    world.reports.set(birch, makeReport({ node: birch }));
     expect((await runSurvey(world)).sentence).toContain(
       `Two signers suspected: hub-1 (${amber}, ${birch}).`,
     );
@@ -129,11 +129,11 @@ describe('findings for operators', () => {
   });
   test('a handover during polling is not two signers', async () => {
     const world = makeHealthyWorld();
-    world.reports.set(birch, reportOf({ node: birch }));
+    world.reports.set(birch, makeReport({ node: birch }));
     const work = runSurvey(world);
     await world.clock
       .sleep(durationMs(7_000))
-      .then(() => world.reports.set(amber, reportOf({ signing: false })));
+      .then(() => world.reports.set(amber, makeReport({ signing: false })));
     await work;
     expect(getMetric(world, 'TwoSigners')).toBe(0);
   });
@@ -164,7 +164,7 @@ describe('findings for operators', () => {
     const nowMs = world.clock.epochMs();
     world.approvals.set(
       'a',
-      recordOf({ createdAtMs: nowMs - 55_000, expiresAtMs: nowMs + 600_000 }),
+      makeApproval({ createdAtMs: nowMs - 55_000, expiresAtMs: nowMs + 600_000 }),
     );
     expect((await runSurvey(world)).sentence).toContain('Waiting for a person: hub-1 (67 s).');
     expect(getMetric(world, 'ApprovalWaitingSeconds')).toBe(67);
@@ -270,7 +270,7 @@ test('for a paused validator, only two signers are reported', async () => {
   ]);
   const both = makeHealthyWorld();
   both.paused = world.paused;
-  both.reports.set(birch, reportOf({ node: birch }));
+  both.reports.set(birch, makeReport({ node: birch }));
   await runSurvey(both);
   expect([getMetric(both, 'TwoSigners'), getMetric(both, 'FleetPaused')]).toEqual([1, 1]);
 });

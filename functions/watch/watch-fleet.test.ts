@@ -3,7 +3,7 @@ import type { Chains } from '../../chains/index.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf } from '../../test/support/core.ts';
+import { makeConfig } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
 import { FleetWatcher } from './watch-fleet.ts';
@@ -20,7 +20,7 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
   const probeCounts = new Map<string, number>();
   deps.records.readFleet = async () => fleet;
   deps.records.readConfig = async (id) => {
-    const config = { ...configOf(), id };
+    const config = { ...makeConfig(), id };
     return { config, hash: hashJson(config) };
   };
   const probe = deps.chains.probe.bind(deps.chains);
@@ -38,7 +38,7 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
 test('a slow validator is probed less often and delays no other', async () => {
   const { world, deps, looked: probeCounts } = slowWorld(new Set(['v-3', 'v-7']), 12_000);
   const { rounds } = await world.clock.run(
-    watch({}, deps, never, () => 72_000 - world.clock.steadyMs()),
+    watch({}, deps, never, () => 72_000 - world.clock.monotonicMs()),
   );
   expect(rounds).toBe(13);
   // Two vantages each.
@@ -50,7 +50,7 @@ test('a slow validator is probed less often and delays no other', async () => {
 
 test('a validator whose probe hangs is unobservable, and all others are probed every round', async () => {
   const { world, deps } = slowWorld(new Set(['v-3']), 9_000_000);
-  await world.clock.run(watch({}, deps, never, () => 62_000 - world.clock.steadyMs()));
+  await world.clock.run(watch({}, deps, never, () => 62_000 - world.clock.monotonicMs()));
   expect(world.measured.figures.filter((one) => one === 'FleetHealthy 29').length).toBe(11);
   expect(world.measured.figures.filter((one) => one === 'FleetUnobservable 1').length).toBe(11);
 });
@@ -66,7 +66,7 @@ test('a probe that finishes after the watcher has ended has no effect', async ()
   await world.clock.run(watching.round(fleet.slice(3, 4), roundMs));
   const over = watching.stop();
   await world.clock.run(over);
-  expect(world.clock.steadyMs()).toBe(60_000);
+  expect(world.clock.monotonicMs()).toBe(60_000);
   expect([...world.watched.keys()]).toEqual([]);
   expect(watching.getStates()).toMatchObject([{ probeFailed: true }]);
 });
@@ -74,7 +74,7 @@ test('a probe that finishes after the watcher has ended has no effect', async ()
 test('when many fail together, at most ten fast probes run at a time', async () => {
   const { world, deps, looked: probeCounts } = slowWorld(new Set(), 0);
   world.observe = () => 'failing';
-  await world.clock.run(watch({}, deps, never, () => 14_000 - world.clock.steadyMs()));
+  await world.clock.run(watch({}, deps, never, () => 14_000 - world.clock.monotonicMs()));
   expect([...probeCounts.values()].filter((probes) => probes > 2)).toHaveLength(10);
 });
 
@@ -94,7 +94,7 @@ const failing = async (failedStarts = 0) => {
     return start(of, signal);
   };
   const { started } = await world.clock.run(
-    watch({}, deps, never, () => 60_000 - world.clock.steadyMs()),
+    watch({}, deps, never, () => 60_000 - world.clock.monotonicMs()),
   );
   return { asked: requests, started };
 };
@@ -119,7 +119,7 @@ test('a steady state is written only until its samples stop changing', async () 
     return writeWatch(...of);
   };
   const { rounds } = await world.clock.run(
-    watch({}, deps, never, () => 120_000 - world.clock.steadyMs()),
+    watch({}, deps, never, () => 120_000 - world.clock.monotonicMs()),
   );
   expect(rounds).toBe(22);
   expect(writes).toBe(6);

@@ -8,7 +8,7 @@ import { getActivePause } from '../../core/failover/pause.ts';
 import { alertMs } from '../../core/guard/pace.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import {
@@ -57,7 +57,7 @@ export interface WatchState extends ProbeHistory {
    * When its guards were last sent a wake-up signal, on this watcher's monotonic clock. Null while
    * healthy.
    */
-  readonly wokenMs: SteadyMs | null;
+  readonly wokenMs: MonotonicMs | null;
   /** The holder's last report while the chain is halted. Null while the chain advances. */
   readonly holder: HolderStatus | null;
   /** The serialized record that is in the table, or null if there is none. */
@@ -65,7 +65,7 @@ export interface WatchState extends ProbeHistory {
   /** The outage shown to operators for this streak. Null while healthy. */
   readonly outage: TrackedOutage | null;
   /** The configuration and when it was read, on this watcher's monotonic clock. */
-  readonly cachedConfig: { readonly config: ValidatorConfig; readonly atMs: SteadyMs } | null;
+  readonly cachedConfig: { readonly config: ValidatorConfig; readonly atMs: MonotonicMs } | null;
 }
 
 export const initialWatchState: WatchState = {
@@ -100,7 +100,7 @@ const loadConfig = async (
   before: WatchState,
   signal: AbortSignal,
 ) => {
-  const nowMs = clock.steadyMs();
+  const nowMs = clock.monotonicMs();
   const { cachedConfig, state } = before;
   if (
     cachedConfig !== null &&
@@ -261,8 +261,8 @@ const wakeGuardsIfDue = async (
     changed,
   }: { readonly validator: ValidatorId; readonly before: WatchState; readonly changed: boolean },
   signal: AbortSignal,
-): Promise<SteadyMs> => {
-  const nowMs = clock.steadyMs();
+): Promise<MonotonicMs> => {
+  const nowMs = clock.monotonicMs();
   if (!changed && before.wokenMs !== null && elapsedMs(before.wokenMs, nowMs) < wakeIntervalMs) {
     return before.wokenMs;
   }
@@ -284,7 +284,7 @@ const probeAndEvaluate = async (
   );
   // If another watcher has taken over meanwhile, the result is no longer ours to report.
   signal.throwIfAborted();
-  deps.measure.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.steadyMs()));
+  deps.measure.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.monotonicMs()));
   return { ...history, verdict: computeVerdict(history.samples, rule, before.state) };
 };
 

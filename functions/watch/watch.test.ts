@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
-import { birch, configOf, fencing, robin, run, t, v } from '../../test/support/core.ts';
+import { birch, makeConfig, fencing, robin, run, t, v } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics, type FakeMetrics } from '../../test/support/fake-metrics.ts';
 import * as contract from '../contract.ts';
@@ -18,14 +18,14 @@ describe('watch', () => {
   test('three bad rounds of four start one execution, and only one, for the episode', async () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
-    const startMs = world.clock.steadyMs();
-    const left = (): number => 60_000 - (world.clock.steadyMs() - startMs);
+    const startMs = world.clock.monotonicMs();
+    const left = (): number => 60_000 - (world.clock.monotonicMs() - startMs);
     const result = await world.clock.run(runWatch(world, left));
     expect(result.started.length).toBe(1);
     expect(world.started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
     expect(result.rounds).toBe(10);
     const again = await world.clock.run(
-      runWatch(world, () => 60_000 - (world.clock.steadyMs() - 50_000)),
+      runWatch(world, () => 60_000 - (world.clock.monotonicMs() - 50_000)),
     );
     expect(again.started).toEqual([]);
     expect(world.started.length).toBe(1);
@@ -40,7 +40,7 @@ describe('watch', () => {
     });
     vi.spyOn(deps.records, 'readConfig').mockRejectedValueOnce(error);
     const { rounds } = await world.clock.run(
-      watch({}, deps, never, () => 30_000 - world.clock.steadyMs()),
+      watch({}, deps, never, () => 30_000 - world.clock.monotonicMs()),
     );
     expect(rounds).toBeGreaterThan(0);
     expect(warn).toHaveBeenCalledExactlyOnceWith('Could not read the configuration of hub-1.', {
@@ -56,14 +56,14 @@ describe('watch', () => {
     const keep = deps.records.keepWatcher.bind(deps.records);
     deps.records.keepWatcher = async (vantage, owner) => {
       const kept = await keep(vantage, owner);
-      if (kept) owners.push(`${world.clock.steadyMs()}/${owner.owner}`);
+      if (kept) owners.push(`${world.clock.monotonicMs()}/${owner.owner}`);
       return kept;
     };
     const both = async (): Promise<void> => {
-      const first = watch({}, deps, never, () => 120_000 - world.clock.steadyMs());
-      await world.clock.sleep(configOf().timing.leaseMs);
-      await world.clock.sleep(configOf().timing.leaseMs);
-      const second = watch({}, deps, never, () => 60_000 - world.clock.steadyMs());
+      const first = watch({}, deps, never, () => 120_000 - world.clock.monotonicMs());
+      await world.clock.sleep(makeConfig().timing.leaseMs);
+      await world.clock.sleep(makeConfig().timing.leaseMs);
+      const second = watch({}, deps, never, () => 60_000 - world.clock.monotonicMs());
       expect(await first).toMatchObject({
         sentence: expect.stringContaining('the next watcher took over') as string,
       });
@@ -91,7 +91,7 @@ describe('watch', () => {
       'policy watch starts nothing and pages',
       (world) => {
         world.observe = () => 'failing';
-        world.config = configOf((one) => {
+        world.config = makeConfig((one) => {
           one['policy'] = { mode: 'watch' };
         });
       },
@@ -131,16 +131,16 @@ describe('watch', () => {
   ])('%s', async (_, change, pages) => {
     const world = new FakeWorld();
     change(world);
-    const result = await world.clock.run(runWatch(world, () => 60_000 - world.clock.steadyMs()));
+    const result = await world.clock.run(runWatch(world, () => 60_000 - world.clock.monotonicMs()));
     expect(result.started).toEqual([]);
     expect(world.notices.length).toBe(pages);
   });
   test('the guards are woken at the first bad round, at the verdict and every 15 s after, but never while healthy', async () => {
     const world = new FakeWorld();
-    await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 22_000 - world.clock.monotonicMs()));
     expect(world.wakeUps).toEqual([]);
     world.observe = () => 'failing';
-    await world.clock.run(runWatch(world, () => 80_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 80_000 - world.clock.monotonicMs()));
     // The fast probe sends one more wake-up signal.
     expect(world.wakeUps).toEqual(Array(6).fill('hub-1'));
   });
@@ -157,24 +157,24 @@ describe('watch', () => {
     const deps = world.deps();
     const read = vi.spyOn(deps.records, 'readConfig');
     const { rounds } = await world.clock.run(
-      watch({}, deps, never, () => 92_000 - world.clock.steadyMs()),
+      watch({}, deps, never, () => 92_000 - world.clock.monotonicMs()),
     );
     expect(rounds).toBe(17);
     expect(read).toHaveBeenCalledTimes(reads);
   });
   test('a change to mode watch takes effect before the verdict', async () => {
     const world = new FakeWorld();
-    world.observe = () => (world.clock.steadyMs() < 20_000 ? 'signing' : 'failing');
+    world.observe = () => (world.clock.monotonicMs() < 20_000 ? 'signing' : 'failing');
     const deps = world.deps();
     const read = deps.records.readConfig.bind(deps.records);
     deps.records.readConfig = (validator, signal) => {
-      if (world.clock.steadyMs() >= 20_000) {
-        world.config = configOf((one) => (one['policy'] = { mode: 'watch' }));
+      if (world.clock.monotonicMs() >= 20_000) {
+        world.config = makeConfig((one) => (one['policy'] = { mode: 'watch' }));
       }
       return read(validator, signal);
     };
     const { started } = await world.clock.run(
-      watch({}, deps, never, () => 60_000 - world.clock.steadyMs()),
+      watch({}, deps, never, () => 60_000 - world.clock.monotonicMs()),
     );
     expect(started).toEqual([]);
     expect(world.notices).toHaveLength(1);
@@ -182,11 +182,11 @@ describe('watch', () => {
   test('an unhealthy streak is passed to the next watcher, and deleted when it ends', async () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
-    await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 22_000 - world.clock.monotonicMs()));
     const episode = world.watched.get('hub-1')?.episode;
     expect(episode).toMatch(/^[a-f0-9]{8}$/);
     world.observe = () => 'signing';
-    await world.clock.run(runWatch(world, () => 90_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 90_000 - world.clock.monotonicMs()));
     expect(world.watched.size).toBe(0);
   });
 });
@@ -195,7 +195,7 @@ describe('the metrics of a round', () => {
   const collectMetrics = async (change: (world: FakeWorld) => void): Promise<string[]> => {
     const world = new FakeWorld();
     change(world);
-    await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.steadyMs()));
+    await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.monotonicMs()));
     return [...new Set(world.measured.figures.filter((one) => /^Fleet.* 1$/.test(one)))];
   };
   test('a validator is counted by its verdict', async () => {
@@ -208,7 +208,7 @@ describe('the metrics of a round', () => {
     const world = new FakeWorld();
     const deps = world.deps();
     deps.records.readConfig = () => Promise.reject(new Error('broken'));
-    await world.clock.run(watch({}, deps, never, () => 12_000 - world.clock.steadyMs()));
+    await world.clock.run(watch({}, deps, never, () => 12_000 - world.clock.monotonicMs()));
     expect(world.measured.figures).toEqual(
       expect.arrayContaining(['FleetHealthy 0', 'FleetUnobservable 1']),
     );
@@ -223,14 +223,16 @@ describe('the metrics of a round', () => {
   });
   test("each probe's duration is measured", async () => {
     const world = new FakeWorld();
-    await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.steadyMs()));
+    await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.monotonicMs()));
     expect(world.measured.figures.slice(0, 2)).toEqual(['ProbeMs 0', 'WatchRounds 1']);
   });
 });
 
 describe('a vantage', () => {
   const watchFrom = (world: FakeWorld, vantage: string) =>
-    world.clock.run(watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.steadyMs()));
+    world.clock.run(
+      watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.monotonicMs()),
+    );
   test('that sees the same streak as home starts the same execution', async () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
@@ -340,7 +342,7 @@ test.each([
         { canaries },
         { ...deps, measure: { ...deps.measure, add: added } },
         never,
-        () => 60_000 - world.clock.steadyMs(),
+        () => 60_000 - world.clock.monotonicMs(),
       ),
     );
     expect(world.started).toHaveLength(started);

@@ -25,7 +25,7 @@ const readConfigs = async (
   fleet: readonly ValidatorId[],
   signal: AbortSignal,
 ): Promise<CachedConfigs> => {
-  const atMs = clock.steadyMs();
+  const atMs = clock.monotonicMs();
   const configs = await Promise.all(
     fleet.map((id) =>
       records.readConfig(id, signal).catch((error: unknown) => {
@@ -108,9 +108,9 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
   });
   try {
     for (; rounds < maxRounds && remainingMs() > 2 * everyMs; rounds += 1) {
-      const roundMs = clock.steadyMs();
+      const roundMs = clock.monotonicMs();
       const leftMs = (): DurationMs =>
-        durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.steadyMs())));
+        durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.monotonicMs())));
       if (!(await stillOwnsShard())) {
         return toResult('the next watcher took over');
       }

@@ -9,7 +9,7 @@ import {
 } from '../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { createHoldState, type HoldState } from '../../core/safety/right-to-sign.ts';
-import { durationMs, steadyMs } from '../../core/safety/time.ts';
+import { durationMs, monotonicMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -19,7 +19,7 @@ import {
   birch,
   cedar,
   makePromiseRequest,
-  reportOf,
+  makeReport,
   t,
   v,
 } from '../../test/support/core.ts';
@@ -49,8 +49,8 @@ const [amberKey, birchKey, strangerKey] = [
 const idle = (): ResponderState => ({
   validator: v,
   hold: createHoldState(birch, { relinquished: 0, highestTermSeen: 1 }),
-  promises: { untilMs: steadyMs(0) },
-  writer: { mode: 'writer', ackedMs: steadyMs(0) },
+  promises: { untilMs: monotonicMs(0) },
+  writer: { mode: 'writer', ackedMs: monotonicMs(0) },
   idle: true,
   peers: [amber],
 });
@@ -64,7 +64,7 @@ const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PromiseR
     timeoutMs: durationMs(timeoutMs),
     respond: (one) => {
       requests.push(one);
-      return respondToRequest(idle(), one, steadyMs(1_000)).answer;
+      return respondToRequest(idle(), one, monotonicMs(1_000)).answer;
     },
   });
   return { port: await server.listen({ host: '127.0.0.1', port: 0 }, signal()), asked: requests };
@@ -274,12 +274,12 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
   const logs: string[] = [];
   const run = signal();
   const promised = all.map(({ node, key, address }, index) => {
-    const now = systemClock.steadyMs();
-    const lastReport: NodeReport = reportOf({ node, asks: of.asks ?? [birch] });
+    const now = systemClock.monotonicMs();
+    const lastReport: NodeReport = makeReport({ node, asks: of.asks ?? [birch] });
     const state: { promises: Promises } = { promises: { untilMs: now } };
     const held: HoldState = {
       ...createHoldState(node, { relinquished: 0, highestTermSeen: 1 }),
-      ...(index === 0 ? { term: t(1), deadlineMs: steadyMs(now + 9_000) } : {}),
+      ...(index === 0 ? { term: t(1), deadlineMs: monotonicMs(now + 9_000) } : {}),
     };
     const nodes = all
       .filter((one) => one.node !== node)
@@ -327,7 +327,9 @@ describe('two guards', () => {
     const { rounds, promised } = await pair();
     expect(rounds.length).toBeGreaterThan(1);
     expect(rounds.length).toBeLessThan(6);
-    expect((promised[1]?.promises.untilMs ?? 0) - systemClock.steadyMs()).toBeGreaterThan(13_000);
+    expect((promised[1]?.promises.untilMs ?? 0) - systemClock.monotonicMs()).toBeGreaterThan(
+      13_000,
+    );
   });
   test('a guard that is not idle promises nothing', async () => {
     const { rounds, logs } = await pair({ birchIdle: false });

@@ -80,7 +80,7 @@ export class Peers {
     await server.listen(parseAddress(config.peers.listen), signal);
     let lastRoundMs = null;
     while (!signal.aborted) {
-      const now = clock.steadyMs();
+      const now = clock.monotonicMs();
       const due = lastRoundMs === null || elapsedMs(lastRoundMs, now) >= config.timing.pollMs;
       if (due && view.readFailed() && maySign(view.hold(), now)) {
         lastRoundMs = now;
@@ -104,7 +104,11 @@ export class Peers {
       idle: view.idle(),
       peers: this.peerIds,
     };
-    const { answer: response, promises } = respondToRequest(responder, request, clock.steadyMs());
+    const { answer: response, promises } = respondToRequest(
+      responder,
+      request,
+      clock.monotonicMs(),
+    );
     if (promises !== null) reporter.recordPromises(promises);
     return response;
   }
@@ -120,7 +124,7 @@ export class Peers {
     const { term } = view.hold();
     const peerIds = reporter.lastReport?.armedTerm === term ? reporter.lastReport?.asks : undefined;
     if (term === null || peerIds === undefined) return;
-    const sentMs = clock.steadyMs();
+    const sentMs = clock.monotonicMs();
     const { promiseMs } = timing;
     const nonce = (): string => randomHex(32);
     const requests = peerIds.map((peerId): PromiseRequest => ({

@@ -55,7 +55,7 @@ const execute = async (
       Promise.resolve({ ok: true, result: {} }),
   });
   const result = await clock.run(run.run());
-  return { result, tookMs: clock.steadyMs(), events, calls };
+  return { result, tookMs: clock.monotonicMs(), events, calls };
 };
 const fail = async (): Promise<TaskReply> => ({ ok: false, error: 'Bad', cause: 'because' });
 const silence = (): Promise<TaskReply> => new Promise(() => undefined);

@@ -198,9 +198,9 @@ const throttleOf = (
   clock: Clock,
 ): (() => boolean) => {
   let tokens = burst;
-  let lastMs = clock.steadyMs();
+  let lastMs = clock.monotonicMs();
   return () => {
-    const nowMs = clock.steadyMs();
+    const nowMs = clock.monotonicMs();
     tokens = Math.min(burst, tokens + (elapsedMs(lastMs, nowMs) * perSecond) / 1_000);
     lastMs = nowMs;
     if (tokens < 1) return false;

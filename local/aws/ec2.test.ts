@@ -61,7 +61,12 @@ const ask = { validator: v, node: amber, term: t(2), power: { kind: 'ec2' } } as
 const fence = async (power: Power) => {
   const by = ec2Switch(power, systemClock);
   const ordered = await by.off(ask, signal).catch(() => false);
-  return provePoweredOff(fencing(), { ask, ordered, said: await by.state(ask, signal), atMs: 5 });
+  return provePoweredOff(fencing(), {
+    request: ask,
+    ordered,
+    reading: await by.state(ask, signal),
+    atMs: 5,
+  });
 };
 
 describe('an order', () => {

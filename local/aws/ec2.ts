@@ -1,4 +1,4 @@
-import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { type MachineRecord, type Machines, recordOf } from '../machines.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
 
@@ -154,7 +154,10 @@ class LocalEc2 implements Instances {
   readonly #stopping = new Set<string>();
   readonly #ordered = new Set<string>();
   /** Each change of a state, when it was first met. */
-  readonly #seen = new Map<string, { readonly atMs: SteadyMs; readonly state: InstanceState }[]>();
+  readonly #seen = new Map<
+    string,
+    { readonly atMs: MonotonicMs; readonly state: InstanceState }[]
+  >();
 
   constructor(options: Ec2Options) {
     this.#options = options;
@@ -173,14 +176,14 @@ class LocalEc2 implements Instances {
     const state = this.#stopping.has(id) ? 'stopping' : (machine?.state() ?? 'terminated');
     const seen = this.#seen.get(id) ?? [];
     this.#seen.set(id, seen);
-    if (seen.at(-1)?.state !== state) seen.push({ atMs: this.#options.clock.steadyMs(), state });
+    if (seen.at(-1)?.state !== state) seen.push({ atMs: this.#options.clock.monotonicMs(), state });
     return state;
   }
 
   /** As it was a while ago; of an instance that was not known then, its first state. */
   #viewOf(id: string): InstanceState {
     const now = this.#stateOf(id);
-    const untilMs = this.#options.clock.steadyMs() - (this.#options.lagMs ?? 0);
+    const untilMs = this.#options.clock.monotonicMs() - (this.#options.lagMs ?? 0);
     const seen = this.#seen.get(id) ?? [];
     return (seen.findLast(({ atMs }) => atMs <= untilMs) ?? seen[0])?.state ?? now;
   }

@@ -21,7 +21,7 @@ interface Grant {
 }
 
 export interface LocalKmsOptions {
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly keyId: string;
   /** Who may call what by the key policy; everybody else needs a grant. */
   readonly policy: Readonly<Record<string, readonly string[]>>;
@@ -122,7 +122,7 @@ export class LocalKms implements Service {
     context: EncryptionContext,
     tokens: readonly unknown[],
   ): boolean {
-    const nowMs = this.#options.clock.steadyMs();
+    const nowMs = this.#options.clock.monotonicMs();
     return this.#grants.some(
       (grant) =>
         grant.grantee === caller.arn &&
@@ -204,7 +204,7 @@ export class LocalKms implements Service {
       ...wanted,
       id: this.#random(32).toString('hex'),
       token: `grant-token-${this.#random(48).toString('base64')}`,
-      createdMs: this.#options.clock.steadyMs(),
+      createdMs: this.#options.clock.monotonicMs(),
     };
     if (!same) this.#grants.push(made);
     return { GrantId: made.id, GrantToken: made.token };

@@ -34,7 +34,7 @@ const machineOf = (
   powerOff: async () => undefined,
   state: () => 'running',
   run: async () => {
-    ran.push(clock.steadyMs());
+    ran.push(clock.monotonicMs());
     return of.answer ?? { exitCode: 0, stdout: 'done', stderr: '' };
   },
   ...of,
@@ -61,7 +61,7 @@ const told = async (
     };
     const seen: unknown[] = [];
     for (const ms of afterMs) {
-      await clock.sleep((ms - clock.steadyMs()) as never);
+      await clock.sleep((ms - clock.monotonicMs()) as never);
       const found = (await ssm.handle(
         'GetCommandInvocation',
         { CommandId: sent.Command.CommandId, InstanceId: 'i-1' },

@@ -118,7 +118,7 @@ export class LocalSsm implements Service {
 
   constructor(options: LocalSsmOptions) {
     this.#options = options;
-    this.#commands = new CommandLog(() => options.clock.steadyMs(), options.visibleAfterMs);
+    this.#commands = new CommandLog(() => options.clock.monotonicMs(), options.visibleAfterMs);
   }
 
   async #run(
@@ -139,7 +139,7 @@ export class LocalSsm implements Service {
     // The service waits for the time to deliver and the time to run.
     while (!machine.reachable()) {
       if (signal?.aborted) return;
-      if (clock.steadyMs() - command.sentMs > limits.deliveryMs + limits.runMs) {
+      if (clock.monotonicMs() - command.sentMs > limits.deliveryMs + limits.runMs) {
         this.#commands.end(command, 'DeliveryTimedOut');
         return;
       }

@@ -1,7 +1,7 @@
 import { SNSClient } from '@aws-sdk/client-sns';
 import { afterAll, describe, expect, test } from 'vitest';
 import { Notify } from '../../adapters/aws/notify.ts';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { deploymentOf, type Deployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
@@ -36,7 +36,7 @@ const deliveriesTo = (subscriptions: readonly Subscription[], results: InvokeRes
   const [got, slept]: [unknown[], number[]] = [[], []];
   const clock: Clock = {
     epochMs: () => epochMs(Date.UTC(2026, 10, 28, 4, 0, 0)),
-    steadyMs: () => steadyMs(0),
+    monotonicMs: () => monotonicMs(0),
     sleep: async (length) => {
       slept.push(length);
     },

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { blocks, complaintsOf, view, type Block } from './blocks.ts';
 import { app, type Message, type View, type Workspace } from './workspace.ts';
 
@@ -262,7 +262,7 @@ const objectIn = (text: string): Record<string, unknown> | undefined => {
 export class WebApi {
   readonly #workspace: Workspace;
   readonly #token: string;
-  readonly #buckets = new Map<string, { tokens: number; atMs: SteadyMs }>();
+  readonly #buckets = new Map<string, { tokens: number; atMs: MonotonicMs }>();
 
   constructor(workspace: Workspace, botToken: string) {
     this.#workspace = workspace;
@@ -274,7 +274,7 @@ export class WebApi {
     name: string,
     { perMinute, burst }: { readonly perMinute: number; readonly burst: number },
   ): number {
-    const nowMs = this.#workspace.options.clock.steadyMs();
+    const nowMs = this.#workspace.options.clock.monotonicMs();
     const before = this.#buckets.get(name) ?? { tokens: burst, atMs: nowMs };
     const tokens = Math.min(
       burst,

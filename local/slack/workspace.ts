@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { Block, ViewSent } from './blocks.ts';
 
@@ -55,14 +55,14 @@ export interface WorkspaceOptions {
 
 interface Trigger {
   readonly user: string;
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
   used: boolean;
 }
 /** Where an app may answer to a press, a few times, for half an hour. */
 export interface Hook {
   readonly user: string;
   readonly ts: string | undefined;
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
   left: number;
 }
 
@@ -163,7 +163,7 @@ export class Workspace {
     user: string,
     id = `${Math.floor(this.options.clock.epochMs())}.${this.#triggers.size + 1}.${randomHex(16)}`,
   ): string {
-    this.#triggers.set(id, { user, atMs: this.options.clock.steadyMs(), used: false });
+    this.#triggers.set(id, { user, atMs: this.options.clock.monotonicMs(), used: false });
     keepFew(this.#triggers);
     return id;
   }
@@ -177,7 +177,7 @@ export class Workspace {
     const found = this.#triggers.get(trigger);
     if (!found) return { error: 'invalid' };
     if (found.used) return { error: 'exchanged_trigger_id' };
-    if (elapsedMs(found.atMs, this.options.clock.steadyMs()) > triggerMs) {
+    if (elapsedMs(found.atMs, this.options.clock.monotonicMs()) > triggerMs) {
       return { error: 'expired_trigger_id' };
     }
     found.used = true;
@@ -190,7 +190,7 @@ export class Workspace {
     ts: string | undefined,
     path = `/actions/${this.options.team}/${this.#hooks.size + 1}/${randomHex(12)}`,
   ): string {
-    this.#hooks.set(path, { user, ts, atMs: this.options.clock.steadyMs(), left: hookUses });
+    this.#hooks.set(path, { user, ts, atMs: this.options.clock.monotonicMs(), left: hookUses });
     keepFew(this.#hooks);
     return path;
   }
@@ -201,7 +201,7 @@ export class Workspace {
     if (
       !found ||
       found.left === 0 ||
-      elapsedMs(found.atMs, this.options.clock.steadyMs()) > hookMs
+      elapsedMs(found.atMs, this.options.clock.monotonicMs()) > hookMs
     ) {
       return undefined;
     }

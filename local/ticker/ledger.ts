@@ -1,7 +1,7 @@
 import { verify } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
-import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
+import { durationMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import { closeServer, listen } from '../loopback.ts';
 
@@ -25,7 +25,7 @@ export interface Equivocation {
 export interface LandedDuty {
   readonly height: number;
   readonly node: string;
-  readonly atMs: SteadyMs;
+  readonly atMs: MonotonicMs;
 }
 
 /** What is signed: the node's own name makes two signers of one height visible as two messages. */
@@ -109,7 +109,7 @@ export class Ledger {
     }
     if (!before) {
       this.#signed.set(id, given);
-      this.landed.push({ height: given.height, node: given.node, atMs: this.#clock.steadyMs() });
+      this.landed.push({ height: given.height, node: given.node, atMs: this.#clock.monotonicMs() });
     }
     return 200;
   }

@@ -107,7 +107,7 @@ const readers: Readonly<Record<string, Read>> = {
   'watch outage': ([validator, , vantage]) => records().journal.readOutage(v(validator), vantage),
   'watch silent': ([validator, , vantage]) => records().journal.readSilence(v(validator), vantage),
   bell: () => records().journal.readWakeUp(),
-  looks: async ([id]) => ({ looks: await new Approvals(table).looks(id) }),
+  looks: async ([id]) => ({ looks: await new Approvals(table).readBaselines(id) }),
   survey: async (_, { notes }) => {
     const validators = (notes as { validator: string }[]).map(({ validator }) => v(validator));
     const read = await records().journal.readSurvey(validators);

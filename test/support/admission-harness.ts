@@ -5,7 +5,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import { baton, client, file, hub, records, set, statement, printedJson } from './cli-harness.ts';
-import { hubKey, reportOf, yaml } from './core.ts';
+import { hubKey, makeReport, yaml } from './core.ts';
 
 /** Commands and fakes that the tests of the admission check share. */
 
@@ -78,7 +78,7 @@ export const runGuard = async (
     const signing = lease.phase === 'HELD' || lease.phase === 'RELEASED';
     const last = await records().readReport(validator, lease.holder);
     await records().writeReport(
-      reportOf({
+      makeReport({
         validator,
         node: lease.holder,
         sequence: (last?.sequence ?? 0) + 1,

@@ -3,7 +3,7 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { announce as contract } from '../../functions/contract.ts';
 import { createHandler } from '../../functions/middleware/handler.ts';
 import { announce } from '../../functions/operators/announce.ts';
-import { recordOf, run } from './core.ts';
+import { makeApproval, run } from './core.ts';
 import { toFactories, FakeWorld } from './deps.ts';
 import { blocks as asSlackTakesThem } from './slack.ts';
 
@@ -21,7 +21,7 @@ export const makeThread = (approval = id, closed = false) => ({
 export const makeWaitingWorld = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
   const world = new FakeWorld();
   world.slack.up = true;
-  world.approvals.set(id, recordOf({ execution, expiresAtMs: nowMs + 900_000, ...of }));
+  world.approvals.set(id, makeApproval({ execution, expiresAtMs: nowMs + 900_000, ...of }));
   world.slack.threads.set(execution, makeThread());
   return world;
 };

@@ -33,7 +33,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { createDecisionClient } from './decision-client.ts';
-import { amber, reportOf, robin, yaml, configOf } from './core.ts';
+import { amber, makeReport, robin, yaml, makeConfig } from './core.ts';
 import { createHealthyStack } from './healthy-stack.ts';
 import { noMetrics } from './fake-metrics.ts';
 import { ParameterStore } from './parameter-store.ts';
@@ -287,7 +287,7 @@ export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<str
   const path = file('validators.yaml', stringify(yaml(change)));
   // Most tests use public keys without a known secret. test/integration/cli/seal.test.ts seals real
   // keys.
-  const config = configOf(change);
+  const config = makeConfig(change);
   const publicKey = getChain(config).getPublicKey(config.chain) ?? undefined;
   await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5', publicKey });
   expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
@@ -302,7 +302,7 @@ export const alive = (nodes: readonly (typeof amber)[]): void => {
       sequence += 1;
       for (const node of nodes) {
         await records().writeReport(
-          reportOf({ validator: hub, node, sequence, signing: node === amber }),
+          makeReport({ validator: hub, node, sequence, signing: node === amber }),
         );
       }
     },

@@ -7,12 +7,12 @@ import {
   alex,
   amber,
   birch,
-  configOf,
+  makeConfig,
   fencing,
   makeLease,
   proof,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   robin,
   run,
   t,
@@ -67,12 +67,12 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
   const { validator = 'hub-1', reports, silent = [], ...rest } = change;
   const id = validator as ValidatorId;
   const both = reports ?? {
-    [amber]: reportOf(),
-    [birch]: reportOf({ node: birch, signing: false, armed: false }),
+    [amber]: makeReport(),
+    [birch]: makeReport({ node: birch, signing: false, armed: false }),
   };
   return {
     validator: id,
-    config: configOf((one) => {
+    config: makeConfig((one) => {
       one['id'] = id;
     }),
     lease: makeLease({ validator: id, evidence: proof() }),
@@ -103,7 +103,7 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
 };
 
 const waiting = (purpose: 'approval' | 'attestation', validator: string) => {
-  const { token: _token, ...shown } = recordOf({
+  const { token: _token, ...shown } = makeApproval({
     purpose,
     validator: validator as ValidatorId,
     expiresAtMs: nowMs + 600_000,
@@ -184,7 +184,8 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
         unseen: false,
       },
     }),
-  never: (validator) => makeSnapshot({ validator, reports: { [amber]: reportOf() }, history: [] }),
+  never: (validator) =>
+    makeSnapshot({ validator, reports: { [amber]: makeReport() }, history: [] }),
 };
 
 /** A fleet whose first validators cover each unhealthy state. The rest are healthy. */

@@ -84,7 +84,7 @@ export const fencing = (of: Partial<Lease> = {}): Lease =>
     ...of,
   });
 
-export const reportOf = (of: Partial<ReportWithTable> = {}): ReportWithTable => ({
+export const makeReport = (of: Partial<ReportWithTable> = {}): ReportWithTable => ({
   validator: v,
   node: amber,
   sequence: 7,
@@ -134,7 +134,7 @@ export const yaml = (change: (one: Record<string, unknown>) => void = () => unde
   return { version: 1, validators: [one] };
 };
 
-export const configOf = (
+export const makeConfig = (
   change: (one: Record<string, unknown>) => void = () => undefined,
 ): ValidatorConfig => {
   const [config] = validatorsFile.parse(yaml(change)).validators;
@@ -146,7 +146,7 @@ export const robin = 'arn:aws:sts::123456789012:assumed-role/requester/robin';
 export const alex = 'arn:aws:sts::123456789012:assumed-role/approver/alex';
 export const sam = 'arn:aws:sts::123456789012:assumed-role/approver/sam';
 
-export const recordOf = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
+export const makeApproval = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
   id: 'a'.repeat(32),
   purpose: 'approval',
   validator: v,

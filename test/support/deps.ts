@@ -35,7 +35,7 @@ import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { createFakeApprovals } from './fake-approvals.ts';
-import { amber, birch, configOf, makeLease, reportOf, run, v } from './core.ts';
+import { amber, birch, makeConfig, makeLease, makeReport, run, v } from './core.ts';
 import { FakeJournal } from './fake-journal.ts';
 import { FakeLimits } from './fake-limits.ts';
 import { createFakeMetrics } from './fake-metrics.ts';
@@ -52,11 +52,11 @@ const watchKey = (validator: string, vantage: string): string =>
  */
 export class FakeWorld {
   readonly clock = new VirtualClock();
-  config: ValidatorConfig = configOf();
+  config: ValidatorConfig = makeConfig();
   lease: Lease | undefined = makeLease();
   reports = new Map<string, ReportWithTable>([
-    [amber, reportOf()],
-    [birch, reportOf({ node: birch, signing: false })],
+    [amber, makeReport()],
+    [birch, makeReport({ node: birch, signing: false })],
   ]);
   /**
    * Nodes whose guard is not running, so their reports do not advance. By default that is the
@@ -195,7 +195,7 @@ export class FakeWorld {
           ...report,
           sequence:
             report.sequence +
-            (this.silent.has(node) ? 0 : Math.floor(this.clock.steadyMs() / 1_000)),
+            (this.silent.has(node) ? 0 : Math.floor(this.clock.monotonicMs() / 1_000)),
         };
       },
       readPlaced: async (_, node) => {

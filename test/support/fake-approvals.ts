@@ -18,8 +18,8 @@ export const createFakeApprovals = (
     return [...records.values()].findLast(({ validator }) => validator === id);
   };
   const approvals: Partial<Approvals> = {
-    looks: async (id) => baselines.get(id),
-    keepLooks: async (id, compared) => {
+    readBaselines: async (id) => baselines.get(id),
+    saveBaselines: async (id, compared) => {
       baselines.set(id, compared);
     },
     read: async (id) => records.get(id),

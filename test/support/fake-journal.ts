@@ -19,7 +19,7 @@ export class FakeJournal {
     };
     const journal: Pick<Journal, keyof Journal> = {
       readAttempts: () => served(() => this.attempts),
-      noteAttempt: (_, one) =>
+      recordAttempt: (_, one) =>
         served(() => void (this.attempts = upsertAttempt(this.attempts, one))),
       readOutage: (id, vantage) => served(() => this.outages.get(`${id}#${vantage}`)),
       writeOutage: (id, vantage, record) =>

@@ -7,7 +7,7 @@ import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { putPendingApproval } from './fake-approvals.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli-harness.ts';
-import { alex, amber, birch, recordOf, robin, run } from './core.ts';
+import { alex, amber, birch, makeApproval, robin, run } from './core.ts';
 
 /** A successful switchover as the table and Step Functions record it, for the tests of bundles. */
 
@@ -181,7 +181,7 @@ export const seedIncident = async (of: Record<string, unknown> = {}): Promise<vo
     events: toWorkflowEvents(full),
     full,
   });
-  const record = recordOf({
+  const record = makeApproval({
     execution: name,
     planHash: hashJson(plan),
     state: 'pending',

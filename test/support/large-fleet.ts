@@ -1,10 +1,10 @@
 import type { Item } from '../../adapters/aws/batch.ts';
-import { keyOf, toItem } from '../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../adapters/aws/items.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { getNoteShard } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { makeOutage } from './console.ts';
-import { amber, birch, configOf, makeLease, recordOf, reportOf } from './core.ts';
+import { amber, birch, makeConfig, makeLease, makeApproval, makeReport } from './core.ts';
 
 /**
  * The table items of a fleet in which every validator has had an approval request, and the last
@@ -14,29 +14,29 @@ export const makeLargeFleet = (count: number, nowMs: number): Map<string, Item> 
   const items = new Map<string, Item>();
   const put = (pk: string, value: object): void => void items.set(pk, toItem({ ...value, pk }));
   const validators = Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
-  const common = configOf();
-  put(keyOf.fleet(), { validators });
-  put(keyOf.watcher('home'), { owner: 'w', generation: 1, round: 1, atMs: nowMs });
+  const common = makeConfig();
+  put(itemKeys.fleet(), { validators });
+  put(itemKeys.watcher('home'), { owner: 'w', generation: 1, round: 1, atMs: nowMs });
   for (const validator of validators) {
     const config = { ...common, id: validator };
     const id = hashJson(validator).slice(0, 32);
-    put(keyOf.config(validator), { config, hash: hashJson(config) });
-    put(keyOf.lease(validator), makeLease({ validator }));
-    put(keyOf.approvals(validator), { open: id });
-    put(keyOf.approval(id), recordOf({ id, validator, state: 'approved', expiresAtMs: 1 }));
-    put(keyOf.history(validator), { failovers: [{ execution: `${validator}.t1.e`, atMs: 1 }] });
+    put(itemKeys.config(validator), { config, hash: hashJson(config) });
+    put(itemKeys.lease(validator), makeLease({ validator }));
+    put(itemKeys.approvals(validator), { open: id });
+    put(itemKeys.approval(id), makeApproval({ id, validator, state: 'approved', expiresAtMs: 1 }));
+    put(itemKeys.history(validator), { failovers: [{ execution: `${validator}.t1.e`, atMs: 1 }] });
     for (const node of [amber, birch]) {
-      put(keyOf.node(validator, node), reportOf({ validator, node, signing: node === amber }));
+      put(itemKeys.node(validator, node), makeReport({ validator, node, signing: node === amber }));
     }
   }
   for (const validator of validators.slice(-12)) {
-    put(keyOf.watch(validator, 'home'), {
+    put(itemKeys.watch(validator, 'home'), {
       samples: [],
       state: 'failing',
       episode: 'e',
       paged: false,
     });
-    put(keyOf.outage(validator, 'home'), makeOutage({ sinceMs: nowMs - 120_000 }));
+    put(itemKeys.outage(validator, 'home'), makeOutage({ sinceMs: nowMs - 120_000 }));
   }
   const seen = { sequence: 0, seenMs: nowMs, afterMs: nowMs };
   const note = {
@@ -45,7 +45,7 @@ export const makeLargeFleet = (count: number, nowMs: number): Map<string, Item> 
     problems: {},
   };
   for (const [shard, members] of Map.groupBy(validators, getNoteShard)) {
-    put(keyOf.survey(shard), { notes: members.map((validator) => ({ validator, ...note })) });
+    put(itemKeys.survey(shard), { notes: members.map((validator) => ({ validator, ...note })) });
   }
   return items;
 };

@@ -40,7 +40,7 @@ export class PowerHook {
   ) => body;
   /** Overrides how the response is sent and signed. */
   send: (hookRequest: HookRequest) => Signed = () => ({});
-  readonly heard: HookRequest[] = [];
+  readonly received: HookRequest[] = [];
   readonly #seen = new Set<string>();
   readonly #server = new TlsServer(
     this.#certificate,
@@ -85,7 +85,7 @@ export class PowerHook {
       return;
     }
     const hookRequest = JSON.parse(text) as HookRequest;
-    this.heard.push(hookRequest);
+    this.received.push(hookRequest);
     if (hookRequest.type === 'fence.off') this.state = this.afterOrder;
     const { validator, node, term, nonce, type } = hookRequest;
     const responseBody = {

@@ -13,7 +13,7 @@ import {
   started,
   printedJson,
 } from './cli-harness.ts';
-import { amber, birch, reportOf } from './core.ts';
+import { amber, birch, makeReport } from './core.ts';
 
 /**
  * Fixtures for `baton recover`: a single-node validator whose machine is lost, and its replacement,
@@ -46,10 +46,10 @@ export const withEc2State = (state: string | undefined) => ({
 
 let sequence = 7;
 export const reportFromBirch = async (
-  of: Partial<ReturnType<typeof reportOf>> = {},
+  of: Partial<ReturnType<typeof makeReport>> = {},
 ): Promise<void> => {
   sequence += 1;
-  const { armedTerm: _none, ...report } = reportOf({
+  const { armedTerm: _none, ...report } = makeReport({
     node: birch,
     sequence,
     signing: false,
@@ -62,7 +62,7 @@ export const reportFromBirch = async (
 /** amber has reported and is now terminated, and birch's guard is running. */
 export const loseAmber = async (change?: Parameters<typeof withOnlyAmber>[0]): Promise<void> => {
   await enrolled(withOnlyAmber(change));
-  await records().writeReport(reportOf({ sequence: 7 }));
+  await records().writeReport(makeReport({ sequence: 7 }));
   set({ onSleep: () => reportFromBirch(), stack: withEc2State('terminated') });
 };
 export const evidence = (): Prospect[] => printedJson['evidence'] as Prospect[];

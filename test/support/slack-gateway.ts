@@ -14,7 +14,7 @@ import { startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { randomHex, systemClock } from '../../adapters/os/clock.ts';
 import { putPendingApproval } from './fake-approvals.ts';
 import { toFactories, FakeWorld } from './deps.ts';
-import { botToken, channel, signatureOf, signingSecret, SlackStandIn, team } from './slack.ts';
+import { botToken, channel, signatureOf, signingSecret, FakeSlack, team } from './slack.ts';
 
 /**
  * The deployed path from Slack to the table: the gateway's route, the real handler, a real table,
@@ -40,7 +40,7 @@ export interface GatewayResponse {
 }
 
 export class SlackGateway {
-  readonly fakeSlack = new SlackStandIn();
+  readonly fakeSlack = new FakeSlack();
   readonly world = new FakeWorld();
   #dynamo: LocalDynamo | undefined;
   #client: DynamoDBClient | undefined;

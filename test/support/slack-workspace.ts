@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:http';
-import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
@@ -37,7 +37,7 @@ export class WorkspaceHarness {
     const clock: Clock = {
       ...systemClock,
       epochMs: () => epochMs(1_700_000_000_000 + this.nowMs),
-      steadyMs: () => steadyMs(this.nowMs),
+      monotonicMs: () => monotonicMs(this.nowMs),
       timeout: (ms) => {
         this.timeouts.push(ms);
         return this.impatient

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { epochMs, steadyMs } from '../../core/safety/time.ts';
+import { epochMs, monotonicMs } from '../../core/safety/time.ts';
 import type { ViewSent as View } from '../../local/slack/blocks.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
@@ -36,7 +36,7 @@ const clockStepMs = 1_250;
  * URL is treated as just issued to alex, and a trigger works once. A dialog is closed as soon as it
  * has been recorded.
  */
-export class SlackStandIn {
+export class FakeSlack {
   #server: SlackServer | undefined;
   readonly #seen = new Set<string>();
   #repliesSeen = 0;
@@ -79,7 +79,7 @@ export class SlackStandIn {
       clock: {
         ...systemClock,
         epochMs: () => epochMs(1_700_000_000_000),
-        steadyMs: () => steadyMs((nowMs += clockStepMs)),
+        monotonicMs: () => monotonicMs((nowMs += clockStepMs)),
       },
       team,
       channel,

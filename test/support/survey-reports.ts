@@ -1,6 +1,6 @@
 import type { SurveyResult, ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { amber, birch, reportOf, v } from './core.ts';
+import { amber, birch, makeReport, v } from './core.ts';
 
 /** Inputs and results of the survey. They are healthy unless overridden. */
 
@@ -12,10 +12,10 @@ export const makeReports = (
   sequence: number,
   of: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
 ): ReportSnapshot => ({
-  ...(of.amber === null ? {} : { [amber]: reportOf({ sequence, ...of.amber }) }),
+  ...(of.amber === null ? {} : { [amber]: makeReport({ sequence, ...of.amber }) }),
   ...(of.birch === null
     ? {}
-    : { [birch]: reportOf({ node: birch, sequence, signing: false, ...of.birch }) }),
+    : { [birch]: makeReport({ node: birch, sequence, signing: false, ...of.birch }) }),
 });
 export const makeBothSigning = (
   sequence: number,

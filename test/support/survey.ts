@@ -1,7 +1,7 @@
 import { validatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { survey } from '../../functions/watch/survey.ts';
-import { configOf, makeLease, robin } from './core.ts';
+import { makeConfig, makeLease, robin } from './core.ts';
 import { never, FakeWorld } from './deps.ts';
 
 /** Fixtures for the tests of `survey`. */
@@ -34,6 +34,6 @@ export const makeFleetDeps = (world: FakeWorld, count: number): Deps => {
   const deps = world.deps();
   deps.records.readFleet = async () =>
     Array.from({ length: count }, (_, index) => validatorId.parse(`hub-${index}`));
-  deps.records.readConfig = async (id) => ({ config: { ...configOf(), id }, hash: 'x' });
+  deps.records.readConfig = async (id) => ({ config: { ...makeConfig(), id }, hash: 'x' });
   return { ...deps, lease: { ...deps.lease, read: async (id) => makeLease({ validator: id }) } };
 };

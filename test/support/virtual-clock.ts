@@ -1,10 +1,10 @@
 import {
   epochMs,
-  steadyMs,
+  monotonicMs,
   type Clock,
   type DurationMs,
   type EpochMs,
-  type SteadyMs,
+  type MonotonicMs,
 } from '../../core/safety/time.ts';
 
 interface Sleeper {
@@ -21,8 +21,8 @@ export class VirtualClock implements Clock {
     return epochMs(1_700_000_000_000 + this.#now);
   }
 
-  steadyMs(): SteadyMs {
-    return steadyMs(this.#now);
+  monotonicMs(): MonotonicMs {
+    return monotonicMs(this.#now);
   }
 
   sleep(length: DurationMs, signal?: AbortSignal): Promise<void> {

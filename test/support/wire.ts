@@ -21,7 +21,7 @@ export class Refusal {
 }
 
 /** A JSON response, an XML response, a service error, or a network error to throw. */
-export type Answer = Readonly<Record<string, unknown>> | string | Refusal | Error;
+export type FakeResponse = Readonly<Record<string, unknown>> | string | Refusal | Error;
 
 interface Request {
   readonly headers: Readonly<Record<string, string>>;
@@ -49,7 +49,7 @@ const toSent = ({ headers, body }: Request, signal: unknown): Sent => {
 const xmlError = (code: string): string =>
   `<Response><Errors><Error><Code>${code}</Code></Error></Errors><Error><Code>${code}</Code></Error></Response>`;
 
-const toBody = (response: Exclude<Answer, Error>, json: boolean): string => {
+const toBody = (response: Exclude<FakeResponse, Error>, json: boolean): string => {
   if (typeof response === 'string') return response;
   if (!(response instanceof Refusal)) return JSON.stringify(response);
   return json
@@ -58,7 +58,7 @@ const toBody = (response: Exclude<Answer, Error>, json: boolean): string => {
 };
 
 /** Returns options for a client that makes one attempt per call, and the list of its requests. */
-export const wired = (respond: (sent: Sent, index: number) => Answer) => {
+export const createWire = (respond: (sent: Sent, index: number) => FakeResponse) => {
   const sent: Sent[] = [];
   const handle = async (request: Request, { abortSignal }: { abortSignal?: unknown } = {}) => {
     const note = toSent(request, abortSignal);

@@ -12,7 +12,7 @@ import {
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
-import { dutyOf, checkDuty, type Watermark } from '../../../core/safety/watermark.ts';
+import { formatDuty, checkDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import type { ArbiterVersions } from '../../arbiter-versions.ts';
 import { ArbiterClient, type ReadArbiter } from '../../arbiter-client.ts';
@@ -86,7 +86,7 @@ const explainRefusal = (
   const origin = item.claimed === null ? 'it was opened with' : `${item.claimed.signer} claimed`;
   return refuse(
     refusalCodes.watermark,
-    `the arbiter refuses ${dutyOf(duty)}: ${origin} ${dutyOf(item.watermark)}`,
+    `the arbiter refuses ${formatDuty(duty)}: ${origin} ${formatDuty(item.watermark)}`,
   );
 };
 
@@ -206,7 +206,7 @@ export class MemberSigner {
     if (verdict === 'refuse') {
       return refuse(
         refusalCodes.watermark,
-        `a duty at or above ${dutyOf(watermark)} may have been signed`,
+        `a duty at or above ${formatDuty(watermark)} may have been signed`,
       );
     }
     return {
@@ -296,7 +296,7 @@ export class MemberSigner {
         error instanceof BatonError
           ? [error.code, error.message]
           : ['KeyServiceFailed', (error as Error).name];
-      this.#fault = { code, message: `${dutyOf(toWatermark(duty))} is not signed: ${reason}.` };
+      this.#fault = { code, message: `${formatDuty(toWatermark(duty))} is not signed: ${reason}.` };
       return refuse(refusalCodes.key, 'the key does not sign');
     }
   }
@@ -322,7 +322,7 @@ export class MemberSigner {
       const code = reason === 'ArbiterWentBack' ? reason : 'ArbiterSilent';
       this.#fault = {
         code,
-        message: `no answer to the claim of ${dutyOf(claim.duty)} (${reason}), so nothing is signed.`,
+        message: `no answer to the claim of ${formatDuty(claim.duty)} (${reason}), so nothing is signed.`,
       };
       return null;
     }

@@ -1,6 +1,11 @@
 import { sign, type KeyObject } from 'node:crypto';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
-import { dutyOf, maxWatermark, checkDuty, type Watermark } from '../../../core/safety/watermark.ts';
+import {
+  formatDuty,
+  maxWatermark,
+  checkDuty,
+  type Watermark,
+} from '../../../core/safety/watermark.ts';
 import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
 import type { StateFile, SignState } from '../../watermark-file.ts';
 import { isSignable, toWatermark, toLastDuty } from './duty.ts';
@@ -120,7 +125,7 @@ export class Signer {
       return {
         ok: false,
         code: refusalCodes.watermark,
-        reason: `a duty at or above ${dutyOf(watermark)} may have been signed`,
+        reason: `a duty at or above ${formatDuty(watermark)} may have been signed`,
       };
     }
     const extensionSignature = hasExtension(duty)

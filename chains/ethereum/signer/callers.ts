@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Distress } from '../../../core/guard/distress.ts';
-import { elapsedMs, type Clock, type SteadyMs } from '../../../core/safety/time.ts';
+import { elapsedMs, type Clock, type MonotonicMs } from '../../../core/safety/time.ts';
 import { findPeerUid } from '../../../adapters/os/socket-owner.ts';
 import type { DriverOptions } from '../../driver.ts';
 
@@ -8,7 +8,7 @@ import type { DriverOptions } from '../../driver.ts';
 const refreshEveryMs = 10_000;
 
 interface CallersOptions {
-  readonly clock: Pick<Clock, 'steadyMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   /** Null if currently unknown. */
   readonly unitUid: () => Promise<number | null>;
   readonly containerUid?: DriverOptions['containerUid'];
@@ -24,7 +24,7 @@ export class Callers {
   #unitUid: number | null = null;
   #containerUid: number | null | undefined;
   #lookup: Promise<void> | null = null;
-  #refreshedMs: SteadyMs | null = null;
+  #refreshedMs: MonotonicMs | null = null;
   #refusedUid: number | null = null;
   #hasClientCalled = false;
 
@@ -65,7 +65,7 @@ export class Callers {
 
   /** Looks up the container's user in the background, because a standby's client may never call. */
   refresh(): void {
-    const nowMs = this.#options.clock.steadyMs();
+    const nowMs = this.#options.clock.monotonicMs();
     const isFresh =
       this.#refreshedMs !== null && elapsedMs(this.#refreshedMs, nowMs) < refreshEveryMs;
     if (this.#hasClientCalled || isFresh || typeof this.#containerUid === 'number') return;

@@ -11,7 +11,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
 import { stripDurations } from '../../../core/approvals/timestamps.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
-import { durationMs, utcOf } from '../../../core/safety/time.ts';
+import { durationMs, formatUtc } from '../../../core/safety/time.ts';
 import { console as contract } from '../../../functions/contract.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import {
@@ -132,7 +132,7 @@ class Web {
         stripDurations(told) === stripDurations(shown) && view.view.atMs - shownMs < agesEveryMs;
       // What has not changed is not put there anew: somebody may be marking a line of it.
       if (told === shown || onlyTime) {
-        response.write(`event: still\ndata: ${JSON.stringify(utcOf(view.view.atMs))}\n\n`);
+        response.write(`event: still\ndata: ${JSON.stringify(formatUtc(view.view.atMs))}\n\n`);
       } else {
         response.write(`event: page\ndata: ${JSON.stringify(inside)}\n\n`);
         shown = told;

@@ -3,7 +3,11 @@ import { dutyPeriods } from '../../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
-import { atStake, type Baselines, type SigningCheck } from '../../../core/watch/still-signing.ts';
+import {
+  falseAttestationWarning,
+  type Baselines,
+  type SigningCheck,
+} from '../../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../../../functions/queries/still-signing.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
@@ -79,7 +83,7 @@ const checkKeys = async (
 const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: SigningCheck): void => {
   if (signs.state === 'signs' || signs.state === 'stopped') return;
   output.progress(
-    `! ${id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${atStake}`,
+    `! ${id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${falseAttestationWarning}`,
   );
 };
 
@@ -108,7 +112,7 @@ export const requireSilence = async (
   const names = signing.map(({ id }) => id).join(', ');
   throw new BatonError(
     'HolderSigns',
-    `somebody signs for ${names} now; nothing was written. ${first.signs.sentence} ${atStake}`,
+    `somebody signs for ${names} now; nothing was written. ${first.signs.sentence} ${falseAttestationWarning}`,
     {
       fix: 'Stop the old signer and take its key away, then run the same command again.',
     },
@@ -129,7 +133,7 @@ export const requireLost = async (
   if (state !== 'signs') return;
   throw new BatonError(
     'HolderSigns',
-    `${config.id} signs now, so ${nodes.holder} is not lost; nothing was started. ${sentence} ${atStake}`,
+    `${config.id} signs now, so ${nodes.holder} is not lost; nothing was started. ${sentence} ${falseAttestationWarning}`,
     {
       fix: `Move it while it works: baton switchover ${config.id} --to ${nodes.to}. Or stop ${nodes.holder} first, and type this again.`,
     },

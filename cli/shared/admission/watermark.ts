@@ -3,7 +3,12 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { attemptId } from '../../../core/safety/ids.ts';
 import { raiseWatermark } from '../../../core/safety/lease.ts';
-import { covers, dutyOf, maxWatermark, type Watermark } from '../../../core/safety/watermark.ts';
+import {
+  covers,
+  formatDuty,
+  maxWatermark,
+  type Watermark,
+} from '../../../core/safety/watermark.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { forEachLane, readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
@@ -79,7 +84,7 @@ const openLanes = async (
     if (recorded && !covers(outcome.found.watermark, part(recorded))) {
       throw new BatonError(
         'WatermarkUnknown',
-        `the new key of ${id} has signed up to ${dutyOf(recorded)}, which is above its arbiter`,
+        `the new key of ${id} has signed up to ${formatDuty(recorded)}, which is above its arbiter`,
         { fix },
       );
     }

@@ -215,5 +215,5 @@ export const execute = async (
     },
   });
   const result = await clock.run(run.run());
-  return { result, calls, tookMs: clock.steadyMs(), states };
+  return { result, calls, tookMs: clock.monotonicMs(), states };
 };

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { nodeReport } from '../../../core/safety/report.ts';
 import { tableClaim } from '../../../core/safety/table-identity.ts';
 import { evaluateAccess } from './ask.ts';
@@ -80,7 +80,7 @@ describe('every recorded call', () => {
     ['i-0a11ce0000000001', true],
     ['i-0b17c40000000002', false],
   ])('amber names the client of %s: %s', async (id, allowed) => {
-    const context = attributes(keyOf.client('hub-1', id), 'client');
+    const context = attributes(itemKeys.client('hub-1', id), 'client');
     const write = { who: node(), action: 'dynamodb:PutItem', resource: table, context };
     expect((await evaluateAccess(stacks.home, write)).allowed).toBe(allowed);
   });

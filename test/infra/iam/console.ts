@@ -1,5 +1,5 @@
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
@@ -12,7 +12,7 @@ import { tableName } from '../../safety/sim/guard-run.ts';
 import { stateMachine } from '../../safety/sim/lambda.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { fencing, recordOf, run } from '../../support/core.ts';
+import { fencing, makeApproval, run } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { directWire, nobody, buildServices } from './operators.ts';
 
@@ -27,10 +27,10 @@ export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
   const put = (pk: string, value: Record<string, unknown>): void => {
     world.table.items.set(pk, toItem({ ...value, pk }));
   };
-  const record = recordOf({ validator, expiresAtMs: 1e12 });
-  put(keyOf.approval(record.id), record);
-  put(keyOf.approvals(validator), { open: record.id });
-  put(keyOf.lease(validator), fencing({ validator }));
+  const record = makeApproval({ validator, expiresAtMs: 1e12 });
+  put(itemKeys.approval(record.id), record);
+  put(itemKeys.approvals(validator), { open: record.id });
+  put(itemKeys.lease(validator), fencing({ validator }));
   world.table.restore(world.table.copy(), 1);
   const caller = {
     ...nobody,

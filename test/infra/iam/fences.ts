@@ -1,5 +1,5 @@
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { toItem, keyOf } from '../../../adapters/aws/items.ts';
+import { toItem, itemKeys } from '../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { SecretParameter } from '../../../adapters/aws/parameter.ts';
 import { Power } from '../../../adapters/aws/power.ts';
@@ -36,11 +36,11 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
   if (!first) throw new Error('no node');
   const config = { ...world.config, nodes: [{ ...first, power: hook.power() }, ...more] };
   world.table.items.set(
-    keyOf.config(config.id),
+    itemKeys.config(config.id),
     toItem({
       config: JSON.parse(JSON.stringify(config)) as object,
       hash: hashJson(config),
-      pk: keyOf.config(config.id),
+      pk: itemKeys.config(config.id),
     }),
   );
   let comment = '';

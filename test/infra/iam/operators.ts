@@ -13,7 +13,7 @@ import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { FenceTester } from '../../../adapters/aws/fence-tester.ts';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
 import { LimitRecords } from '../../../adapters/aws/hourly-limit.ts';
-import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
@@ -55,7 +55,14 @@ import { requestsBy } from '../../safety/sim/people.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { named, whole, type Wire } from '../../safety/sim/wire.ts';
 import { World } from '../../safety/sim/world.ts';
-import { alex, recordOf, reportOf, robin, yaml, makeKeyFromSeed } from '../../support/core.ts';
+import {
+  alex,
+  makeApproval,
+  makeReport,
+  robin,
+  yaml,
+  makeKeyFromSeed,
+} from '../../support/core.ts';
 
 /** Runs the operators' commands against the simulated services, each under its intended role. */
 
@@ -221,10 +228,13 @@ const runEndLease = async (context: Context, world: World): Promise<void> => {
   const node = (await context.lease.read(validator))?.holder;
   if (node === undefined) throw new Error('the validator is not enrolled');
   const watermark = { kind: 'consensus', height: 1, round: 0, step: 2 } as const;
-  const pk = keyOf.node(validator, node);
+  const pk = itemKeys.node(validator, node);
   const relinquish = (term: number): void => {
     const relinquished = { term, watermark };
-    world.table.items.set(pk, toItem({ ...reportOf({ node, signing: false }), relinquished, pk }));
+    world.table.items.set(
+      pk,
+      toItem({ ...makeReport({ node, signing: false }), relinquished, pk }),
+    );
   };
   relinquish(1);
   const table = (await context.tableCheck.identity())?.id;
@@ -233,11 +243,11 @@ const runEndLease = async (context: Context, world: World): Promise<void> => {
       world.table.items.set(key, toItem({ ...value, pk: key }));
     };
     if (id !== node)
-      put(keyOf.node(validator, id), {
-        ...reportOf({ node: id, signing: false }),
+      put(itemKeys.node(validator, id), {
+        ...makeReport({ node: id, signing: false }),
         armedTerm: undefined,
       });
-    put(keyOf.rest(validator, id), { table, term: 1 });
+    put(itemKeys.rest(validator, id), { table, term: 1 });
   }
   const clock = { ...context.clock, sleep: async () => relinquish(2) };
   await retire({ ...context, clock }, validator, { yes: true, stop: true });
@@ -251,7 +261,7 @@ const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
       writeFileSync(join(folder, name), text);
       return join(folder, name);
     };
-    for (const key of [keyOf.lease(validator), keyOf.fleet()]) world.table.items.delete(key);
+    for (const key of [itemKeys.lease(validator), itemKeys.fleet()]) world.table.items.delete(key);
     const context = buildContext(world, onCall, custodian);
     await seal(context, validator, file('key', makeKeyFromSeed(seed).file), { replace: true });
     const validators = file(
@@ -303,18 +313,18 @@ export const recordOperatorCalls = async (
 ): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
   await runSeal(new World({ seed: 2, scenario: scenarioNamed('switchover') }), onCall);
-  const record = recordOf({ validator, expiresAtMs: 1e12 });
+  const record = makeApproval({ validator, expiresAtMs: 1e12 });
   const put = (pk: string, value: Record<string, unknown>): void => {
     world.table.items.set(pk, toItem({ ...value, pk }));
   };
-  put(keyOf.approval(record.id), record);
-  put(keyOf.approvals(validator), { open: record.id });
-  put(keyOf.history(validator), { failovers: [{ execution: 'hub-1.t1.by-hand-1', atMs: 1 }] });
+  put(itemKeys.approval(record.id), record);
+  put(itemKeys.approvals(validator), { open: record.id });
+  put(itemKeys.history(validator), { failovers: [{ execution: 'hub-1.t1.by-hand-1', atMs: 1 }] });
   const found = [{ number: 1, kind: 'slashed', validator, what: 'x', by: 'survey', atMs: 1 }];
-  put(keyOf.breaker('suspicions'), { last: 1, found });
+  put(itemKeys.breaker('suspicions'), { last: 1, found });
   const requester = buildContext(world, onCall, robin);
   const [node] = world.config.nodes.map(({ id }) => id);
-  put(keyOf.quarantine(validator, String(node)), { term: 1, kind: 'stopped', atMs: 1 });
+  put(itemKeys.quarantine(validator, String(node)), { term: 1, kind: 'stopped', atMs: 1 });
   await readmit(requester, validator, String(node), { reason: 'Mended.' });
   await breaker(requester, { clear: '1', reason: 'Looked into it.' });
   await breaker(requester, { trip: true });

@@ -1,4 +1,4 @@
-import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
@@ -7,7 +7,7 @@ import { manyAsk, played } from '../../safety/sim/on-call.ts';
 import { scenarioNamed, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/swarm.ts';
 import { World } from '../../safety/sim/world.ts';
-import { recordOf } from '../../support/core.ts';
+import { makeApproval } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
@@ -303,21 +303,21 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
       drill: { everyDays: 1, window: { from: '00:00', to: '23:59' } },
     },
   };
-  const pk = keyOf.config(config.id);
+  const pk = itemKeys.config(config.id);
   world.table.items.set(
     pk,
     toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashJson(config), pk }),
   );
   // An earlier, answered approval and then the drill's own, so that it reads both an approval and
   // the lease's claim.
-  const record = recordOf({ validator: config.id, state: 'approved' });
+  const record = makeApproval({ validator: config.id, state: 'approved' });
   world.table.items.set(
-    keyOf.approval(record.id),
-    toItem({ ...record, pk: keyOf.approval(record.id) }),
+    itemKeys.approval(record.id),
+    toItem({ ...record, pk: itemKeys.approval(record.id) }),
   );
   world.table.items.set(
-    keyOf.approvals(config.id),
-    toItem({ open: record.id, pk: keyOf.approvals(config.id) }),
+    itemKeys.approvals(config.id),
+    toItem({ open: record.id, pk: itemKeys.approvals(config.id) }),
   );
   let started = false;
   const checkForDrill = (): void => {
@@ -353,7 +353,7 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
     by: 'custodian',
     atMs: 1,
   };
-  world.table.items.set(keyOf.table(), toItem({ ...adopted, pk: keyOf.table() }));
+  world.table.items.set(itemKeys.table(), toItem({ ...adopted, pk: itemKeys.table() }));
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
   const survey = (): void => {

@@ -30,7 +30,7 @@ import {
   toFormBody,
   makeClickPayload,
   signingSecret,
-  SlackStandIn,
+  FakeSlack,
   team,
 } from '../../support/slack.ts';
 import { directWire, nobody } from './operators.ts';
@@ -112,7 +112,7 @@ const plan: Plan = {
 /** @throws Error unless the message was posted and the button press was counted. */
 export const recordSlackCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
-  const fakeSlack = new SlackStandIn();
+  const fakeSlack = new FakeSlack();
   await fakeSlack.start();
   const api = `${fakeSlack.url}/api`;
   const planHash = hashJson(plan);

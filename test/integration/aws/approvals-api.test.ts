@@ -16,7 +16,7 @@ import {
 } from '../../../local/aws/approvals-api.ts';
 import type { InvokeResult } from '../../../local/lambda/pool.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { alex, recordOf, sam, v } from '../../support/core.ts';
+import { alex, makeApproval, sam, v } from '../../support/core.ts';
 import { toFactories, FakeWorld } from '../../support/deps.ts';
 import { computeAuthorization } from '../../support/sigv4.ts';
 
@@ -44,7 +44,7 @@ const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
   world = new FakeWorld();
   world.approvals.set(
     id,
-    recordOf({ expiresAtMs: 2_000_000_000_000, quorum: 2, token: 'task-token' }),
+    makeApproval({ expiresAtMs: 2_000_000_000_000, quorum: 2, token: 'task-token' }),
   );
   events = [];
   const handler = createHttpHandler(

@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { alex, amber, recordOf, robin, run, sam, t } from '../../support/core.ts';
+import { alex, amber, makeApproval, robin, run, sam, t } from '../../support/core.ts';
 import {
   channel,
   toFormBody,
@@ -26,8 +26,8 @@ const approvers = [
   'slack/T0BATON/U0ROBIN/robin',
 ];
 const laterMs = systemClock.epochMs() + 3_600_000;
-const makeRecord = (letter: string, name: string, more: Parameters<typeof recordOf>[0] = {}) =>
-  recordOf({
+const makeRecord = (letter: string, name: string, more: Parameters<typeof makeApproval>[0] = {}) =>
+  makeApproval({
     id: letter.repeat(32),
     validator: validatorId.parse(name),
     execution: run(`${name}.t1.e`),
@@ -61,7 +61,7 @@ beforeAll(async () => {
   ]);
   gateway.world.observe = () => 'failing';
   for (const letter of ['b', '4']) {
-    await gateway.approvals.keepLooks(letter.repeat(32), makeBaselines(systemClock.epochMs()));
+    await gateway.approvals.saveBaselines(letter.repeat(32), makeBaselines(systemClock.epochMs()));
   }
 });
 afterAll(() => gateway.close());

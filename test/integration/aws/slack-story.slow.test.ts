@@ -159,7 +159,7 @@ describe('an attestation', () => {
   test('is submitted in the dialog that the button opens, on the second try', async () => {
     const id = await requestDecision('attestation');
     gateway.world.observe = () => 'failing';
-    await gateway.approvals.keepLooks(id, makeBaselines(systemClock.epochMs()));
+    await gateway.approvals.saveBaselines(id, makeBaselines(systemClock.epochMs()));
     expect(buttons().map((one) => one.action_id)).toEqual(['baton_attest', 'baton_deny']);
     expect(await click('U0ALEX', nth('baton_attest'))).toEqual(done);
     expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'birch')).toMatchObject({
@@ -245,9 +245,9 @@ describe('when Slack', () => {
     const id = await requestDecision();
     const [button] = buttons();
     fakeSlack().silent = true;
-    const startMs = systemClock.steadyMs();
+    const startMs = systemClock.monotonicMs();
     expect(await click('U0ALEX', button)).toEqual(done);
-    expect(systemClock.steadyMs() - startMs).toBeLessThan(3_000);
+    expect(systemClock.monotonicMs() - startMs).toBeLessThan(3_000);
     expect((await record(id))?.decisions.length).toBe(1);
     fakeSlack().silent = false;
   });

@@ -18,7 +18,7 @@ import {
   toFormBody,
   makeClickPayload,
   signingSecret,
-  SlackStandIn,
+  FakeSlack,
   team,
 } from '../../support/slack.ts';
 
@@ -49,12 +49,12 @@ const plan: Plan = {
   config: 'c'.repeat(64),
 };
 
-let fakeSlack: SlackStandIn;
+let fakeSlack: FakeSlack;
 let api: ApprovalsApi;
 let world: FakeWorld;
 
 beforeEach(async () => {
-  fakeSlack = new SlackStandIn();
+  fakeSlack = new FakeSlack();
   await fakeSlack.start();
   world = new FakeWorld();
   const client = {

@@ -1,7 +1,7 @@
 import { DeleteItemCommand, ScanCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { keyOf, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { KeyClaims } from '../../../adapters/aws/key-claims.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { listKeys } from '../../../cli/shared/admission/keys.ts';
@@ -36,12 +36,12 @@ import {
 import {
   amber,
   birch,
-  configOf,
+  makeConfig,
   fencing,
   hubKey,
   makeKeyFromSeed,
   makeLease,
-  reportOf,
+  makeReport,
   t,
 } from '../../support/core.ts';
 
@@ -60,7 +60,7 @@ const stateFile = (height: number) =>
 const deleteClaims = async () => {
   const { Items = [] } = await client.send(new ScanCommand({ TableName: 'baton' }));
   for (const { pk } of Items) {
-    if (pk?.S?.startsWith(keyOf.keyClaim('')) !== true) continue;
+    if (pk?.S?.startsWith(itemKeys.keyClaim('')) !== true) continue;
     await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk } }));
   }
 };
@@ -71,7 +71,7 @@ const switchOver = async () => {
   const vault = await records().readVault(hub);
   const moved = { term: t(2), releasedTerm: t(2), holder: birch, candidate: birch };
   const sealed = { ...lease?.sealed, node: birch, term: 2, box: vault?.box };
-  await putItem(table(), keyOf.lease(hub), { ...lease, ...moved, sealed }, null);
+  await putItem(table(), itemKeys.lease(hub), { ...lease, ...moved, sealed }, null);
 };
 
 const changeKey = async (...sealOptions: string[]) => {
@@ -201,7 +201,7 @@ describe('a second id', () => {
         voteAccount: '2'.repeat(32),
         identity,
       };
-      return listKeys({ ...configOf(), chain }).map(({ name }) => name);
+      return listKeys({ ...makeConfig(), chain }).map(({ name }) => name);
     };
     expect(
       names('3'.repeat(32)).filter((name) => names('4'.repeat(32)).includes(name)),
@@ -212,7 +212,7 @@ describe('a second id', () => {
     await enrolKey('hub-1');
     await run('doctor');
     expect(text).toContain('No two validators share a key');
-    await records().writeConfig({ ...configOf(), id: renamed });
+    await records().writeConfig({ ...makeConfig(), id: renamed });
     await records().writeFleet([renamed]);
     expect(await run('doctor')).toBe('exit 7');
     expect(text).toContain(`hub-1 and cosmos-main share the key ${hubKey.publicKey}`);
@@ -223,10 +223,10 @@ describe('a second id', () => {
     await enrolKey('hub-1');
     await run('retire', 'hub-1', '--yes');
     await deleteClaims();
-    await records().writeConfig({ ...configOf(), id: renamed });
+    await records().writeConfig({ ...makeConfig(), id: renamed });
     await putItem(
       table(),
-      keyOf.lease(renamed),
+      itemKeys.lease(renamed),
       { ...(await readLease()), validator: renamed },
       null,
     );
@@ -329,7 +329,7 @@ describe('a key change', () => {
 
   test('with a sign state is refused until a failover has ended', async () => {
     await enrolled();
-    await putItem(table(), keyOf.lease(hub), fencing({ watermark: watermarkAt(102) }), null);
+    await putItem(table(), itemKeys.lease(hub), fencing({ watermark: watermarkAt(102) }), null);
     expect(await changeKey('--state', stateFile(140))).toBe('StillInUse');
     expect(await storedKeys()).toEqual(unchanged);
   });
@@ -423,7 +423,7 @@ describe('gate add', () => {
     await enrolled();
     chainSignedBy(hubKey);
     expect(await add('amber')).toBe('HolderSigns');
-    await records().writeReport(reportOf());
+    await records().writeReport(makeReport());
     alive([amber]);
     expect(await add('birch')).toBe('ok');
   });
@@ -449,8 +449,8 @@ describe('gate add', () => {
 
   test('is refused if an earlier release has enrolled the key twice', async () => {
     await enrolled();
-    await records().writeConfig({ ...configOf(), id: renamed });
-    await putItem(table(), keyOf.lease(renamed), makeLease({ validator: renamed }), null);
+    await records().writeConfig({ ...makeConfig(), id: renamed });
+    await putItem(table(), itemKeys.lease(renamed), makeLease({ validator: renamed }), null);
     expect(await add('amber')).toBe('KeyInUse');
   });
 });
@@ -481,7 +481,7 @@ describe('a restored table', () => {
       await restored(custody);
       const rest = { table: (await context().tableCheck.identity())?.id ?? '', term: 1 };
       for (const node of [amber, birch]) {
-        const report = reportOf({ node, signing: false, height: null });
+        const report = makeReport({ node, signing: false, height: null });
         await records().writeReport(report);
         await records().writeRest(report, rest);
       }

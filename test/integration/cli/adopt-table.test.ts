@@ -17,7 +17,7 @@ import {
   typed,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, birch, reportOf, t } from '../../support/core.ts';
+import { amber, birch, makeReport, t } from '../../support/core.ts';
 
 useCli();
 
@@ -28,7 +28,7 @@ const writeReports = async (
 ): Promise<void> => {
   const rest = { table: await readTableId(), term: 1 };
   for (const of of all) {
-    const report = reportOf({ signing: false, ...of });
+    const report = makeReport({ signing: false, ...of });
     await records().writeReport(report);
     await records().writeRest(report, rest);
   }

@@ -20,7 +20,7 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, configOf, robin, yaml, hubKey } from '../../support/core.ts';
+import { amber, makeConfig, robin, yaml, hubKey } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 
 useCli();
@@ -365,7 +365,7 @@ describe('seal', () => {
     ).toBe(0);
 
     await records().writeConfig(
-      configOf((one) => void (one['chain'] = chain([`0x${'ab'.repeat(48)}`]))),
+      makeConfig((one) => void (one['chain'] = chain([`0x${'ab'.repeat(48)}`]))),
     );
     expect(
       await batonText(

@@ -20,13 +20,22 @@ import {
   useCli,
   executions,
 } from '../../support/cli-harness.ts';
-import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../../support/core.ts';
+import {
+  alex,
+  amber,
+  birch,
+  makeApproval,
+  makeReport,
+  robin,
+  run,
+  sam,
+} from '../../support/core.ts';
 import { makeBaselines } from '../../support/stop-signing.ts';
 
 useCli();
 
 const attestation = () =>
-  recordOf({
+  makeApproval({
     id: 'b'.repeat(32),
     purpose: 'attestation',
     validator: hub,
@@ -46,11 +55,11 @@ const silent = async () => ({
 });
 
 describe('approve and deny', () => {
-  const waiting = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
+  const waiting = async (of: Parameters<typeof makeApproval>[0] = {}): Promise<void> => {
     await enrolled();
     await putPendingApproval(
       new Approvals({ client, table: 'baton' }),
-      recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
+      makeApproval({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
     );
     set({ caller: alex });
   };
@@ -131,7 +140,7 @@ describe('approve and deny', () => {
     expect(printedJson).toMatchObject({ error: { code: 'ApprovalUnknown' } });
     await putPendingApproval(approvals, attestation());
     set({ onProbe: silent });
-    await approvals.keepLooks('b'.repeat(32), makeBaselines());
+    await approvals.saveBaselines('b'.repeat(32), makeBaselines());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
     expect(printedJson).toMatchObject({
       error: {
@@ -149,7 +158,7 @@ describe('approve and deny', () => {
 describe('attest', () => {
   const id = 'b'.repeat(32);
   const approvals = () => new Approvals({ client, table: 'baton' });
-  const requestAttestation = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
+  const requestAttestation = async (of: Parameters<typeof makeApproval>[0] = {}): Promise<void> => {
     await enrolled();
     await putPendingApproval(approvals(), { ...attestation(), ...of });
     set({ caller: alex });
@@ -163,7 +172,7 @@ describe('attest', () => {
     const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
     expect([line?.[1], line?.[2]]).toEqual(['attest hub-1', 'baton deny hub-1 --attestation']);
     set({ onProbe: silent });
-    await approvals().keepLooks(id, makeBaselines());
+    await approvals().saveBaselines(id, makeBaselines());
     expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
     expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
     for (const pasted of [
@@ -180,7 +189,7 @@ describe('attest', () => {
   test('at a terminal, shows the risk and prompts for the action and the node’s name', async () => {
     await requestAttestation();
     set({ onProbe: silent });
-    await approvals().keepLooks(id, makeBaselines());
+    await approvals().saveBaselines(id, makeBaselines());
     typed.lines = ['I pulled both cords.', 'birch'];
     expect(await batonText('attest', 'hub-1')).toBe(2);
     expect(text).toContain('If it can still sign, two nodes sign: the stake is slashed');
@@ -241,7 +250,7 @@ describe('attest', () => {
 describe('other commands', () => {
   test('status shows who may sign and what the guards report', async () => {
     await enrolled();
-    await records().writeReport(reportOf({ validator: hub }));
+    await records().writeReport(makeReport({ validator: hub }));
     expect(await baton('status')).toBe(0);
     expect(printedJson).toMatchObject({
       validators: [

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
-import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import { BatonError } from '../../../core/errors.ts';
@@ -20,7 +20,7 @@ import {
   useCli,
   parameters,
 } from '../../support/cli-harness.ts';
-import { amber, attempt, birch, reportOf, robin, run } from '../../support/core.ts';
+import { amber, attempt, birch, makeReport, robin, run } from '../../support/core.ts';
 
 useCli();
 
@@ -29,7 +29,7 @@ const writeReports = async (nodes: readonly (typeof amber)[]): Promise<void> => 
   sequence += 1;
   for (const node of nodes) {
     await records().writeReport(
-      reportOf({ validator: hub, node, sequence, signing: node === amber }),
+      makeReport({ validator: hub, node, sequence, signing: node === amber }),
     );
   }
 };
@@ -133,7 +133,7 @@ describe('doctor', () => {
   });
   test('fails on a corrupt item, and continues with the other checks', async () => {
     await enrolHealthy();
-    await put(keyOf.pause('hub-1'), { by: 5 });
+    await put(itemKeys.pause('hub-1'), { by: 5 });
     expect(await baton('doctor', 'hub-1')).toBe(7);
     expect(checksInState('fail')).toEqual(['pause']);
   });

@@ -27,8 +27,8 @@ import {
   attempt,
   birch,
   proof,
-  recordOf,
-  reportOf,
+  makeApproval,
+  makeReport,
   robin,
   run,
 } from '../../support/core.ts';
@@ -48,7 +48,7 @@ const writeReports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<
   const term = (await leases().read(hub))?.releasedTerm;
   for (const node of nodes) {
     await records().writeReport(
-      reportOf({
+      makeReport({
         validator: hub,
         node,
         sequence,
@@ -185,7 +185,7 @@ describe('nothing is started', () => {
       () =>
         putPendingApproval(
           new Approvals({ client, table: 'baton' }),
-          recordOf({ validator: hub, expiresAtMs: 9e14 }),
+          makeApproval({ validator: hub, expiresAtMs: 9e14 }),
         ),
       [],
       4,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { keyOf, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { endLease } from '../../../cli/shared/end-lease.ts';
 import { fenceByCommand } from '../../../cli/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
-import { durationMs, steadyMs } from '../../../core/safety/time.ts';
+import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
 import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-harness.ts';
 import {
@@ -25,7 +25,7 @@ import {
   fencing,
   hubKey,
   proof,
-  reportOf,
+  makeReport,
 } from '../../support/core.ts';
 
 useCli();
@@ -63,7 +63,7 @@ test('a guard that relinquishes ends the lease, and cannot sign after a reboot',
   expect(lease?.sealed).toBeUndefined();
   const booted = createHoldState(amber, { relinquished: 0, highestTermSeen: 0 });
   const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
-  expect(onRead(booted, { sentMs: steadyMs(0), lease }, timing).action).toBe('stay-closed');
+  expect(onRead(booted, { sentMs: monotonicMs(0), lease }, timing).action).toBe('stay-closed');
 });
 
 test('a machine that is off gives no proof; once it boots, the same command finishes', async () => {
@@ -80,7 +80,7 @@ test('a machine that is off gives no proof; once it boots, the same command fini
 test('a holder that a failover has fenced needs no new proof, and that failover releases nothing', async () => {
   await enrolKey('hub-1');
   const fenced = fencing({ phase: 'FENCED', evidence: proof({ kind: 'powered-off' }) });
-  await putItem({ client, table: 'baton' }, keyOf.lease(hub), fenced, null);
+  await putItem({ client, table: 'baton' }, itemKeys.lease(hub), fenced, null);
   expect(await stop()).toBe('ok');
   const late = release(fenced, { candidate: birch, attempt: attempt('late') });
   expect((await timedContext().lease.write(late)).outcome).toBe('refused');
@@ -93,7 +93,7 @@ test('the vote in the proof of the last failover stays recorded', async () => {
   const evidence = proof({ kind: 'stopped', node: birch, watermark: vote });
   await putItem(
     { client, table: 'baton' },
-    keyOf.lease(hub),
+    itemKeys.lease(hub),
     { ...(await readLease()), evidence },
     null,
   );
@@ -136,14 +136,14 @@ test.each([
         policy: { approvers: ['role/approver'], evidence, assumptions },
       }),
     ).toBe('ok');
-    await records().writeReport(reportOf({ armed }));
+    await records().writeReport(makeReport({ armed }));
     const context = timedContext();
     const result = await endLease(context, await retirement()).then(
       (lease) => lease.evidence?.kind,
       (error: Error) => error.name,
     );
     expect(result).toBe(expected);
-    expect(context.clock.steadyMs()).toBeGreaterThan(15_000);
+    expect(context.clock.monotonicMs()).toBeGreaterThan(15_000);
   },
 );
 

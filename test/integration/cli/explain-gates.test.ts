@@ -13,7 +13,7 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, birch, reportOf, robin } from '../../support/core.ts';
+import { amber, birch, makeReport, robin } from '../../support/core.ts';
 
 useCli();
 
@@ -24,7 +24,7 @@ const keepGuardsAlive = (): void => {
       sequence += 1;
       for (const node of [amber, birch]) {
         await records().writeReport(
-          reportOf({ validator: hub, node, sequence, signing: node === amber }),
+          makeReport({ validator: hub, node, sequence, signing: node === amber }),
         );
       }
     },

@@ -11,7 +11,7 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, birch, configOf, robin } from '../../support/core.ts';
+import { amber, birch, makeConfig, robin } from '../../support/core.ts';
 
 useCli();
 
@@ -110,7 +110,7 @@ describe('explain policy', () => {
   });
   test('handles a validator that is not configured, and one that is not enrolled', async () => {
     expect(await baton('explain', 'policy', 'hub-1')).toBe(2);
-    await records().writeConfig(configOf());
+    await records().writeConfig(makeConfig());
     expect(await baton('explain', 'policy', 'hub-1')).toBe(0);
     expect(outcomes()).toEqual(['LeaseMissing', 'LeaseMissing', 'LeaseMissing']);
     expect(printedJson).toMatchObject({ lease: null });

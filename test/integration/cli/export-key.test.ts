@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { expect, onTestFinished, test } from 'vitest';
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
@@ -107,7 +107,7 @@ test('a key is exported to one other stack, still sealed and with its watermark,
   ).toContain('is not an exported key');
 
   // The other stack's table is empty, and its vantages lag.
-  for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub)]) {
+  for (const pk of [itemKeys.config(hub), itemKeys.lease(hub), itemKeys.vault(hub)]) {
     await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: pk } } }));
   }
   set({ head: 140 });
@@ -174,7 +174,12 @@ test('a vote that a halted chain has not decided is exported with the key', asyn
   await run('retire', 'hub-1', '--yes');
   const out = join(dir, 'halted.json');
   await first.type('export-key', 'hub-1', '--to', keyArn('2'), '--out', out, '--yes');
-  for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub), keyOf.signed(hub)]) {
+  for (const pk of [
+    itemKeys.config(hub),
+    itemKeys.lease(hub),
+    itemKeys.vault(hub),
+    itemKeys.signed(hub),
+  ]) {
     await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: pk } } }));
   }
   await next.type('import-key', out);

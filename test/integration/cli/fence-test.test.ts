@@ -16,14 +16,14 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { configOf, robin } from '../../support/core.ts';
+import { makeConfig, robin } from '../../support/core.ts';
 
 useCli();
 
 const nowMs = 1_700_000_000_000;
 /** Writes what the FenceTest function would record. */
 const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
-  const fence = listRequiredFences(configOf());
+  const fence = listRequiredFences(makeConfig());
   const tested = fence.map((one) => ({
     ...one,
     code: one.kind === 'stopped' ? ('works' as const) : code,

@@ -1,7 +1,7 @@
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
-import { keyOf, toItem } from '../../../adapters/aws/items.ts';
-import { oneLine, toPrintableJson } from '../../../core/safety/text.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
+import { toOneLine, toPrintableJson } from '../../../core/safety/text.ts';
 import { executionInput } from '../../../functions/contract.ts';
 import {
   client,
@@ -13,7 +13,7 @@ import {
   text,
   useCli,
 } from '../../support/cli-harness.ts';
-import { birch, reportOf } from '../../support/core.ts';
+import { birch, makeReport } from '../../support/core.ts';
 
 /**
  * A node or a requester could write items directly to the table, to trick an operator into
@@ -34,13 +34,13 @@ test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
   'baton %s prints no forged line',
   async (command) => {
     await enrolled();
-    await put(keyOf.node(hub, birch), {
-      ...reportOf({ validator: hub, node: birch }),
+    await put(itemKeys.node(hub, birch), {
+      ...makeReport({ validator: hub, node: birch }),
       distress: forged,
       build: forged,
     });
-    await put(keyOf.pause(hub), { by: forged, reason: forged, atMs: 1 });
-    await put(keyOf.breaker('suspicions'), {
+    await put(itemKeys.pause(hub), { by: forged, reason: forged, atMs: 1 });
+    await put(itemKeys.breaker('suspicions'), {
       last: 1,
       found: [
         { number: 1, kind: 'slashed', validator: hub, what: forged, by: `arn:${forged}`, atMs: 1 },
@@ -68,8 +68,8 @@ test('a reason reaches the workflow and notifications as a single line', async (
 });
 
 test('other scripts and emoji are kept, padding is removed, and JSON keeps its value', () => {
-  expect(oneLine('می\u200Cخواهم 👩\u200D💻 Größe')).toBe('می\u200Cخواهم 👩\u200D💻 Größe');
-  expect(oneLine(`a${' '.repeat(200)}b`)).toBe('a b');
+  expect(toOneLine('می\u200Cخواهم 👩\u200D💻 Größe')).toBe('می\u200Cخواهم 👩\u200D💻 Größe');
+  expect(toOneLine(`a${' '.repeat(200)}b`)).toBe('a b');
   expectInert(toPrintableJson(`${forged}\u{E0041}`));
   expect(JSON.parse(toPrintableJson(`${forged}\u{E0041}`))).toBe(`${forged}\u{E0041}`);
 });

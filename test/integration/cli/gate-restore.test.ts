@@ -20,7 +20,7 @@ import {
   typed,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, attempt, birch, reportOf } from '../../support/core.ts';
+import { amber, attempt, birch, makeReport } from '../../support/core.ts';
 
 /** Commands for an active-active validator in a restored table. */
 
@@ -33,7 +33,13 @@ const upTo = (height: number) => estimateWatermark(height, { kind: 'consensus' }
 const refused = { error: { code: 'TableReplaced', fix: 'baton adopt-table validators.yaml' } };
 
 const report = async (node: NodeId, change: Partial<NodeReport> = {}, tableId?: string) => {
-  const written = reportOf({ node, signing: false, armedTerm: undefined, height: null, ...change });
+  const written = makeReport({
+    node,
+    signing: false,
+    armedTerm: undefined,
+    height: null,
+    ...change,
+  });
   await records().writeReport(written);
   await records().writeRest(written, { table: tableId ?? (await readTableId()), term: 0 });
 };

@@ -19,7 +19,7 @@ import {
   typed,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, birch, reportOf, robin, t, yaml } from '../../support/core.ts';
+import { amber, birch, makeReport, robin, t, yaml } from '../../support/core.ts';
 
 /** Commands for an active-active validator. */
 
@@ -197,9 +197,9 @@ describe('members', () => {
     await baton('gate', 'add', 'hub-1', 'amber');
     await baton('gate', 'add', 'hub-1', 'birch');
     await claimDuty();
-    await records().writeReport(reportOf({ node: amber, signing: true, synced: true }));
+    await records().writeReport(makeReport({ node: amber, signing: true, synced: true }));
     await records().writeReport(
-      reportOf({ node: birch, signing: false, synced: false, distress: 'ArbiterSilent: x' }),
+      makeReport({ node: birch, signing: false, synced: false, distress: 'ArbiterSilent: x' }),
     );
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
     expect(printedJson).toMatchObject({

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { keyOf, putItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { removeFromConfig } from '../../../cli/node/remove.ts';
 import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/node/entries.ts';
 import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
@@ -38,7 +38,7 @@ const withGroup = (members: string[], approvers = ['group/on-call', 'user/kim'])
       groups: { 'on-call': members },
     }),
   );
-const moving = () => putItem({ client, table: 'baton' }, keyOf.lease(hub), fencing(), null);
+const moving = () => putItem({ client, table: 'baton' }, itemKeys.lease(hub), fencing(), null);
 const findEntry = async (path: string, name: string) =>
   (await chooseNodes([name], { file: path, validator: 'hub-1' }))[0] as NodeEntry;
 
@@ -70,7 +70,7 @@ test('undo never drops the holder', async () => {
   await baton('apply', file('two.yaml', stringify(yaml())), '--yes');
   await putItem(
     { client, table: 'baton' },
-    keyOf.lease(hub),
+    itemKeys.lease(hub),
     fencing({ holder: birch, candidate: amber }),
     null,
   );

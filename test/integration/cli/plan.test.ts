@@ -16,7 +16,7 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { attempt, birch, configOf, run, yaml, makeKeyFromSeed } from '../../support/core.ts';
+import { attempt, birch, makeConfig, run, yaml, makeKeyFromSeed } from '../../support/core.ts';
 
 useCli();
 
@@ -217,7 +217,7 @@ describe('apply --plan', () => {
     ],
     [
       'what is stored',
-      () => records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] }))),
+      () => records().writeConfig(makeConfig((one) => (one['policy'] = { approvers: ['role/x'] }))),
     ],
     [
       'who holds the lease',
@@ -262,7 +262,9 @@ describe('apply --plan', () => {
     const path = writeFile(longer);
     set({
       onConfirm: async () => (
-        await records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] }))),
+        await records().writeConfig(
+          makeConfig((one) => (one['policy'] = { approvers: ['role/x'] })),
+        ),
         true
       ),
     });

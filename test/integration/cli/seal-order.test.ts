@@ -19,7 +19,7 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { configOf, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
+import { makeConfig, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** `seal` works in any order with writing and applying validators.yaml, and loses no key or state. */
 
@@ -143,7 +143,7 @@ describe('for an enrolled validator', () => {
   });
 
   test('a first key is staged', async () => {
-    await records().writeConfig(configOf());
+    await records().writeConfig(makeConfig());
     expect(await seal(other.file, '--file', fleet(chains.other))).toBe(0);
     expect(await sealed()).toBeUndefined();
     expect(await seal(hubKey.file)).toBe(4);

@@ -13,7 +13,7 @@ import {
   slotsPerEpoch,
   type BeaconState,
 } from '../../support/beacon.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 import { chainRoot } from '../../support/ethereum.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
@@ -37,7 +37,7 @@ const check = async (chain: object, urls: string[], advance = (): void => undefi
     { out: write, err: write, setExitCode: () => undefined, terminal: false },
   );
   const vantages = urls.map((url, index) => ({ name: `v${index}`, url }));
-  const config = { ...configOf((validator) => void (validator['chain'] = chain)), vantages };
+  const config = { ...makeConfig((validator) => void (validator['chain'] = chain)), vantages };
   const result = await requireSilence({ chains, clock: new SteppingClock(), output }, [
     config,
   ]).then(

@@ -12,7 +12,7 @@ import {
   text,
   useCli,
 } from '../../support/cli-harness.ts';
-import { reportOf, birch as standby } from '../../support/core.ts';
+import { makeReport, birch as standby } from '../../support/core.ts';
 
 useCli();
 
@@ -29,14 +29,14 @@ const between = (...steps: (() => Promise<unknown>)[]): void => {
 };
 const nothing = async (): Promise<void> => undefined;
 const report = (sequence: number, height: number) =>
-  records().writeReport(reportOf({ validator: hub, sequence, height }));
+  records().writeReport(makeReport({ validator: hub, sequence, height }));
 
 describe('status --watch', () => {
   test('without a terminal prints what has changed, and ends when it is interrupted', async () => {
     await enrolled();
     await records().takeWatcher('home', { owner: 'w', plan: '' });
     await records().keepWatcher('home', { owner: 'w', atMs: 1_700_000_000_000 });
-    await records().writeReport(reportOf({ validator: hub, node: standby, signing: false }));
+    await records().writeReport(makeReport({ validator: hub, node: standby, signing: false }));
     await report(0, 99);
     between(
       nothing,

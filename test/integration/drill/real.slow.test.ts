@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { keyOf, readItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, readItem } from '../../../adapters/aws/items.ts';
 import { findApprovalIds } from '../../../cli/bundle/records.ts';
 import { submitDecision } from '../../../cli/approve.ts';
 import { bundle } from '../../../cli/bundle/bundle.ts';
@@ -104,7 +104,7 @@ const collectSecrets = async (
   });
   const table = { client, table: world.cloud.deployment.table };
   const sealed = (await context.lease.read(id))?.sealed;
-  const vault = await readItem(table, keyOf.vault(validator));
+  const vault = await readItem(table, itemKeys.vault(validator));
   const tokens: string[] = [];
   for (const execution of executions) {
     const events = await context.workflow.fullHistory(execution as never);

@@ -88,8 +88,8 @@ test('baton alert-test --wait reports the result at each destination', async () 
 test("the scheduled function's test alert arrives too", async () => {
   const before = receivers.hooks.size;
   expect(await cloud.lambda.invoke('baton-alert-test', {})).toMatchObject({ ok: true });
-  const until = systemClock.steadyMs() + 20_000;
-  while (receivers.hooks.size === before && systemClock.steadyMs() < until) {
+  const until = systemClock.monotonicMs() + 20_000;
+  while (receivers.hooks.size === before && systemClock.monotonicMs() < until) {
     await new Promise((next) => setTimeout(next, 50));
   }
   expect(receivers.hooks.size).toBe(before + 1);

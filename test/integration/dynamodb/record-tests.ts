@@ -9,7 +9,16 @@ import type { Decision } from '../../../core/safety/approval.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
-import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../../support/core.ts';
+import {
+  alex,
+  amber,
+  birch,
+  makeConfig,
+  makeApproval,
+  makeReport,
+  sam,
+  t,
+} from '../../support/core.ts';
 import { newValidatorId, lossyClient, putRaw, tableName, type TableHarness } from './harness.ts';
 
 const nonce = 'a'.repeat(32);
@@ -27,7 +36,7 @@ const reportTests = (getHarness: () => TableHarness): void => {
     const records = createRecords(getHarness());
     const validator = newValidatorId();
     const report = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
-      reportOf({ validator, writer: writerA, sequence, after, ...of });
+      makeReport({ validator, writer: writerA, sequence, after, ...of });
     const over = (sequence: number, writer = writerA) => ({
       me: writerA,
       base: { writer, sequence },
@@ -65,7 +74,7 @@ const reportTests = (getHarness: () => TableHarness): void => {
   test('a guard that cannot write marks itself as a rival of the guard that can', async () => {
     const records = createRecords(getHarness());
     const validator = newValidatorId();
-    const first = reportOf({ validator, writer: writerA, sequence: 1, after: 0 });
+    const first = makeReport({ validator, writer: writerA, sequence: 1, after: 0 });
     await records.writeReport(first);
     expect(await records.markRival(first, writerB)).toBe(true);
     expect(await records.readReport(validator, amber)).toEqual({ ...first, rival: writerB });
@@ -90,14 +99,14 @@ const reportTests = (getHarness: () => TableHarness): void => {
           base: fc.option(fc.record({ writer: fc.option(writer), sequence: small })),
         }),
         async ({ writer: by, ...fields }, { me, sequence, base }) => {
-          const stored = reportOf({
+          const stored = makeReport({
             validator,
             ...fields,
             height: 1,
             ...(by === null ? {} : { writer: by }),
           });
           await records.writeReport(stored);
-          const next = reportOf({
+          const next = makeReport({
             validator,
             writer: me,
             sequence,
@@ -116,14 +125,18 @@ const reportTests = (getHarness: () => TableHarness): void => {
   test("a node's item that names another node or validator is rejected", async () => {
     const records = createRecords(getHarness());
     const validator = newValidatorId();
-    await putRaw(getHarness(), `node#${validator}#${amber}`, reportOf({ validator, node: birch }));
+    await putRaw(
+      getHarness(),
+      `node#${validator}#${amber}`,
+      makeReport({ validator, node: birch }),
+    );
     await expect(records.readReport(validator, amber)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
     await putRaw(
       getHarness(),
       `node#${validator}#${birch}`,
-      reportOf({ validator: newValidatorId(), node: birch }),
+      makeReport({ validator: newValidatorId(), node: birch }),
     );
     await expect(records.readReport(validator, birch)).rejects.toMatchObject({
       code: 'LeaseInvalid',
@@ -134,14 +147,14 @@ const reportTests = (getHarness: () => TableHarness): void => {
 const configTests = (getHarness: () => TableHarness): void => {
   test('a configuration round-trips with its hash', async () => {
     const records = createRecords(getHarness());
-    const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
+    const config = validatorConfig.parse({ ...makeConfig(), id: newValidatorId() });
     expect(await records.readConfig(config.id)).toBeUndefined();
     await records.writeConfig(config);
     expect(await records.readConfig(config.id)).toEqual({ config, hash: hashJson(config) });
   });
   test('a configuration that does not match its hash is rejected, because a plan binds to that hash', async () => {
     const records = createRecords(getHarness());
-    const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
+    const config = validatorConfig.parse({ ...makeConfig(), id: newValidatorId() });
     const policy = { ...config.policy, evidence: [...config.policy.evidence, 'lapsed'] };
     await putRaw(getHarness(), `config#${config.id}`, {
       config: { ...config, policy },
@@ -151,7 +164,7 @@ const configTests = (getHarness: () => TableHarness): void => {
   });
   test("another validator's configuration under this key is rejected", async () => {
     const records = createRecords(getHarness());
-    const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
+    const config = validatorConfig.parse({ ...makeConfig(), id: newValidatorId() });
     const other = newValidatorId();
     await putRaw(getHarness(), `config#${other}`, { config, hash: hashJson(config) });
     await expect(records.readConfig(other)).rejects.toMatchObject({ code: 'LeaseInvalid' });
@@ -302,7 +315,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const approvals = new Approvals(getHarness());
     const validator = newValidatorId();
     const id = freshId();
-    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
+    await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 2 }));
     const results = await Promise.all([alex, sam].map((by) => approvals.decide(id, approve(by))));
     expect(results.map(({ state }) => state).sort()).toEqual(['approved', 'pending']);
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
@@ -320,7 +333,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
       const approvals = new Approvals(getHarness());
       const validator = newValidatorId();
       const id = freshId();
-      await putPendingApproval(approvals, recordOf({ id, validator, quorum }));
+      await putPendingApproval(approvals, makeApproval({ id, validator, quorum }));
       const results = await Promise.allSettled(
         Array.from({ length: 14 }, (_, index) => approvals.decide(id, approve(approverArn(index)))),
       );
@@ -343,7 +356,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const validator = newValidatorId();
     const id = freshId();
     expect(await approvals.waiting(validator)).toBeUndefined();
-    const record = recordOf({
+    const record = makeApproval({
       id,
       validator,
       purpose: 'attestation',
@@ -360,7 +373,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const approvals = new Approvals(getHarness());
     const validator = newValidatorId();
     const id = freshId();
-    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
+    await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 3 }));
     const answers = Array.from({ length: 5 }, (_, index): Decision => ({
       ...approve(approverArn(index)),
       answer: index === 0 ? 'deny' : 'approve',
@@ -376,7 +389,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const approvals = new Approvals(getHarness());
     const validator = newValidatorId();
     const id = freshId();
-    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
+    await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 2 }));
     const results = await Promise.allSettled([
       approvals.decide(id, { ...approve(alex), atMs: 1 }),
       approvals.decide(id, { ...approve(alex), atMs: 2 }),
@@ -388,7 +401,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const approvals = new Approvals(getHarness());
     const validator = newValidatorId();
     const id = freshId();
-    await putPendingApproval(approvals, recordOf({ id, validator }));
+    await putPendingApproval(approvals, makeApproval({ id, validator }));
     const { client, sent } = lossyClient(getHarness().endpoint, 3);
     expect(
       await new Approvals({ client, table: tableName }).decide(id, approve(alex)),
@@ -401,7 +414,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const approvals = new Approvals(getHarness());
     const validator = newValidatorId();
     const id = freshId();
-    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
+    await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 3 }));
     const { client } = lossyClient(getHarness().endpoint, 3, () =>
       approvals.decide(id, approve(sam)),
     );
@@ -417,13 +430,13 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     const validator = newValidatorId();
     const id = freshId();
     const next = freshId();
-    await putPendingApproval(approvals, recordOf({ id, validator }));
+    await putPendingApproval(approvals, makeApproval({ id, validator }));
     await approvals.decide(id, approve(alex));
     await putPendingApproval(
       approvals,
-      recordOf({ id: next, validator, purpose: 'attestation', term: t(2), node: amber }),
+      makeApproval({ id: next, validator, purpose: 'attestation', term: t(2), node: amber }),
     );
-    await putPendingApproval(approvals, recordOf({ id, validator }));
+    await putPendingApproval(approvals, makeApproval({ id, validator }));
     expect(await approvals.read(id)).toMatchObject({ state: 'approved' });
     expect(await approvals.findOpen(validator)).toMatchObject({ id: next, purpose: 'attestation' });
   });
@@ -436,7 +449,7 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     await putRaw(
       getHarness(),
       `approval#${id}`,
-      recordOf({ id: freshId(), validator: newValidatorId() }),
+      makeApproval({ id: freshId(), validator: newValidatorId() }),
     );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'LeaseInvalid',

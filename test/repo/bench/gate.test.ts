@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { assumedArbiter } from '../../../bench/gate/arbiters.ts';
 import { measureRate, roundOf } from '../../../bench/gate/rate.ts';
 import { buildClaim } from '../../../core/safety/arbiter.ts';
-import { durationMs, steadyMs } from '../../../core/safety/time.ts';
+import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
 import { amber, attempt, birch, v } from '../../support/core.ts';
 
 /** The arithmetic of bench/gate. */
@@ -26,7 +26,7 @@ test('each key signs its duties in order, and a refusal is not counted', async (
   const round = await measureRate({
     idle,
     lengthMs: durationMs(100),
-    clock: { steadyMs: () => steadyMs(nowMs) },
+    clock: { monotonicMs: () => monotonicMs(nowMs) },
     sign: async (key) => {
       expect(underWay.has(key)).toBe(false);
       underWay.add(key);

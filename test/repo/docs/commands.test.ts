@@ -6,7 +6,7 @@ import { examples } from '../../../cli/program/examples.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { treeOf } from '../../../local/template/read.ts';
-import { wholeProgram } from './schema.ts';
+import { buildInertProgram } from './schema.ts';
 import {
   parseBatonArgs,
   extractCommands,
@@ -18,7 +18,7 @@ import {
 
 /** Checks that the commands, options, scripts, parameters and files in the docs exist. */
 
-const program = wholeProgram();
+const program = buildInertProgram();
 const scripts = (JSON.parse(read('package.json')) as { scripts: Record<string, string> }).scripts;
 
 /** Returns why `baton ARGS` is invalid, or null. */

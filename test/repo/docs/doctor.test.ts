@@ -22,7 +22,7 @@ import { checkWatchers } from '../../../cli/doctor/check-watchers.ts';
 import { exitCodes } from '../../../cli/shared/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
 import { epochMs } from '../../../core/safety/time.ts';
-import { amber, birch, configOf, makeLease, reportOf, robin, v } from '../../support/core.ts';
+import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
 
 /** docs/doctor.md explains exactly the checks that exist. */
 
@@ -30,13 +30,13 @@ const text = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'd
 const rows = text.split('\n').flatMap((line) => /^\| `([a-z-]+)` \|/.exec(line)?.[1] ?? []);
 
 const makeReportsAt = (sequence: number) => ({
-  [amber]: reportOf({ sequence }),
-  [birch]: reportOf({ sequence, node: birch }),
+  [amber]: makeReport({ sequence }),
+  [birch]: makeReport({ sequence, node: birch }),
 });
 const reading: ValidatorReading = {
   validator: v,
   caller: { value: robin },
-  config: { value: configOf() },
+  config: { value: makeConfig() },
   lease: { value: makeLease() },
   claimRunning: { value: true },
   pause: { value: undefined },
@@ -81,7 +81,7 @@ const machines: ValidatorFacts = {
 };
 
 test('names every check, in order', () => {
-  const config = configOf((one) => (one['policy'] = { approvers: ['slack/T01/U01/robin'] }));
+  const config = makeConfig((one) => (one['policy'] = { approvers: ['slack/T01/U01/robin'] }));
   const checks = [
     ...stack,
     ...checkDeployment(deployed, epochMs(1)),

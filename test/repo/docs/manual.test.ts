@@ -8,7 +8,7 @@ import { metricTable } from '../../../functions/middleware/metrics.ts';
 import { guardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { treeOf } from '../../../local/template/read.ts';
-import { wholeProgram } from './schema.ts';
+import { buildInertProgram } from './schema.ts';
 import { documents, read, root } from './extract-commands.ts';
 
 /** Checks the manual's links and names. commands.test.ts checks the commands in it. */
@@ -87,7 +87,7 @@ describe.each(documents)('%s', (file) => {
 describe('the manual', () => {
   const blocks = [...manual.matchAll(/```[^]*?```/g)].map(([block]) => block);
   const named = new Set([...findQuoted(manual), ...blocks].join(' ').match(/[\w-]+/g));
-  const { commands } = wholeProgram();
+  const { commands } = buildInertProgram();
   test.each<[string, string[]]>([
     ['command', commands.map((one) => one.name())],
     [

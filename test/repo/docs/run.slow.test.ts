@@ -24,10 +24,18 @@ import {
   typed,
   useCli,
 } from '../../support/cli-harness.ts';
-import { alex, configOf, recordOf, reportOf, robin, yaml, hubKey } from '../../support/core.ts';
+import {
+  alex,
+  makeConfig,
+  makeApproval,
+  makeReport,
+  robin,
+  yaml,
+  hubKey,
+} from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
-import { wholeProgram } from './schema.ts';
+import { buildInertProgram } from './schema.ts';
 import { parseBatonArgs, extractCommands, documents, read } from './extract-commands.ts';
 
 /**
@@ -104,7 +112,7 @@ const substitute = (typed: string): string => {
   return content ? file(typed, content()) : (placeholders[typed] ?? typed);
 };
 
-const program = wholeProgram();
+const program = buildInertProgram();
 const findCommand = ([name]: readonly string[]) =>
   program.commands.find((one) => one.name() === name);
 /** False for a command that is mentioned in prose without its required arguments. */
@@ -182,7 +190,7 @@ const seedPendingApproval = async (purpose: 'approval' | 'attestation'): Promise
     execution: executionName.parse(execution),
     expiresAtMs: 2_000_000_000_000,
   };
-  await putPendingApproval(new Approvals({ client, table: 'baton' }), recordOf(record));
+  await putPendingApproval(new Approvals({ client, table: 'baton' }), makeApproval(record));
   set({ caller: alex });
 };
 
@@ -200,7 +208,7 @@ const seedPlannedMove = async (name: string): Promise<void> => {
 
 /** Gives the validator an arbiter. */
 const seedActiveActive = async (): Promise<void> => {
-  const config = configOf((one) => {
+  const config = makeConfig((one) => {
     withCedar(one);
     one['custody'] = 'gate';
   });
@@ -216,7 +224,7 @@ const seedActiveActive = async (): Promise<void> => {
 /** Reports from the replacement machine of a cold recovery, whose guard is running. */
 let sequence = 0;
 const cedarReports = (): Promise<unknown> =>
-  records().writeReport(reportOf({ node: cedar, signing: false, sequence: (sequence += 1) }));
+  records().writeReport(makeReport({ node: cedar, signing: false, sequence: (sequence += 1) }));
 
 /**
  * Done; refused; the execution failed, as all do in this harness; doctor found a problem, because

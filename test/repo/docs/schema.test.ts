@@ -9,11 +9,11 @@ import { yaml } from '../../support/core.ts';
 import {
   cliFile,
   cliPageFile,
-  cliPageText,
-  cliText,
+  renderCliReference,
+  renderCliSchema,
   schemaFile,
-  schemaText,
-  wholeProgram,
+  renderValidatorsSchema,
+  buildInertProgram,
 } from './schema.ts';
 
 /** Checks that docs/validators.schema.json agrees with the schema that parses validators.yaml. */
@@ -27,7 +27,7 @@ const example = readFileSync(
 );
 
 test('is what `npm run schema` writes', async () => {
-  expect(text).toBe(await schemaText());
+  expect(text).toBe(await renderValidatorsSchema());
 });
 test('is named in the example, by a path that exists', () => {
   expect(example.split('\n')[0]).toBe(
@@ -104,10 +104,10 @@ describe('accepts and refuses what the parser does', () => {
 
 describe('docs/cli.schema.json', () => {
   test('is what `npm run schema` writes', async () => {
-    expect(readFileSync(cliFile, 'utf8')).toBe(await cliText());
+    expect(readFileSync(cliFile, 'utf8')).toBe(await renderCliSchema());
   });
   test('describes every command', () => {
-    const names = wholeProgram().commands.map((command) => command.name());
+    const names = buildInertProgram().commands.map((command) => command.name());
     expect(Object.keys(cliJson).sort()).toEqual(['error', ...names].sort());
   });
   test('lets fields be added', () => {
@@ -122,5 +122,5 @@ describe('docs/cli.schema.json', () => {
 });
 
 test('docs/cli.md is what `npm run schema` writes', () => {
-  expect(readFileSync(cliPageFile, 'utf8')).toBe(cliPageText());
+  expect(readFileSync(cliPageFile, 'utf8')).toBe(renderCliReference());
 });

@@ -74,7 +74,7 @@ const formatJson = async (json: object): Promise<string> =>
   format(JSON.stringify(json), { ...(await resolveConfig(schemaFile)), parser: 'json' });
 
 /** Allows additional properties, so that a consumer of an older schema accepts newer output. */
-export const cliText = (): Promise<string> => {
+export const renderCliSchema = (): Promise<string> => {
   const json = z.toJSONSchema(z.object(cliJson).partial(), {
     io: 'output',
     override: ({ jsonSchema }) => {
@@ -86,7 +86,7 @@ export const cliText = (): Promise<string> => {
   return formatJson({ title: 'The output of baton --json', description, ...json });
 };
 
-export const schemaText = async (): Promise<string> => {
+export const renderValidatorsSchema = async (): Promise<string> => {
   const json = z.toJSONSchema(validatorsFile, {
     io: 'input',
     // Editors do not know Zod's format names. The patterns remain.
@@ -108,7 +108,7 @@ export const schemaText = async (): Promise<string> => {
 };
 
 /** The full command tree, for parsing only: no command can connect, and a usage error throws. */
-export const wholeProgram = (): Command => {
+export const buildInertProgram = (): Command => {
   const program = buildProgram(() => {
     throw new Error('no command is run here');
   });
@@ -129,15 +129,15 @@ const describeError = (name: string): string => {
   return comment.replaceAll(/\n +\*/g, '').trim();
 };
 
-export const cliPageText = (): string => {
-  const program = wholeProgram();
+export const renderCliReference = (): string => {
+  const program = buildInertProgram();
   let help = '';
   program.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
   return renderCliPage(program, help, describeError);
 };
 
 if (import.meta.main) {
-  writeFileSync(schemaFile, await schemaText());
-  writeFileSync(cliPageFile, cliPageText());
-  writeFileSync(cliFile, await cliText());
+  writeFileSync(schemaFile, await renderValidatorsSchema());
+  writeFileSync(cliPageFile, renderCliReference());
+  writeFileSync(cliFile, await renderCliSchema());
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Random } from './random.ts';
-import { oneLine } from '../../../core/safety/text.ts';
+import { toOneLine } from '../../../core/safety/text.ts';
 
 /**
  * What a parser did with an input. The engine classifies what it throws: a BatonError is a refusal,
@@ -63,7 +63,7 @@ export const target = <I>(definition: Target<I>): Target => definition as unknow
 
 /** Baton's readers reduce free text to one line. */
 export const normalizeText = (value: unknown): unknown => {
-  if (typeof value === 'string') return oneLine(value);
+  if (typeof value === 'string') return toOneLine(value);
   if (Array.isArray(value)) return value.map(normalizeText);
   if (value === null || typeof value !== 'object') return value;
   return Object.fromEntries(

@@ -13,7 +13,7 @@ import {
   attempt,
   birch,
   makeLease,
-  recordOf,
+  makeApproval,
   robin,
   run,
   sam,
@@ -95,7 +95,7 @@ const buildPlan = (index: number, lease: Lease, changed: boolean, scope: Approva
 });
 
 const buildRecord = (plan: Plan, index: number, scope: ApprovalScope): ApprovalRecord =>
-  recordOf({
+  makeApproval({
     id: String(index).repeat(32),
     execution: plan.execution,
     planHash: hashJson(plan),

@@ -17,8 +17,8 @@ import {
   type WriterRecord,
   type WriterState,
 } from '../../../core/safety/sole-writer.ts';
-import { durationMs, steadyMs, type SteadyMs } from '../../../core/safety/time.ts';
-import { reportOf } from '../../support/core.ts';
+import { durationMs, monotonicMs, type MonotonicMs } from '../../../core/safety/time.ts';
+import { makeReport } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { lapsedMs, timing } from './fence/world.ts';
 import { replaceAt } from './intern.ts';
@@ -55,7 +55,7 @@ interface Guard {
   readonly slack: number;
   readonly haste: number;
   /** The write whose response it is waiting for. */
-  readonly waits: (SentReport & { readonly sentMs: SteadyMs; readonly slack: number }) | null;
+  readonly waits: (SentReport & { readonly sentMs: MonotonicMs; readonly slack: number }) | null;
 }
 
 interface Machine {
@@ -80,7 +80,7 @@ interface CloneWorld {
   readonly apartMs: number | null;
 }
 
-const now = steadyMs(0);
+const now = monotonicMs(0);
 /** All greater ages are equivalent. */
 const oldestMs = lapsedMs + 1;
 const names = ['the machine', 'its copy'] as const;
@@ -101,8 +101,8 @@ const isProven = (guard: Guard | null, scope: CloneScope): boolean =>
 const canSign = (guard: Guard | null, scope: CloneScope): boolean =>
   isProven(guard, scope) && guard?.state.seen?.report?.relinquished === undefined;
 
-const ageInstant = (at: SteadyMs, ticks: number): SteadyMs =>
-  steadyMs(Math.max(-oldestMs, at - ticks));
+const ageInstant = (at: MonotonicMs, ticks: number): MonotonicMs =>
+  monotonicMs(Math.max(-oldestMs, at - ticks));
 
 const ageGuard = (guard: Guard, ticks: { ack: number; seen: number }): Guard => {
   const { seen, ackedMs, mode } = guard.state;
@@ -217,7 +217,7 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
     ...(state.mode === 'new' ? findLostTerm(seen, machine.memory) : {}),
   };
   const lost = relinquished ? { relinquished } : {};
-  const report = reportOf({
+  const report = makeReport({
     writer: state.me,
     sequence,
     after: seen?.sequence ?? 0,
@@ -398,7 +398,7 @@ const encodeMachine = ({ place: at, guard, memory, behind }: Machine): string =>
   ].join(';');
 
 const createWorld = (scope: CloneScope): CloneWorld => {
-  const item = reportOf({
+  const item = makeReport({
     writer: toWriterId(1),
     sequence: 1,
     after: 0,

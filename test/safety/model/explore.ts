@@ -67,7 +67,7 @@ const exploreScope = (
   scope: Scope,
   maxStates: number,
 ): { result: ExploreResult; healed: LivenessStats; tookMs: number } => {
-  const startedMs = systemClock.steadyMs();
+  const startedMs = systemClock.monotonicMs();
   const healed: LivenessStats = { checked: 0, most: 0, stuck: 0 };
   let healMs = 0;
   const checkLiveness = (state: unknown, index: number): void => {
@@ -77,15 +77,15 @@ const exploreScope = (
       (index >= livenessFirstStates && index % livenessSampleEvery !== 0)
     )
       return;
-    const checkStartedMs = systemClock.steadyMs();
+    const checkStartedMs = systemClock.monotonicMs();
     const rounds = scope.heal(state);
-    healMs += systemClock.steadyMs() - checkStartedMs;
+    healMs += systemClock.monotonicMs() - checkStartedMs;
     healed.checked += 1;
     if (rounds === null) healed.stuck += 1;
     else healed.most = Math.max(healed.most, rounds);
   };
   const result = explore(scope.model(), { maxStates }, checkLiveness);
-  return { result, healed, tookMs: durationMs(systemClock.steadyMs() - startedMs - healMs) };
+  return { result, healed, tookMs: durationMs(systemClock.monotonicMs() - startedMs - healMs) };
 };
 
 const totals = {
@@ -101,7 +101,7 @@ const totals = {
   controlsCaught: 0,
 };
 let exploredMs = 0;
-const startedMs = systemClock.steadyMs();
+const startedMs = systemClock.monotonicMs();
 const chosen = values.scope ?? (values.control ? [] : scopes.map(({ name }) => name));
 for (const scope of scopes.filter(({ name }) => chosen.includes(name))) {
   const maxStates = values.most === undefined ? scope.maxStates : Number(values.most);
@@ -148,7 +148,7 @@ for (const control of controls.filter(({ name }) => chosenControls.includes(name
   );
   if (values.control) console.log(formatCounterexample(result.counterexample));
 }
-const tookMs = systemClock.steadyMs() - startedMs;
+const tookMs = systemClock.monotonicMs() - startedMs;
 // A scope that was cut off proves nothing, unless the caller asked for a partial search.
 const incomplete = totals.cutOff > 0 && !values.quick && values.most === undefined;
 const failed =

@@ -20,7 +20,7 @@ import {
   encodeWatermark,
   findLastPossibleDuty,
 } from '../../../core/safety/watermark.ts';
-import { attempt, reportOf, v } from '../../support/core.ts';
+import { attempt, makeReport, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { getNodeId, nodeNames } from './fence/world.ts';
 import { replaceAt } from './intern.ts';
@@ -169,7 +169,7 @@ const readStatus = (world: World): MemberTableStatus => {
   const { nodes, isAdopted } = getItems(world, world.operatorUses);
   const adoption = { table: table.id, validators: [v], without: [], by: 'kim', atMs: 0 };
   const reports = nodes.map(({ uses }, index) =>
-    reportOf({ node: getNodeId(index), rest: { table: uses, term: 0 } }),
+    makeReport({ node: getNodeId(index), rest: { table: uses, term: 0 } }),
   );
   return {
     validator: v,

@@ -27,7 +27,7 @@ import {
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { attempt, makeLease, proof, reportOf, run } from '../../support/core.ts';
+import { attempt, makeLease, proof, makeReport, run } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { getNodeId, getNodeIndex, getNodeName } from './fence/world.ts';
 import { replaceAt } from './intern.ts';
@@ -134,7 +134,7 @@ const buildReports = ({ lease, words }: World): LoweringInput['reports'] =>
         watermark: relinquish.mark,
         ...(handover && { handover }),
       };
-      return [[getNodeId(index), reportOf({ node: getNodeId(index), relinquished })]];
+      return [[getNodeId(index), makeReport({ node: getNodeId(index), relinquished })]];
     }),
   );
 

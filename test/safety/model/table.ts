@@ -19,7 +19,7 @@ import {
   type ReportWithTable,
   type TableFacts,
 } from '../../../core/safety/table-identity.ts';
-import { attempt, makeLease, proof, reportOf, run, t, v } from '../../support/core.ts';
+import { attempt, makeLease, proof, makeReport, run, t, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { getNodeId, nodeNames } from './fence/world.ts';
 import { replaceAt } from './intern.ts';
@@ -340,7 +340,7 @@ export const tableModel = (name: string, scope: TableScope): Model<TableWorld> =
     before: {
       lease: makeLease({ term: t(1) }),
       reports: Array.from({ length: scope.nodes }, (_, index) => {
-        const { armedTerm: _armed, ...blank } = reportOf({ node: getNodeId(index), floor: 1 });
+        const { armedTerm: _armed, ...blank } = makeReport({ node: getNodeId(index), floor: 1 });
         return { ...blank, rest: { table: 'before', term: 1 } };
       }),
     },

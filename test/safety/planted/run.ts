@@ -85,7 +85,7 @@ const findCatcher = async (
   return null;
 };
 
-const startedMs = systemClock.steadyMs();
+const startedMs = systemClock.monotonicMs();
 const queue = [...chosen];
 const caught: Catcher['kind'][] = [];
 
@@ -131,7 +131,7 @@ console.log(
     explorer: countCaughtBy('explore'),
     simulator: countCaughtBy('sim'),
     tests: countCaughtBy('test'),
-    seconds: Math.round((systemClock.steadyMs() - startedMs) / 1_000),
+    seconds: Math.round((systemClock.monotonicMs() - startedMs) / 1_000),
   }),
 );
 process.exitCode = caught.length === chosen.length ? 0 : 1;

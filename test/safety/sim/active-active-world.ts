@@ -1,13 +1,13 @@
 import { sign, verify } from 'node:crypto';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { ClaimDuty } from '../../../chains/arbiter-client.ts';
 import { toWatermark } from '../../../chains/cometbft/privval/duty.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../chains/cometbft/privval/write.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
-import { compareWatermarks, dutyOf, type Watermark } from '../../../core/safety/watermark.ts';
+import { compareWatermarks, formatDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { toPrivateKey, toPublicKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../support/privval.ts';
 import { clientsFor, type Services } from './clients.ts';
@@ -180,7 +180,9 @@ class ActiveActiveWorld {
                 this.#onLeft(member, duty, signed);
               },
               (reason) => {
-                this.say(`${member.options.name} refuses ${dutyOf(toWatermark(duty))}: ${reason}.`);
+                this.say(
+                  `${member.options.name} refuses ${formatDuty(toWatermark(duty))}: ${reason}.`,
+                );
               },
             );
           },
@@ -192,7 +194,7 @@ class ActiveActiveWorld {
   #onLeft(member: Member, duty: Vote, { signature, timestamp }: Signed): void {
     this.left += 1;
     const mark = toWatermark(duty);
-    const what = dutyOf(mark);
+    const what = formatDuty(mark);
     const hex = Buffer.from(signature).toString('hex');
     this.say(`${member.options.name} signs ${what}: ${hex.slice(0, 8)}.`);
     if (!verify(null, signBytes(duty, 'hub', timestamp), verifier, signature)) {
@@ -305,12 +307,12 @@ class ActiveActiveWorld {
       () => undefined,
     );
     if (!closed) this.violate('the arbiter was not closed');
-    const item = unmarshall(this.table.items.get(keyOf.arbiter(validator)) ?? {}) as {
+    const item = unmarshall(this.table.items.get(itemKeys.arbiter(validator)) ?? {}) as {
       watermark: Watermark;
     };
     if (this.#highest !== null && compareWatermarks(this.#highest, item.watermark) > 0) {
       this.violate(
-        `${dutyOf(this.#highest)} left, and the closed arbiter says ${dutyOf(item.watermark)}`,
+        `${formatDuty(this.#highest)} left, and the closed arbiter says ${formatDuty(item.watermark)}`,
       );
     }
     this.scheduler.end();

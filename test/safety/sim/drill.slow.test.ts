@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { keyOf, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { amber, birch } from '../../support/core.ts';
 import { scenarioNamed } from './scenarios.ts';
@@ -20,7 +20,7 @@ const worldWith = (seed: number): World => {
   });
   const drill = { everyDays: 1, window: { from: '00:00', to: '23:59' } };
   const config = { ...world.config, policy: { ...world.config.policy, drill } };
-  const pk = keyOf.config(config.id);
+  const pk = itemKeys.config(config.id);
   world.table.items.set(
     pk,
     toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashJson(config), pk }),

@@ -1,6 +1,6 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { createCipheriv } from 'node:crypto';
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
 import { applyWrite, enrol } from '../../../core/safety/lease.ts';
@@ -40,9 +40,9 @@ export const enrolIn = (table: Table, config: ValidatorConfig, kms: LocalKms): v
   const put = (pk: string, value: Record<string, unknown>): void => {
     table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
   };
-  put(keyOf.vault(validator), { box, dataKey: kms.encrypt(dataKey, { validator }), publicKey });
-  put(keyOf.config(validator), { config, hash: hashJson(config) });
-  put(keyOf.fleet(), { validators: [validator] });
+  put(itemKeys.vault(validator), { box, dataKey: kms.encrypt(dataKey, { validator }), publicKey });
+  put(itemKeys.config(validator), { config, hash: hashJson(config) });
+  put(itemKeys.fleet(), { validators: [validator] });
   const context = { validator, node: amber, term: '1' };
   const principal = config.nodes.find(({ id }) => id === amber)?.principal;
   const grant = {
@@ -72,5 +72,5 @@ export const enrolIn = (table: Table, config: ValidatorConfig, kms: LocalKms): v
     }),
   );
   if (written.outcome !== 'done') throw new Error('enrolment was refused');
-  put(keyOf.lease(validator), { ...written.lease });
+  put(itemKeys.lease(validator), { ...written.lease });
 };

@@ -1,5 +1,5 @@
 import { LocalKms } from '../../../local/aws/kms.ts';
-import { steadyMs } from '../../../core/safety/time.ts';
+import { monotonicMs } from '../../../core/safety/time.ts';
 import type { Input } from './clients.ts';
 import { functionArn } from './permissions.ts';
 import { Prng } from './prng.ts';
@@ -30,7 +30,7 @@ export const createKms = (options: {
     },
     // A grant works only with its token here, so KMS needs no time.
     grantDelayMs: Infinity,
-    clock: { steadyMs: () => steadyMs(0) },
+    clock: { monotonicMs: () => monotonicMs(0) },
     randomHex: (bytes) => random.hex(bytes),
   });
 };

@@ -1,4 +1,4 @@
-import { epochMs, steadyMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
+import { epochMs, monotonicMs, type Clock, type DurationMs } from '../../../core/safety/time.ts';
 import type { Scheduler } from './scheduler.ts';
 
 const timedOut = new DOMException('timed out', 'TimeoutError');
@@ -28,7 +28,7 @@ export class Proc {
     const localMs = (): number => scheduler.nowMs * of.rate;
     this.clock = {
       epochMs: () => epochMs(Math.round(epochAtStartMs + of.aheadMs + localMs())),
-      steadyMs: () => steadyMs(localMs()),
+      monotonicMs: () => monotonicMs(localMs()),
       sleep: (length, signal) => this.#sleep(length / of.rate, signal),
       timeout: (length: DurationMs) => {
         const controller = new AbortController();

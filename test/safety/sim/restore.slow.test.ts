@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { failoverName } from '../../../core/failover/execution-names.ts';
@@ -181,7 +181,7 @@ describe('three nodes, one failover since the copy', () => {
     expect(await two.failover(cedar)).toBe('SUCCEEDED');
     expect(two.signers()).toEqual(['cedar']);
     expect(two.most).toBe(1);
-    expect(two.restored.items.get(keyOf.lease(validator))?.['term']?.N).toBe('3');
+    expect(two.restored.items.get(itemKeys.lease(validator))?.['term']?.N).toBe('3');
   });
   test('control: when one table cannot be told from the other, two sign', async () => {
     const two = await oneFailoverSince(true);

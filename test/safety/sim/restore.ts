@@ -1,4 +1,4 @@
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { getAdoption, locateGuard } from '../../../core/safety/table-identity.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { validator } from './enrolment.ts';
@@ -42,7 +42,7 @@ export const adoptRestored = async (world: World, by: string): Promise<void> => 
       { table: facts.id, validators: [validator], without: [], by, atMs: clock.epochMs() },
       found,
     );
-    world.say(`${keyOf.table()} ${facts.id} is adopted.`);
+    world.say(`${itemKeys.table()} ${facts.id} is adopted.`);
   } catch (error) {
     world.say(`Nobody adopts the table: ${(error as Error).name}.`);
   }

@@ -6,7 +6,7 @@ import { chains } from '../../../chains/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { watch } from '../../../functions/watch/watch.ts';
 import { WakeSchedule } from '../../../guard/wake-schedule.ts';
-import { birch, reportOf } from '../../support/core.ts';
+import { birch, makeReport } from '../../support/core.ts';
 import { never, FakeWorld } from '../../support/deps.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
 
@@ -36,7 +36,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
   let nextMs = 0;
   let stalledUntilMs = 0;
   const head = (): number => {
-    for (; nextMs <= clock.steadyMs(); nextMs += between(300, 1_500) + (oneIn(30) ? 3_000 : 0)) {
+    for (; nextMs <= clock.monotonicMs(); nextMs += between(300, 1_500) + (oneIn(30) ? 3_000 : 0)) {
       if (oneIn(300)) stalledUntilMs = nextMs + between(1_000, 6_000);
       signed.push(nextMs >= stalledUntilMs && !oneIn(20));
     }
@@ -70,15 +70,15 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
   let answers = 0;
   deps.lease.call = async (validator) => {
     world.wakeUps.push(validator);
-    answeredAtMs.push(clock.steadyMs() + between(0, config.timing.pollMs) + between(20, 250));
+    answeredAtMs.push(clock.monotonicMs() + between(0, config.timing.pollMs) + between(20, 250));
     return true;
   };
   deps.records.readReport = async (_, node) => {
-    const due = answeredAtMs.filter((atMs) => atMs > clock.steadyMs());
+    const due = answeredAtMs.filter((atMs) => atMs > clock.monotonicMs());
     answers += answeredAtMs.length - due.length;
     answeredAtMs = due;
-    const sequence = of.guardAnswers ? answers + Math.floor(clock.steadyMs() / 5_000) : 0;
-    return reportOf({ node, sequence });
+    const sequence = of.guardAnswers ? answers + Math.floor(clock.monotonicMs() / 5_000) : 0;
+    return makeReport({ node, sequence });
   };
 
   let rings = 0;
@@ -86,19 +86,19 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
     const ask = async (_: string, path: string) => answer(new URL(path, 'http://node'), 0);
     const doubt = new MissDetector({ clock, rpc: '', fetchJson: ask, address });
     const bell = new WakeSchedule();
-    while (clock.steadyMs() < of.forMs) {
+    while (clock.monotonicMs() < of.forMs) {
       const worry = (await doubt.check(head(), never)) ? 'doubt' : null;
-      if (bell.isDue(worry, String(world.wakeUps.length), clock.steadyMs())) {
+      if (bell.isDue(worry, String(world.wakeUps.length), clock.monotonicMs())) {
         rings += 1;
-        await deps.records.journal.sendWakeUp(reportOf({ node: birch, sequence: rings }));
+        await deps.records.journal.sendWakeUp(makeReport({ node: birch, sequence: rings }));
       }
       await clock.sleep(durationMs(500));
     }
   };
   const watchers = async (): Promise<void> => {
-    while (clock.steadyMs() < of.forMs) {
-      const endMs = clock.steadyMs() + 70_000;
-      await watch({}, deps, new AbortController().signal, () => endMs - clock.steadyMs());
+    while (clock.monotonicMs() < of.forMs) {
+      const endMs = clock.monotonicMs() + 70_000;
+      await watch({}, deps, new AbortController().signal, () => endMs - clock.monotonicMs());
     }
   };
   await clock.run(Promise.all([standby(), watchers()]), 2 * dayMs);

@@ -40,7 +40,7 @@ const usualSeeds = 500;
 /** An operator run costs about twice as much as another. */
 const seedsPerOperatorRun = 2;
 const shownLines = 80;
-const nowMs = (): number => systemClock.steadyMs();
+const nowMs = (): number => systemClock.monotonicMs();
 
 const show = (lines: readonly string[]): void => {
   for (const [index, line] of lines.entries()) {

@@ -1,5 +1,5 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { keyOf } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import type { ValidatorConfig, NodeConfig } from '../../../core/config/config.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
@@ -111,7 +111,7 @@ export class World {
       hasZombies: () => this.faults.struck.some((one) => one.endsWith('=zombie')),
       isRestored: () => this.table.restored,
       reportOf: (node) => {
-        const item = this.table.items.get(keyOf.node(validator, node));
+        const item = this.table.items.get(itemKeys.node(validator, node));
         return item && (unmarshall(item) as NodeReport);
       },
       say: (sentence) => {
@@ -223,7 +223,7 @@ export class World {
   }
 
   lease(): Lease {
-    const item = this.table.items.get(keyOf.lease(validator));
+    const item = this.table.items.get(itemKeys.lease(validator));
     if (!item) throw new Error('there is no lease');
     return unmarshall(item) as Lease;
   }
@@ -235,7 +235,7 @@ export class World {
   ownKeysOf(arn: string): readonly string[] | null {
     const node = this.config.nodes.find(({ principal }) => principal === arn);
     return node
-      ? [keyOf.node(validator, node.id), keyOf.rest(validator, node.id), keyOf.bell()]
+      ? [itemKeys.node(validator, node.id), itemKeys.rest(validator, node.id), itemKeys.bell()]
       : null;
   }
 

@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { renderWidget } from '../../../functions/console/page.ts';
 import { makeFleet, nowMs, makeSnapshot, states } from '../../support/console.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 import { launch, saveScreenshot } from './chromium.ts';
 import {
   findAllViolations,
@@ -164,7 +164,7 @@ test('hostile text is inert', async () => {
   const hostileText =
     '<img src=x onerror="window.hit=1"><script>window.hit=1</script>\'"><svg onload=window.hit=1>\u202e';
   const snapshots = makeSnapshot({
-    config: { ...configOf(), chain: { kind: 'cometbft', chainId: hostileText, publicKey: '' } },
+    config: { ...makeConfig(), chain: { kind: 'cometbft', chainId: hostileText, publicKey: '' } },
     pause: { by: hostileText, reason: hostileText, atMs: nowMs },
     trouble: { broken: hostileText, unseen: false },
   });

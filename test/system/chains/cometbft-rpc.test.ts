@@ -5,12 +5,12 @@ import { toAddress } from '../../../chains/cometbft/probe.ts';
 import { getJson } from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';
 import { RoundCache } from '../../../chains/round-cache.ts';
-import { type Clock, epochMs, steadyMs, durationMs } from '../../../core/safety/time.ts';
+import { type Clock, epochMs, monotonicMs, durationMs } from '../../../core/safety/time.ts';
 import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
 import { initialWatchState, watchValidator } from '../../../functions/watch/watch-round.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
 import { makeBlock, makeCommit, makeStatus, makeValidators } from '../../support/cometbft-rpc.ts';
-import { configOf, v } from '../../support/core.ts';
+import { makeConfig, v } from '../../support/core.ts';
 import { never, FakeWorld } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
@@ -19,7 +19,7 @@ import { VirtualClock } from '../../support/virtual-clock.ts';
  * other envelopes.
  */
 
-const own = toAddress(String(configOf().chain['publicKey']));
+const own = toAddress(String(makeConfig().chain['publicKey']));
 
 interface Endpoint {
   /** How many blocks each node behind the balancer lags. They answer in turn. */
@@ -36,7 +36,7 @@ const chainOf = async (
 ) => {
   let nowMs = 0;
   const clock: Clock = {
-    steadyMs: () => steadyMs(nowMs),
+    monotonicMs: () => monotonicMs(nowMs),
     epochMs: () => epochMs(1.7e12 + nowMs),
     sleep: async (ms) => void (nowMs += ms),
     timeout: () => never,
@@ -63,7 +63,7 @@ const chainOf = async (
   };
   const urls = await Promise.all(endpoints.map(serve));
   const world = new FakeWorld();
-  const config = configOf(
+  const config = makeConfig(
     (one) => (one['vantages'] = urls.map((url, index) => ({ name: `v${index}`, url }))),
   );
   world.config = config;

@@ -5,7 +5,7 @@ import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.t
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import type { Observation } from '../../../core/watch/verdict.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 
 /** What a chain's scenario found: the same questions for every chain. */
 
@@ -65,18 +65,18 @@ export const proberOf = (
   chain: ChainConfig,
 ): ((url: string, wanted: Observation) => Promise<Observation>) => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
-  const config: ValidatorConfig = { ...configOf(), chain };
+  const config: ValidatorConfig = { ...makeConfig(), chain };
   let before: PreviousProbe | null = null;
-  let lookedMs = systemClock.steadyMs();
+  let lookedMs = systemClock.monotonicMs();
   return async (url, wanted) => {
-    const startedMs = systemClock.steadyMs();
+    const startedMs = systemClock.monotonicMs();
     for (;;) {
       const look: ProbeReading = await probe.observe(
         config,
         createEndpoint(url, systemClock.timeout(durationMs(2_000))),
         before,
       );
-      const nowMs = systemClock.steadyMs();
+      const nowMs = systemClock.monotonicMs();
       before = { memory: look.memory, agoMs: elapsedMs(lookedMs, nowMs) };
       lookedMs = nowMs;
       if (look.result.observation === wanted || elapsedMs(startedMs, nowMs) > longestMs) {
@@ -92,7 +92,7 @@ export const quietIn = async (chain: ChainConfig, url: string): Promise<number |
   const probe = registry[chain.kind]?.probe as ChainProbe;
   return (
     (await probe.getQuietDelay?.(
-      { ...configOf(), chain },
+      { ...makeConfig(), chain },
       url,
       durationMs(600_000),
       systemClock.timeout(durationMs(2_000)),

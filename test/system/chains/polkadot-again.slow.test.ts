@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
-import { durationMs, steadyMs, type Clock } from '../../../core/safety/time.ts';
+import { durationMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
 import { type PolkadotNodeStandIn, sessionKeysOf } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
@@ -27,7 +27,7 @@ const floor = { kind: 'slot', slot: 0 } as const;
 /** Its waits are a hundred times as short. */
 const fast: Clock = {
   epochMs: () => systemClock.epochMs(),
-  steadyMs: () => steadyMs(systemClock.steadyMs() * 100),
+  monotonicMs: () => monotonicMs(systemClock.monotonicMs() * 100),
   sleep: (length, signal) => systemClock.sleep(length, signal),
   timeout: (length) => systemClock.timeout(length),
 };

@@ -7,7 +7,7 @@ import { callRpc } from '../../../chains/rpc.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { sessionKeysOf } from './fakes/polkadot/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 import { PolkadotBench, polkadotFacts } from './polkadot.ts';
 
 /** The Polkadot driver in both modes, against a chain that sees one key in two nodes. */
@@ -257,7 +257,7 @@ describe('insert-key', () => {
 
 describe('the configuration', () => {
   const check = (mode: string, of: object): unknown => {
-    const { policy } = configOf();
+    const { policy } = makeConfig();
     const chain = {
       kind: 'polkadot',
       genesisHash: made.chain.genesisHash,

@@ -80,7 +80,7 @@ class Validator {
           const heights = home.signed.slice(before).map(({ mark }) => getHeight(mark));
           const isNew = height > getHeight(floor) && heights.includes(height);
           return isNew && (await this.net.signedAt(height))
-            ? { height, atMs: clock.steadyMs() }
+            ? { height, atMs: clock.monotonicMs() }
             : null;
         }),
     });

@@ -9,7 +9,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 import { shapeDifferences } from './shape.ts';
 
 /** What Baton asks a real CometBFT node, and what that answers. A file has one JSON value a line. */
@@ -67,7 +67,7 @@ export const sceneAt = async (
       () => response.destroy(),
     );
   });
-  const config = configOf((one) => (one['chain'] = { kind: 'cometbft', chainId, publicKey }));
+  const config = makeConfig((one) => (one['chain'] = { kind: 'cometbft', chainId, publicKey }));
   try {
     return (await scenes[scene](config, await listen(server))) ? exchanges : null;
   } finally {

@@ -69,12 +69,12 @@ const inPairs = async (list: readonly Meeting[], work: (one: Meeting) => Promise
 };
 
 const meet = async (meeting: Meeting): Promise<void> => {
-  const startedMs = clock.steadyMs();
+  const startedMs = clock.monotonicMs();
   const checks = await meeting.run(options);
   const failed = checks.filter((line) => !line.startsWith('ok '));
   if (failed.length > 0) fail(meeting, failed);
   else results.set(meeting, 'passed');
-  const seconds = Math.round(elapsedMs(startedMs, clock.steadyMs()) / 1_000);
+  const seconds = Math.round(elapsedMs(startedMs, clock.monotonicMs()) / 1_000);
   say(`${nameOf(meeting)}: ${results.get(meeting)}, ${checks.length} checks, ${seconds} s`);
 };
 

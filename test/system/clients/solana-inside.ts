@@ -13,7 +13,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
 import { stopSupervised, startSupervised } from '../../support/supervised-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 import { agave } from './solana-build.ts';
 import {
   noting,
@@ -58,7 +58,7 @@ const checkReaders = async (identity: string, voteAccount: string): Promise<Sola
 
 const checkProbe = async (identity: string, voteAccount: string): Promise<void> => {
   const genesisHash = await fetchGenesisHash(callRpc, url, signal);
-  const config = { ...configOf(), chain: { kind: 'solana', genesisHash, voteAccount, identity } };
+  const config = { ...makeConfig(), chain: { kind: 'solana', genesisHash, voteAccount, identity } };
   let before: PreviousProbe | null = null;
   for (let looks = 0; looks < 3; looks += 1) {
     const { result, memory } = await solanaProbe.observe(

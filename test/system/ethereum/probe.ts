@@ -8,7 +8,7 @@ import { closeServer, listen } from '../../../local/loopback.ts';
 import { ethereumClients } from './prysm/install.ts';
 import type { PrysmNet } from './prysm/net.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { configOf } from '../../support/core.ts';
+import { makeConfig } from '../../support/core.ts';
 import { keymanagerExchanges } from '../../support/keymanager-exchanges.ts';
 import { publicKeysOf } from './team.ts';
 
@@ -21,7 +21,7 @@ const source = `${ethereumClients}: npm run chains:ethereum -- --record`;
 const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
   const { genesisValidatorsRoot, slotsPerEpoch } = net;
   const publicKeys = await publicKeysOf(indices);
-  return configOf((one) => {
+  return makeConfig((one) => {
     one['chain'] = {
       kind: 'ethereum',
       mode: 'signer',

@@ -87,7 +87,7 @@ const epochNow = async (net: PrysmNet): Promise<number> =>
 const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
   const [from, to] = team.machines;
   const fromEpoch = await epochNow(net);
-  const startedMs = systemClock.steadyMs();
+  const startedMs = systemClock.monotonicMs();
   const exact = await relinquish(from);
   const published = [from.proxy.published.length, to.proxy.published.length] as const;
   if (exact === null) {
@@ -106,7 +106,7 @@ const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
     what: 'planned switch',
     exact: exact !== null,
     fromEpoch,
-    closedToOpenMs: Math.round(elapsedMs(startedMs, systemClock.steadyMs())),
+    closedToOpenMs: Math.round(elapsedMs(startedMs, systemClock.monotonicMs())),
     floor: mark,
     published,
   };
@@ -149,7 +149,7 @@ const putBack = async ({ machines: [standby] }: Team): Promise<void> => {
 const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Move> => {
   const [to, from] = team.machines;
   const fromEpoch = await epochNow(net);
-  const startedMs = systemClock.steadyMs();
+  const startedMs = systemClock.monotonicMs();
   await from.crash();
   const published = [from.proxy.published.length, to.proxy.published.length] as const;
   const reached = findLastPossibleDuty({
@@ -165,7 +165,7 @@ const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Mo
     what: 'crash',
     exact: false,
     fromEpoch,
-    closedToOpenMs: Math.round(elapsedMs(startedMs, systemClock.steadyMs())),
+    closedToOpenMs: Math.round(elapsedMs(startedMs, systemClock.monotonicMs())),
     floor,
     published,
   };

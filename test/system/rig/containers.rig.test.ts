@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { keyOf, toItem, type Table } from '../../../adapters/aws/items.ts';
+import { itemKeys, toItem, type Table } from '../../../adapters/aws/items.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { scriptOf } from '../../../local/aws/ssm.ts';
@@ -257,7 +257,7 @@ describe.each(Object.entries(scenarios))('%s', (title, scenario) => {
     await expect.poll(() => readReport(name), waiting).toBeDefined();
     await start(name, scenario);
     const lease = fencing({ validator: validatorId.parse(name) });
-    const Item = toItem({ pk: keyOf.lease(name), ...lease });
+    const Item = toItem({ pk: itemKeys.lease(name), ...lease });
     await table.client.send(new PutItemCommand({ TableName: table.table, Item }));
     if (refusal) {
       const failures = () =>

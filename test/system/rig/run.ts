@@ -3,7 +3,7 @@ import { buildSteps } from '../../../cli/explain/explain.ts';
 import { failover } from '../../../cli/failover/failover.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
-import { durationMs, elapsedMs, type SteadyMs } from '../../../core/safety/time.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../../core/safety/time.ts';
 import { getHeight } from '../../../core/safety/watermark.ts';
 import { ids, validator } from '../../../cli/drill/enrol.ts';
 import { isSignedTwice, toWitness } from '../../../cli/drill/chain.ts';
@@ -31,7 +31,7 @@ const statement = 'I have pulled the plug of amber, and seen it dark.';
 
 interface Seen {
   evidence: EvidenceKind | null;
-  fencedAtMs: SteadyMs | null;
+  fencedAtMs: MonotonicMs | null;
   releasedAt: number | null;
   firstNew: Signature | null;
   back: boolean;
@@ -91,7 +91,7 @@ const look = async (
   // The evidence of enrolment names the first term.
   if (lease?.evidence && lease.evidence.term > 1 && seen.evidence === null) {
     seen.evidence = lease.evidence.kind;
-    seen.fencedAtMs = clock.steadyMs();
+    seen.fencedAtMs = clock.monotonicMs();
   }
   const holds = lease?.holder === ids[birch.name];
   if (holds && seen.releasedAt === null) {
@@ -196,7 +196,7 @@ export const runScenario = async (
     },
     untilTakeover: async (fault) => {
       for (;;) {
-        const sinceMs = elapsedMs(fault.faultMs, clock.steadyMs());
+        const sinceMs = elapsedMs(fault.faultMs, clock.monotonicMs());
         if (isOver(scenario, seen, sinceMs) || sinceMs > limitMs) return seen.firstNew;
         await look(world, scenario, seen, without.includes('attestation')).catch(
           (error: unknown) => {

@@ -1,7 +1,7 @@
 import recorded from '../../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { chains, type PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
-import { configOf } from '../../../support/core.ts';
+import { makeConfig } from '../../../support/core.ts';
 import { stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target } from '../target.ts';
 import { jsonText } from './ethereum.ts';
@@ -22,7 +22,7 @@ const genesis = (
   replies['GET /eth/v1/beacon/genesis']?.body as { data: { genesis_validators_root: string } }
 ).data.genesis_validators_root;
 const beaconConfig: ValidatorConfig = {
-  ...configOf(),
+  ...makeConfig(),
   chain: {
     kind: 'ethereum',
     mode: 'signer',

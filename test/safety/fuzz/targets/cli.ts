@@ -28,7 +28,7 @@ import { status } from '../../../../cli/status/status.ts';
 import type { Context } from '../../../../cli/shared/context.ts';
 import { hashJson } from '../../../../core/canonical.ts';
 import { createDecisionClient } from '../../../support/decision-client.ts';
-import { alex, configOf, makeLease, recordOf, robin, yaml } from '../../../support/core.ts';
+import { alex, makeConfig, makeLease, makeApproval, robin, yaml } from '../../../support/core.ts';
 import { noMetrics } from '../../../support/fake-metrics.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { toItem, fromAttribute, type Item } from '../attributes.ts';
@@ -50,7 +50,7 @@ interface Input {
   readonly to: string;
 }
 
-const config = configOf();
+const config = makeConfig();
 const stateMachine = 'arn:aws:states:x:1:stateMachine:baton';
 const planHash = 'ab'.repeat(32);
 const pk = (key: string): { pk: AttributeValue } => ({ pk: { S: key } });
@@ -120,7 +120,7 @@ const stored = Object.entries({
   fleet: { validators: ['hub-1'] },
   'lease#hub-1': makeLease(),
   'approvals#hub-1': { open: id },
-  [`approval#${id}`]: recordOf({ planHash, expiresAtMs: 1e15 }),
+  [`approval#${id}`]: makeApproval({ planHash, expiresAtMs: 1e15 }),
 }).map(([key, value]): [string, Item] => [key, { ...toItem(value as Plain), ...pk(key) }]);
 
 let file = '';

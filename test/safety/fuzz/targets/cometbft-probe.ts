@@ -1,7 +1,7 @@
 import { chains, type PreviousProbe } from '../../../../chains/index.ts';
 import { toAddress } from '../../../../chains/cometbft/probe.ts';
 import type { Observation } from '../../../../core/watch/verdict.ts';
-import { configOf } from '../../../support/core.ts';
+import { makeConfig } from '../../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
 import { stubFetch, restoreFetch } from '../replies.ts';
@@ -24,7 +24,7 @@ interface Input {
 }
 
 export const ownAddress = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
-const config = configOf();
+const config = makeConfig();
 const maxBodyBytes = 2_000_000;
 
 const text = (random: Random, valid: boolean, value: Plain): string => {

@@ -5,7 +5,7 @@ import type { Clock } from '../../../../core/safety/time.ts';
 import { answer, parseEvent } from '../../../../functions/operators/answer.ts';
 import { answer as contract } from '../../../../functions/contract.ts';
 import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
-import { alex, recordOf, v } from '../../../support/core.ts';
+import { alex, makeApproval, v } from '../../../support/core.ts';
 import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
@@ -99,7 +99,7 @@ const event = target<Event>({
     const world = new FakeWorld();
     world.approvals.set(
       id,
-      recordOf({ validator: v, expiresAtMs: 2_000_000_000_000, token: canary }),
+      makeApproval({ validator: v, expiresAtMs: 2_000_000_000_000, token: canary }),
     );
     const handler = createHttpHandler(
       { name: 'Answer', ...contract },

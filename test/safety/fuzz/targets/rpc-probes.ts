@@ -1,7 +1,7 @@
 import { chains, type PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
-import { configOf } from '../../../support/core.ts';
+import { makeConfig } from '../../../support/core.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import { stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, target } from '../target.ts';
@@ -25,12 +25,12 @@ const account = 'amber.poolv1.near';
 const hash = `0x${'ab'.repeat(32)}`;
 const configs: Readonly<Record<Input['kind'], ValidatorConfig>> = {
   solana: {
-    ...configOf(),
+    ...makeConfig(),
     chain: { kind: 'solana', genesisHash, voteAccount: vote, identity, minBalanceLamports: 1 },
   },
-  near: { ...configOf(), chain: { kind: 'near', chainId: 'mainnet', accountId: account } },
+  near: { ...makeConfig(), chain: { kind: 'near', chainId: 'mainnet', accountId: account } },
   polkadot: {
-    ...configOf(),
+    ...makeConfig(),
     chain: {
       kind: 'polkadot',
       genesisHash: hash,

@@ -9,7 +9,7 @@ import { executionName, nodeId, term, validatorId } from '../../../../core/safet
 import { provePoweredOff } from '../../../../core/safety/power-proof.ts';
 import { ec2Switch } from '../../../../adapters/power/ec2.ts';
 import { CometbftDriver, type CometbftOptions } from '../../../../chains/cometbft/driver.ts';
-import { fencing, recordOf, robin } from '../../../support/core.ts';
+import { fencing, makeApproval, robin } from '../../../support/core.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
 import { amber, validator } from '../examples.ts';
@@ -26,7 +26,7 @@ const lease = fencing();
 const clock = new VirtualClock();
 interface Ec2Responses {
   shown: unknown;
-  told: unknown;
+  stopResponse: unknown;
 }
 interface Ec2Instance {
   InstanceId?: unknown;
@@ -58,10 +58,10 @@ const power = target<Ec2Responses>({
     };
     return {
       shown: valid || random.once(3) ? shown : mutate(random, shown),
-      told: valid || random.once(3) ? stopResponse : mutate(random, stopResponse),
+      stopResponse: valid || random.once(3) ? stopResponse : mutate(random, stopResponse),
     };
   },
-  run: async ({ shown, told: stopResponse }) => {
+  run: async ({ shown, stopResponse }) => {
     const client = {
       send: async (command: object) =>
         command.constructor.name.startsWith('Stop') ? stopResponse : shown,
@@ -75,9 +75,9 @@ const power = target<Ec2Responses>({
     } as const;
     const { signal } = new AbortController();
     const proof = provePoweredOff(lease, {
-      ask: request,
+      request,
       ordered: await powerSwitch.off(request, signal),
-      said: await powerSwitch.state(request, signal),
+      reading: await powerSwitch.state(request, signal),
       atMs: 1,
     });
     if (proof.outcome === 'none') return 'refused';
@@ -243,7 +243,7 @@ const approver = target<{ by: string; requester: string; statement: string }>({
     return { by: valid ? good : odd(), requester: robin, statement: 'I pulled its plug.' };
   },
   run: ({ by, requester, statement }) => {
-    const record: ApprovalRecord = recordOf({ purpose: 'attestation', approvers, requester });
+    const record: ApprovalRecord = makeApproval({ purpose: 'attestation', approvers, requester });
     const outcome = countDecision(record, { by, answer: 'approve', statement, atMs: 1 });
     if (outcome.outcome === 'refused') return 'refused';
     ensure(isApprover(by), `${by} was taken for an approver`);

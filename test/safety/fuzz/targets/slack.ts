@@ -5,7 +5,7 @@ import type { Clock } from '../../../../core/safety/time.ts';
 import { slack as contract } from '../../../../functions/contract.ts';
 import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
 import { parseEvent, getReply, slack } from '../../../../functions/operators/slack.ts';
-import { amber, recordOf, robin, t } from '../../../support/core.ts';
+import { amber, makeApproval, robin, t } from '../../../support/core.ts';
 import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import {
   blocks as asSlackTakesThem,
@@ -99,7 +99,10 @@ const event = target<SlackInput>({
     const world = new FakeWorld();
     world.slack.up = true;
     world.slack.settings = settings;
-    world.approvals.set(id, recordOf({ expiresAtMs: nowMs + 60_000, token: canary, approvers }));
+    world.approvals.set(
+      id,
+      makeApproval({ expiresAtMs: nowMs + 60_000, token: canary, approvers }),
+    );
     const handler = createHttpHandler(
       { name: 'Slack', ...contract },
       parseEvent,
@@ -158,7 +161,7 @@ const event = target<SlackInput>({
 
 const clock: Clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
 const client = new Slack({ settings: { read: async () => settings }, clock });
-const message = buildSlackMessage(recordOf({ expiresAtMs: nowMs + 60_000 }), {
+const message = buildSlackMessage(makeApproval({ expiresAtMs: nowMs + 60_000 }), {
   nowMs,
   link: 'https://console.example.com/one',
 });
@@ -244,7 +247,7 @@ const dialog = target<SlackInput>({
     };
     world.approvals.set(
       id,
-      recordOf({ ...attestation, expiresAtMs: nowMs + 60_000, token: canary }),
+      makeApproval({ ...attestation, expiresAtMs: nowMs + 60_000, token: canary }),
     );
     const handler = createHttpHandler(
       { name: 'Slack', ...contract },

@@ -1,6 +1,6 @@
 import { chains } from '../../../../chains/index.ts';
 import { findLastPossibleDuty } from '../../../../core/safety/watermark.ts';
-import { configOf } from '../../../support/core.ts';
+import { makeConfig } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import { stubFetch, restoreFetch } from '../replies.ts';
@@ -19,7 +19,7 @@ interface Input {
 
 const pointers = ['/a~1b/0', '/deep/x', '/', '/__proto__/x', '/length', '/a/~01'];
 const configs = pointers.map((pointer) =>
-  configOf((one) => {
+  makeConfig((one) => {
     one['chain'] = {
       kind: 'systemd',
       progressPath: '/p',

@@ -1,5 +1,5 @@
 import type { Lease } from '../../../../core/safety/lease.ts';
-import { steadyMs } from '../../../../core/safety/time.ts';
+import { monotonicMs } from '../../../../core/safety/time.ts';
 import type { Model, Step } from '../explorer.ts';
 import { nodeNames, timing } from '../fence/world.ts';
 import { Codes, replaceAt } from '../intern.ts';
@@ -19,14 +19,14 @@ import {
 /** Drops a round that can no longer extend a deadline. */
 const ageRound = (pending: PendingRound | null, ticks: number): PendingRound | null => {
   if (!pending) return null;
-  const sentMs = steadyMs(pending.round.sentMs - ticks);
+  const sentMs = monotonicMs(pending.round.sentMs - ticks);
   return sentMs + timing.leaseMs <= 0 ? null : { ...pending, round: { ...pending.round, sentMs } };
 };
 
 const ageNode = (node: Node, ticks: { rule: number; promise: number }): Node => {
   const { deadlineMs } = node.hold;
-  const left = deadlineMs === null ? null : steadyMs(Math.max(0, deadlineMs - ticks.rule));
-  const untilMs = steadyMs(Math.max(0, (node.promises?.untilMs ?? 0) - ticks.promise));
+  const left = deadlineMs === null ? null : monotonicMs(Math.max(0, deadlineMs - ticks.rule));
+  const untilMs = monotonicMs(Math.max(0, (node.promises?.untilMs ?? 0) - ticks.promise));
   return {
     ...node,
     hold: deadlineMs === left ? node.hold : { ...node.hold, deadlineMs: left },

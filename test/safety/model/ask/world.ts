@@ -9,9 +9,9 @@ import {
 } from '../../../../core/safety/peer-promises.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
 import { maySign, createHoldState, type HoldState } from '../../../../core/safety/right-to-sign.ts';
-import { durationMs, steadyMs, type SteadyMs } from '../../../../core/safety/time.ts';
+import { durationMs, monotonicMs, type MonotonicMs } from '../../../../core/safety/time.ts';
 import { lapseMs } from '../../../../core/safety/timing.ts';
-import { attempt, makeLease, reportOf, run, t } from '../../../support/core.ts';
+import { attempt, makeLease, makeReport, run, t } from '../../../support/core.ts';
 import { getNodeId, timing } from '../fence/world.ts';
 
 /**
@@ -107,7 +107,7 @@ export const getTiming = ({ odd }: AskScope) => {
   };
 };
 
-export const now = steadyMs(0);
+export const now = monotonicMs(0);
 export const nonce = '0'.repeat(64);
 export const claim = run('one');
 
@@ -122,7 +122,7 @@ export const listPeers = (index: number, scope: AskScope): number[] => {
   ).filter((position) => position !== index);
 };
 
-export const getInitialPromiseMs = (scope: AskScope): SteadyMs =>
+export const getInitialPromiseMs = (scope: AskScope): MonotonicMs =>
   scope.broken === 'forgets'
     ? now
     : assumePromisesAtStart(
@@ -133,7 +133,7 @@ export const getInitialPromiseMs = (scope: AskScope): SteadyMs =>
 /** The first node holds term 1 and has just read the lease. The others are standbys. */
 const newNode = (index: number, scope: AskScope): Node => {
   const persisted = { relinquished: 0, highestTermSeen: 1 };
-  const held = index === 0 ? { term: t(1), deadlineMs: steadyMs(timing.leaseMs) } : {};
+  const held = index === 0 ? { term: t(1), deadlineMs: monotonicMs(timing.leaseMs) } : {};
   const declaration =
     index === 0
       ? { armedTerm: t(1), asks: listPeers(index, scope).map(getNodeId) }
@@ -147,7 +147,7 @@ const newNode = (index: number, scope: AskScope): Node => {
     asking: null,
     promises: { untilMs: now },
     haste: 0,
-    report: reportOf({
+    report: makeReport({
       node: getNodeId(index),
       sequence: 0,
       armed: true,

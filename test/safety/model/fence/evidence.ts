@@ -12,7 +12,14 @@ import {
   type Proof,
 } from '../../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
-import { alex, makeFenceOutput, recordOf, reportOf, robin, run } from '../../../support/core.ts';
+import {
+  alex,
+  makeFenceOutput,
+  makeApproval,
+  makeReport,
+  robin,
+  run,
+} from '../../../support/core.ts';
 import type { StepKind, Step } from '../explorer.ts';
 import { memoize, replaceAt } from '../intern.ts';
 import { cannotSign, crash } from './guard.ts';
@@ -48,7 +55,7 @@ const buildAttestation = (
   execution: Execution,
   term: Execution['attested'][number],
 ): ApprovalRecord =>
-  recordOf({
+  makeApproval({
     purpose: 'attestation',
     state: 'approved',
     term,
@@ -88,9 +95,9 @@ const proveByEc2 = (
     power: { kind: 'ec2' },
   } as const;
   return provePoweredOff(lease, {
-    ask,
+    request: ask,
     ordered: true,
-    said: buildEc2Reading(node, options),
+    reading: buildEc2Reading(node, options),
     atMs: 0,
   });
 };
@@ -123,9 +130,9 @@ const proveByFaultyController = (
   } as const;
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
   return provePoweredOff(lease, {
-    ask,
+    request: ask,
     ordered: true,
-    said: { ...reading, chassis: options.chassis },
+    reading: { ...reading, chassis: options.chassis },
     atMs: 0,
     report: options.report,
   });
@@ -148,7 +155,7 @@ const unverified = [
 const listAcceptedFalseProofs = memoize((lease: Lease): Evidence[] => {
   const others = [0, 1, 2].map(getNodeId).filter((id) => id !== lease.holder);
   const report = (fields: Partial<NodeReport>): NodeReport =>
-    reportOf({ leaseMs: timing.leaseMs, armedTerm: lease.releasedTerm, ...fields });
+    makeReport({ leaseMs: timing.leaseMs, armedTerm: lease.releasedTerm, ...fields });
   const stop = (instance: NodeId, nonce: string, output: unknown): Proof =>
     proveStopped(
       lease,
@@ -158,7 +165,7 @@ const listAcceptedFalseProofs = memoize((lease: Lease): Evidence[] => {
   const attest = (fields: Partial<ApprovalRecord>): Proof =>
     proveAttested(
       lease,
-      recordOf({
+      makeApproval({
         purpose: 'attestation',
         state: 'approved',
         term: lease.term,

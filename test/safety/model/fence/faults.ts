@@ -1,4 +1,4 @@
-import { steadyMs } from '../../../../core/safety/time.ts';
+import { monotonicMs } from '../../../../core/safety/time.ts';
 import type { StepKind, Step } from '../explorer.ts';
 import { replaceAt } from '../intern.ts';
 import { crash, start } from './guard.ts';
@@ -30,7 +30,7 @@ const ageRead = (read: Read): Read =>
 const ageNode = (node: Node): Node => {
   const { deadlineMs } = node.hold;
   if (deadlineMs === null && node.reads.length === 0) return node;
-  const left = deadlineMs === null ? null : steadyMs(Math.max(0, deadlineMs - 1));
+  const left = deadlineMs === null ? null : monotonicMs(Math.max(0, deadlineMs - 1));
   return {
     ...node,
     hold: { ...node.hold, deadlineMs: left },

@@ -6,7 +6,7 @@ import {
   onRelinquished,
   createHoldState,
 } from '../../../../core/safety/right-to-sign.ts';
-import { durationMs, steadyMs } from '../../../../core/safety/time.ts';
+import { durationMs, monotonicMs } from '../../../../core/safety/time.ts';
 import type { StepKind, Step } from '../explorer.ts';
 import { replaceAt } from '../intern.ts';
 import {
@@ -26,7 +26,7 @@ import {
  * them.
  */
 
-const now = steadyMs(0);
+const now = monotonicMs(0);
 
 const holdTiming = (scope: Scope) => ({
   leaseMs: timing.leaseMs,
@@ -74,7 +74,7 @@ export const start = (node: Node): Node => ({
 
 const applyRead = (scope: Scope, node: Node, read: Read): Node => {
   const { lease } = read;
-  const step = onRead(node.hold, { sentMs: steadyMs(-read.ageMs), lease }, holdTiming(scope));
+  const step = onRead(node.hold, { sentMs: monotonicMs(-read.ageMs), lease }, holdTiming(scope));
   const renewed = step.state.deadlineMs !== null && step.state.deadlineMs !== node.hold.deadlineMs;
   let next: Node = {
     ...node,

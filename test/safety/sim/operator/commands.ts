@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { keyOf } from '../../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../../adapters/aws/items.ts';
 import { apply } from '../../../../cli/apply/apply.ts';
 import { exportKey } from '../../../../cli/export-key.ts';
 import { importKey } from '../../../../cli/import-key.ts';
@@ -71,27 +71,28 @@ const secondCustodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const yes = { yes: true };
 
 const readArbiterPhase = ({ stack, id }: Target): unknown =>
-  stack.read(keyOf.arbiter(id))?.['phase'];
+  stack.read(itemKeys.arbiter(id))?.['phase'];
 const wasEnrolled = (target: Target): boolean =>
   target.stack.lease(target.id) !== undefined || readArbiterPhase(target) !== undefined;
 const isEnrolled = (target: Target): boolean =>
   target.stack.config(target.id) !== undefined && wasEnrolled(target);
 const hasOpenArbiter = (target: Target): boolean => readArbiterPhase(target) === 'open';
 const lacksMember = ({ stack, id }: Target): boolean =>
-  stack.config(id)?.nodes.some((node) => !stack.read(keyOf.member(id, node.id))?.['sealed']) ===
+  stack.config(id)?.nodes.some((node) => !stack.read(itemKeys.member(id, node.id))?.['sealed']) ===
   true;
 const mayRetire = (target: Target): boolean => isEnrolled(target) && !hasOpenArbiter(target);
 const isRetired = ({ stack, id }: Target): boolean =>
-  stack.read(keyOf.config(id))?.['retired'] !== undefined;
+  stack.read(itemKeys.config(id))?.['retired'] !== undefined;
 const isMovable = (target: Target): boolean =>
   target.custody === 'release' && isEnrolled(target) && !target.stack.states.running;
 const isPaused = ({ stack, id }: Target): boolean =>
-  stack.read(keyOf.pause(id))?.['reason'] !== undefined;
+  stack.read(itemKeys.pause(id))?.['reason'] !== undefined;
 
 /** The key that was last sealed or imported under this id. */
 const sealedKey = ({ stack, id }: Target): Key | undefined => {
-  const staged = stack.read(keyOf.stagedVault(id))?.['vault'] as { publicKey: string } | undefined;
-  const publicKey = staged?.publicKey ?? stack.read(keyOf.vault(id))?.['publicKey'];
+  const staged = stack.read(itemKeys.stagedVault(id))?.['vault'] as
+    { publicKey: string } | undefined;
+  const publicKey = staged?.publicKey ?? stack.read(itemKeys.vault(id))?.['publicKey'];
   return keys.find((key) => key.publicKey === publicKey);
 };
 
@@ -203,7 +204,7 @@ export const commands: readonly Command[] = [
     name: 'undo',
     weight: 1,
     fits: (target) =>
-      isRetired(target) || target.stack.table.items.has(keyOf.configBefore(target.id)),
+      isRetired(target) || target.stack.table.items.has(itemKeys.configBefore(target.id)),
     prepare: ({ id }) => ({ run: (context) => undo(context, id, yes) }),
   },
   {

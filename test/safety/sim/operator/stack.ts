@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { keyOf } from '../../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../../adapters/aws/items.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
@@ -127,12 +127,12 @@ export class Stack {
   }
 
   lease(id: string): Lease | undefined {
-    return this.read(keyOf.lease(id)) as Lease | undefined;
+    return this.read(itemKeys.lease(id)) as Lease | undefined;
   }
 
   /** Undefined for a retired validator too. */
   config(id: string): ValidatorConfig | undefined {
-    return this.read(keyOf.config(id))?.['config'] as ValidatorConfig | undefined;
+    return this.read(itemKeys.config(id))?.['config'] as ValidatorConfig | undefined;
   }
 
   /** Makes it true that no node of this validator can ever sign again. */
@@ -148,7 +148,7 @@ export class Stack {
   /** Leaves the table as a release without key claims would have written it. */
   dropKeyClaims(): void {
     for (const pk of this.table.items.keys()) {
-      if (pk.startsWith(keyOf.keyClaim(''))) this.table.items.delete(pk);
+      if (pk.startsWith(itemKeys.keyClaim(''))) this.table.items.delete(pk);
     }
   }
 
