@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { hashJson } from '../core/canonical.ts';
 import { BatonError } from '../core/errors.ts';
-import type { DecisionResponse, DecisionRequest } from '../core/approvals/answer.ts';
+import type { DecisionResponse, DecisionRequest } from '../core/approvals/decision.ts';
 import { makeConfig, makeApproval, run, v } from '../test/support/core.ts';
 import { contextFromEnvironment, type Context } from './shared/context.ts';
 import { createOutput } from './shared/output.ts';

@@ -5,7 +5,7 @@ import {
   planPrefixLength,
   type DecisionResponse,
   type DecisionRequest,
-} from '../core/approvals/answer.ts';
+} from '../core/approvals/decision.ts';
 import { chainNotSeenPhrase, prefixNodeName } from '../core/approvals/statement.ts';
 import { parseAttestedNode } from '../core/legacy-text.ts';
 import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';

@@ -6,7 +6,7 @@ import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { executionName } from '../core/safety/ids.ts';
 import { formatUtc } from '../core/safety/time.ts';
 import { formatAttempt } from '../core/view/attempt.ts';
-import { findEnding } from '../core/view/standing.ts';
+import { findEnding } from '../core/view/signing-status.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { parseValidator, type Context } from './shared/context.ts';

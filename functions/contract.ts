@@ -8,7 +8,7 @@ import {
 import { plan, namedNode } from '../core/failover/plan.ts';
 import { precondition, maxPreconditions } from '../core/failover/precondition.ts';
 import { operatorRequest, requestResponse } from '../core/failover/request.ts';
-import { decisionResponse, decisionRequest } from '../core/approvals/answer.ts';
+import { decisionResponse, decisionRequest } from '../core/approvals/decision.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
 import { toOneLine } from '../core/safety/text.ts';

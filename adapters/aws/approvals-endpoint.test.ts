@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { DecisionResponse, DecisionRequest } from '../../core/approvals/answer.ts';
+import type { DecisionResponse, DecisionRequest } from '../../core/approvals/decision.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { run, v } from '../../test/support/core.ts';
 import { computeAuthorization } from '../../test/support/sigv4.ts';

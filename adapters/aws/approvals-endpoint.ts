@@ -17,7 +17,7 @@ import {
   type DecisionResponse,
   type DecisionRequest,
   type DecisionClient,
-} from '../../core/approvals/answer.ts';
+} from '../../core/approvals/decision.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { tryParseJson, readBodyText } from '../os/reply.ts';
 import { noCredentials } from './identity.ts';

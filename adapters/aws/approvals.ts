@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { canonicalJson } from '../../core/canonical.ts';
 import { BatonError, type LogFailure } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { countDecision } from '../../core/approvals/count-answer.ts';
+import { countDecision } from '../../core/approvals/count-decision.ts';
 import {
   approvalRecord,
   displayRecord,

@@ -10,7 +10,7 @@ import {
   computeStartingWatermark,
   type Watermark,
 } from '../../core/safety/watermark.ts';
-import { formatWhoMaySign } from '../../core/view/standing.ts';
+import { formatWhoMaySign } from '../../core/view/signing-status.ts';
 import { withClaims, type Admission } from '../shared/admission/admit.ts';
 import { highestWatermark, raiseStartingWatermark } from '../shared/admission/watermark.ts';
 import { forEachLane } from '../shared/arbiter-lanes.ts';

@@ -12,7 +12,7 @@ import { areBuildsCompatible } from '../../core/guard/builds.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
-import { formatWhoMaySign } from '../../core/view/standing.ts';
+import { formatWhoMaySign } from '../../core/view/signing-status.ts';
 import {
   fail,
   diagnose,

@@ -6,7 +6,7 @@ import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
-import { findEnding } from '../../core/view/standing.ts';
+import { findEnding } from '../../core/view/signing-status.ts';
 import { stack } from '../../local/deployment.ts';
 import { consoleDeps } from '../local/web/deps.ts';
 import { startWeb } from '../local/web/server.ts';

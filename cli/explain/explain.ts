@@ -4,7 +4,7 @@ import { parseValidatorFromExecution } from '../../core/failover/execution-names
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { formatUtc } from '../../core/safety/time.ts';
-import { formatEnding, findEnding } from '../../core/view/standing.ts';
+import { formatEnding, findEnding } from '../../core/view/signing-status.ts';
 import type { Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { formatPreconditions, findPreconditions } from './preconditions.ts';

@@ -4,7 +4,7 @@ import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hashPlanBasis } from '../../core/failover/attempts.ts';
 import { failoverName, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
-import { isPending } from '../../core/approvals/answer.ts';
+import { isPending } from '../../core/approvals/decision.ts';
 import {
   type ExecutionName,
   type NodeId,
@@ -14,7 +14,7 @@ import {
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
 import { describePendingRequest, type PendingRequest } from '../../core/view/pending-request.ts';
-import { formatEnding, findEnding } from '../../core/view/standing.ts';
+import { formatEnding, findEnding } from '../../core/view/signing-status.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import {

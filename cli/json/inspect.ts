@@ -8,7 +8,7 @@ import { approvalRecord } from '../../core/safety/approval.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { executionName, nodeId, validatorId } from '../../core/safety/ids.ts';
 import { nodeReport } from '../../core/safety/report.ts';
-import { levels } from '../../core/view/remarks.ts';
+import { levels } from '../../core/view/findings.ts';
 import { verdictStates } from '../../core/watch/verdict.ts';
 import { healthStates } from '../doctor/finding.ts';
 import { text, ms, count, validator, lease } from './fields.ts';

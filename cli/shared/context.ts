@@ -29,7 +29,7 @@ import type {
   RequestClient,
 } from '../../core/failover/request.ts';
 import { parseWith } from '../../core/parse.ts';
-import type { DecisionClient } from '../../core/approvals/answer.ts';
+import type { DecisionClient } from '../../core/approvals/decision.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';

@@ -7,7 +7,7 @@ import {
   needsAttention,
   worstFirst,
 } from '../../core/view/fleet.ts';
-import { runbookByConcern } from '../../core/view/remarks.ts';
+import { runbookByConcern } from '../../core/view/findings.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { formatList } from '../../core/view/format.ts';

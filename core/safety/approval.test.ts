@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, makeApproval, robin, run, sam, v } from '../../test/support/core.ts';
-import { countDecision, type DecideOutcome } from '../approvals/count-answer.ts';
+import { countDecision, type DecideOutcome } from '../approvals/count-decision.ts';
 import { parseAttestedNode } from '../legacy-text.ts';
 import {
   checkApproval,

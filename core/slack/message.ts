@@ -7,7 +7,7 @@ import type {
   PlainTextElement,
   SectionBlock,
 } from '@slack/types';
-import { getDecisionCommands, planPrefixLength, isPending } from '../approvals/answer.ts';
+import { getDecisionCommands, planPrefixLength, isPending } from '../approvals/decision.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import { getPrincipalName, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';

@@ -6,7 +6,7 @@ import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import type { NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import type { DisplayHealth } from './standing.ts';
+import type { DisplayHealth } from './signing-status.ts';
 import { getNodeName, replaceIdsWithNames } from './format.ts';
 
 /** Whether Assess would accept a failover that an operator requested now. */

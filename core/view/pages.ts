@@ -2,7 +2,7 @@ import { hashJson } from '../canonical.ts';
 import type { SurveyNote } from '../fleet/survey-notes.ts';
 import type { Notice } from '../approvals/notice.ts';
 import { commonCause, minGroupSize } from './fleet.ts';
-import { type Concern, type Finding, runbookByConcern } from './remarks.ts';
+import { type Concern, type Finding, runbookByConcern } from './findings.ts';
 import type { ValidatorStatus } from './status.ts';
 import { formatList } from './format.ts';
 

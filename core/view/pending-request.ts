@@ -1,6 +1,6 @@
-import { getDecisionCommands } from '../approvals/answer.ts';
+import { getDecisionCommands } from '../approvals/decision.ts';
 import { getPrincipalName, type WaitingRecord } from '../safety/approval.ts';
-import { formatDeadline } from './standing.ts';
+import { formatDeadline } from './signing-status.ts';
 import { endWithPeriod, type Named, replaceIdsWithNames } from './format.ts';
 
 /** A request that waits for operators, with its deadline and the commands that decide it. */

@@ -1,14 +1,19 @@
 import { chainLabel } from '../config/config.ts';
-import { isPending } from '../approvals/answer.ts';
+import { isPending } from '../approvals/decision.ts';
 import type { Phase } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
 import { checkCouldMove } from './could-move.ts';
 import { buildNodeViews } from './nodes.ts';
 import { describePendingRequest } from './pending-request.ts';
-import { type Evaluation, type Level, type Finding, listFindings } from './remarks.ts';
+import { type Evaluation, type Level, type Finding, listFindings } from './findings.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import { describeHealth, describeOutage, describeSigner, formatWhoMaySign } from './standing.ts';
+import {
+  describeHealth,
+  describeOutage,
+  describeSigner,
+  formatWhoMaySign,
+} from './signing-status.ts';
 
 /**
  * The single view of a validator. Anything that is not known is shown as unknown, never as healthy.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { amber } from '../../test/support/core.ts';
 import type { HistoryEvent } from '../failover/history.ts';
-import { findEnding } from './standing.ts';
+import { findEnding } from './signing-status.ts';
 import { listOperatorSteps } from './steps.ts';
 
 const task = (state: string, output: object): HistoryEvent[] => [

@@ -1,4 +1,4 @@
-import { type Finding, runbookByConcern } from '../../core/view/remarks.ts';
+import { type Finding, runbookByConcern } from '../../core/view/findings.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';

@@ -7,7 +7,7 @@ import {
 } from '../../core/failover/history.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import { findEnding } from '../../core/view/standing.ts';
+import { findEnding } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { formatDuration } from '../../core/view/format.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';

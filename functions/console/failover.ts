@@ -1,5 +1,5 @@
 import { formatUtc } from '../../core/safety/time.ts';
-import { signerLabel } from '../../core/view/standing.ts';
+import { signerLabel } from '../../core/view/signing-status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, formatSeconds, tag } from './parts.ts';

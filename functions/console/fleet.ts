@@ -7,8 +7,8 @@ import {
   buildCards,
   type Card,
 } from '../../core/view/fleet.ts';
-import { levels, type Level } from '../../core/view/remarks.ts';
-import { signerLabel } from '../../core/view/standing.ts';
+import { levels, type Level } from '../../core/view/findings.ts';
+import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode, runbookLink } from './links.ts';

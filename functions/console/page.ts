@@ -1,5 +1,5 @@
 import { formatUtc } from '../../core/safety/time.ts';
-import type { Level } from '../../core/view/remarks.ts';
+import type { Level } from '../../core/view/findings.ts';
 import { renderFailoverBody } from './failover.ts';
 import { defaultFilter, renderFleetBody, getWorstLevel } from './fleet.ts';
 import { html, toHtmlString, type Html } from './html.ts';

@@ -1,7 +1,7 @@
 import { parseCommand } from '../../core/legacy-text.ts';
 import type { CouldMove } from '../../core/view/could-move.ts';
-import type { Level } from '../../core/view/remarks.ts';
-import type { DisplayHealth } from '../../core/view/standing.ts';
+import type { Level } from '../../core/view/findings.ts';
+import type { DisplayHealth } from '../../core/view/signing-status.ts';
 import { html, type Html } from './html.ts';
 import type { Fact } from '../../core/view/failover.ts';
 

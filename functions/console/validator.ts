@@ -1,7 +1,7 @@
 import { formatUtc } from '../../core/safety/time.ts';
 import { formatAttempt } from '../../core/view/attempt.ts';
 import type { NodeView } from '../../core/view/nodes.ts';
-import { signerLabel } from '../../core/view/standing.ts';
+import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';

@@ -2,7 +2,7 @@ import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/
 import { parseCommand } from '../../core/legacy-text.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import { toOneLine } from '../../core/safety/text.ts';
-import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
+import { getNextRequestMs, describeOutlook } from '../../core/view/findings.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { describeStateFailure, replaceIdsWithNames } from '../../core/view/format.ts';

@@ -1,7 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import { yieldsToPending } from '../../core/failover/repeat-request.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { isPending } from '../../core/approvals/answer.ts';
+import { isPending } from '../../core/approvals/decision.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -7,7 +7,7 @@ import {
   section,
   type SlackMessage,
 } from '../../core/slack/message.ts';
-import { signerLabel, findEnding } from '../../core/view/standing.ts';
+import { signerLabel, findEnding } from '../../core/view/signing-status.ts';
 
 /** Builds the Slack thread replies: notices, alarm summaries, and the result of a failover. */
 

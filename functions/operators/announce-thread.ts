@@ -1,6 +1,6 @@
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
-import { isPending } from '../../core/approvals/answer.ts';
+import { isPending } from '../../core/approvals/decision.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, buildSlackMessage } from '../../core/slack/message.ts';
 import { readStatusLine } from '../queries/snapshot.ts';

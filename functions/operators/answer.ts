@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { decisionRequest } from '../../core/approvals/answer.ts';
+import { decisionRequest } from '../../core/approvals/decision.ts';
 import { answer as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { unobservable } from '../../chains/probe.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { DecisionRequest } from '../../core/approvals/answer.ts';
+import type { DecisionRequest } from '../../core/approvals/decision.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, makeApproval, robin, run, sam, t, v } from '../../test/support/core.ts';

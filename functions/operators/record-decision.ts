@@ -1,7 +1,11 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { isPending, planPrefixLength, type DecisionRequest } from '../../core/approvals/answer.ts';
-import { countDecision, findDecisionRefusal } from '../../core/approvals/count-answer.ts';
+import {
+  isPending,
+  planPrefixLength,
+  type DecisionRequest,
+} from '../../core/approvals/decision.ts';
+import { countDecision, findDecisionRefusal } from '../../core/approvals/count-decision.ts';
 import {
   type ApprovalRecord,
   type Decision,

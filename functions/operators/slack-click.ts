@@ -1,6 +1,6 @@
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
-import { findDecisionRefusal } from '../../core/approvals/count-answer.ts';
+import { findDecisionRefusal } from '../../core/approvals/count-decision.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { SlackInteraction, SlackClick } from '../../core/slack/request.ts';

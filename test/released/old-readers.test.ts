@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorsFile } from '../../chains/registry.ts';
 import { member } from '../../core/guard/member.ts';
-import { decisionResponse, decisionRequest } from '../../core/approvals/answer.ts';
+import { decisionResponse, decisionRequest } from '../../core/approvals/decision.ts';
 import { arbiter } from '../../core/safety/arbiter.ts';
 import { lease } from '../../core/safety/lease.ts';
 import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';

@@ -2,7 +2,7 @@ import {
   decisionResponse,
   decisionRequest,
   type DecisionClient,
-} from '../../core/approvals/answer.ts';
+} from '../../core/approvals/decision.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { recordDecision } from '../../functions/operators/record-decision.ts';
 

@@ -1,6 +1,6 @@
 import type { Approvals } from '../../adapters/aws/approvals.ts';
 import { BatonError } from '../../core/errors.ts';
-import { countDecision } from '../../core/approvals/count-answer.ts';
+import { countDecision } from '../../core/approvals/count-decision.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Baselines } from '../../core/watch/still-signing.ts';
 

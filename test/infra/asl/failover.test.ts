@@ -1,6 +1,6 @@
 import aslValidator from 'asl-validator';
 import { afterAll, describe, expect, test } from 'vitest';
-import { signerUnknown } from '../../../core/view/standing.ts';
+import { signerUnknown } from '../../../core/view/signing-status.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import { amber, birch, cedar } from '../../support/core.ts';
 import {

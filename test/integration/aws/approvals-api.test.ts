@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ApprovalsEndpoint } from '../../../adapters/aws/approvals-endpoint.ts';
-import type { DecisionRequest } from '../../../core/approvals/answer.ts';
+import type { DecisionRequest } from '../../../core/approvals/decision.ts';
 import { epochMs, type Clock } from '../../../core/safety/time.ts';
 import { answer as contract } from '../../../functions/contract.ts';
 import { createHttpHandler } from '../../../functions/middleware/http.ts';

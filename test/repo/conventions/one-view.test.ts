@@ -2,10 +2,10 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 import { expect, test } from 'vitest';
-import { signerLabel, signerUnknown } from '../../../core/view/standing.ts';
+import { signerLabel, signerUnknown } from '../../../core/view/signing-status.ts';
 import { root } from '../../../adapters/os/installation.ts';
 
-/** No sentence about who may sign is written anywhere but in core/view/standing.ts. */
+/** No sentence about who may sign is written anywhere but in core/view/signing-status.ts. */
 
 const claim = /\b(?:may|allowed to) sign\b|\bwho signs now\b|\bhas the right to sign\b/i;
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -44,7 +44,7 @@ test('only the view states who may sign', () => {
   const offenders = files.filter((file) =>
     findClaims(read(file)).some((text) => !text.includes(others[file] ?? '\0')),
   );
-  expect(offenders).toEqual(['core/view/standing.ts']);
+  expect(offenders).toEqual(['core/view/signing-status.ts']);
 });
 
 test('the workflow repeats what Conclude read, or says that it does not know', () => {

@@ -1,6 +1,6 @@
 import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
-import { countDecision } from '../../../core/approvals/count-answer.ts';
+import { countDecision } from '../../../core/approvals/count-decision.ts';
 import {
   checkApproval,
   type ApprovalRecord,

@@ -17,7 +17,7 @@ import {
   decisionResponse,
   type DecisionResponse,
   type DecisionRequest,
-} from '../../../core/approvals/answer.ts';
+} from '../../../core/approvals/decision.ts';
 import { parseAttestedNode } from '../../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';

@@ -1,5 +1,5 @@
 import { ApprovalsEndpoint } from '../../../../adapters/aws/approvals-endpoint.ts';
-import type { DecisionRequest } from '../../../../core/approvals/answer.ts';
+import type { DecisionRequest } from '../../../../core/approvals/decision.ts';
 import { errorCodes } from '../../../../core/errors.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { answer, parseEvent } from '../../../../functions/operators/answer.ts';

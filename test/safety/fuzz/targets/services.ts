@@ -3,7 +3,7 @@ import { Keys } from '../../../../adapters/aws/keys.ts';
 import { Power } from '../../../../adapters/aws/power.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
 import { buildSteps } from '../../../../cli/explain/explain.ts';
-import { countDecision } from '../../../../core/approvals/count-answer.ts';
+import { countDecision } from '../../../../core/approvals/count-decision.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
 import { provePoweredOff } from '../../../../core/safety/power-proof.ts';

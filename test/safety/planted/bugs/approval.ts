@@ -37,7 +37,7 @@ export const approvalBugs: readonly Bug[] = [
     story: "The record relies on the state machine's timeout, and accepts a late approval.",
     edits: [
       edit(
-        'core/approvals/count-answer.ts',
+        'core/approvals/count-decision.ts',
         "if (decision.atMs >= record.expiresAtMs) {\n    return refuse('ApprovalExpired', 'the time to answer has passed');\n  }",
         '',
       ),
@@ -50,7 +50,7 @@ export const approvalBugs: readonly Bug[] = [
       'Approver and requester are compared by ARN, and the approver role gives the requester another one.',
     edits: [
       edit(
-        'core/approvals/count-answer.ts',
+        'core/approvals/count-decision.ts',
         'getPrincipalName(decision.by) === getPrincipalName(record.requester)',
         'decision.by === record.requester',
       ),
@@ -67,7 +67,7 @@ export const approvalBugs: readonly Bug[] = [
     story: 'The quorum counts ARNs, so one operator with two roles counts twice.',
     edits: [
       edit(
-        'core/approvals/count-answer.ts',
+        'core/approvals/count-decision.ts',
         'record.decisions.some(({ by }) => getPrincipalName(by) === getPrincipalName(decision.by))',
         'record.decisions.some(({ by }) => by === decision.by)',
       ),
@@ -84,7 +84,7 @@ export const approvalBugs: readonly Bug[] = [
     story: 'A denial does not end the request, so other approvers can outvote it.',
     edits: [
       edit(
-        'core/approvals/count-answer.ts',
+        'core/approvals/count-decision.ts',
         "decision.answer === 'deny' ? 'denied' : byQuorum",
         'byQuorum',
       ),
@@ -146,7 +146,7 @@ export const approvalBugs: readonly Bug[] = [
     story: 'The response contains the whole record, including the task token.',
     edits: [
       edit(
-        'core/approvals/answer.ts',
+        'core/approvals/decision.ts',
         'decisionResponse = z.strictObject({',
         'decisionResponse = z.looseObject({',
       ),

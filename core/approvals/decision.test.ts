@@ -6,7 +6,7 @@ import {
   decisionRequest,
   getDecisionCommands,
   planPrefixPattern,
-} from './answer.ts';
+} from './decision.ts';
 
 const request = { validator: v, purpose: 'approval', answer: 'approve', plan: 'f'.repeat(12) };
 const response = { state: 'pending', counted: 1, quorum: 2, execution: run('one'), validator: v };

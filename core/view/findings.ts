@@ -7,7 +7,7 @@ import type { CouldMove } from './could-move.ts';
 import type { NodeView } from './nodes.ts';
 import type { PendingRequest } from './pending-request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import type { DisplayHealth } from './standing.ts';
+import type { DisplayHealth } from './signing-status.ts';
 import { endWithPeriod } from './format.ts';
 
 /** What is wrong with a validator, worst first, and what to do about each finding. */
