@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Clock } from '../../core/safety/time.ts';
-import { cometbftView } from '../../cli/drill/chain-cometbft.ts';
+import { createCometbftView } from '../../cli/drill/chain-cometbft.ts';
 import { toWitness } from '../../cli/drill/chain.ts';
 import { runDrill } from '../../cli/drill/run.ts';
 import { runFault } from '../../local/fault-run.ts';
@@ -42,7 +42,7 @@ const measured = async ({
   lastSigned,
   stop,
 }: Stopped): Promise<Omit<Sample, 'way'>> => {
-  const view = cometbftView(net, clock, lastSigned);
+  const view = createCometbftView(net, clock, lastSigned);
   const { gapMs, counts } = await runFault({
     clock,
     witness: toWitness(view),
@@ -126,7 +126,7 @@ export const drilled = async (
       built: null,
       clock,
       ask: null,
-      tell,
+      report: tell,
     },
     () => undefined,
   );

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { contextFor } from '../../cli/local/context.ts';
+import { createLocalContext } from '../../cli/local/context.ts';
 import { cometbftKey } from '../../chains/cometbft/key-format.ts';
 import { apply } from '../../cli/apply/apply.ts';
 import { gate } from '../../cli/gate.ts';
@@ -17,7 +17,7 @@ import { startAwsServer } from '../../local/aws/server.ts';
 import { localSts } from '../../local/aws/small.ts';
 import { endpointsOf, nodePrincipal, people } from '../../local/cloud.ts';
 import type { Deployment } from '../../local/deployment.ts';
-import { drillTiming, silent } from '../../cli/drill/enrol.ts';
+import { drillTiming, createSilentOutput } from '../../cli/drill/enrol.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
 import { factsOf } from '../../local/node/facts.ts';
@@ -288,11 +288,11 @@ export const startWorld = async (
     }
     await net.waitHeight(2);
     const custodian = services.aws.principal(people.custodian);
-    const context = contextFor(services.endpoints, custodian, {
+    const context = createLocalContext(services.endpoints, custodian, {
       deployment,
       approvalsUrl: services.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
       clock,
-      output: silent(progress),
+      output: createSilentOutput(progress),
     });
     await enrol({
       context,

@@ -4,74 +4,82 @@ import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './minute.ts';
-import { dollars, ownMetrics, quorumUsd, stackLines, total, validatorLines } from './model.ts';
+import {
+  formatUsd,
+  priceValidatorMetrics,
+  priceQuorum,
+  priceStack,
+  sumUsd,
+  priceValidator,
+} from './model.ts';
 import { readPrices, type Line } from './prices.ts';
-import { resolvedStack } from './table.ts';
+import { resolveDefaultStack } from './table.ts';
 
-/** What these validators cost a month, and the stack that watches them. */
+/** Estimates the monthly cost of some validators and of the stack that watches them. */
 
-const lineOf = ({ what, usd }: Line): string => `    ${dollars(usd).padStart(8)}  ${what}`;
-const cents = (usd: number): number => Math.round(usd * 10_000) / 10_000;
-const told = (lines: readonly Line[]) => lines.map(({ what, usd }) => ({ what, usd: cents(usd) }));
+const formatLine = ({ what, usd }: Line): string => `    ${formatUsd(usd).padStart(8)}  ${what}`;
+const roundUsd = (usd: number): number => Math.round(usd * 10_000) / 10_000;
+const toJsonLines = (lines: readonly Line[]) =>
+  lines.map(({ what, usd }) => ({ what, usd: roundUsd(usd) }));
 
 /**
- * @param blockMs the time between two blocks or slots, where custody gate asks the arbiter; as on
- * each main chain when undefined.
+ * @param blockMs the block or slot time of active-active validators, which query the arbiter for
+ * each signature. Defaults to each chain's mainnet value.
  */
-export const costOf = async (
+export const estimateCost = async (
   configs: readonly ValidatorConfig[],
   blockMs: number | undefined,
 ): Promise<CommandResult<'cost'>> => {
   const prices = readPrices();
-  const resolved = resolvedStack();
+  const resolved = resolveDefaultStack();
   const minute = await countMinute(configs);
-  const stack = stackLines(resolved, minute, prices);
+  const stack = priceStack(resolved, minute, prices);
   const measured = Math.min(configs.length, Number(resolved.parameters['ValidatorsMeasured']));
-  const own = {
+  const metricsLine = {
     what: `metrics of their own, of the first ${measured} validators`,
-    usd: measured * ownMetrics(minute, prices),
+    usd: measured * priceValidatorMetrics(minute, prices),
   };
-  const each = configs.flatMap((config) => {
+  const perValidator = configs.flatMap((config) => {
     const counted = minute.validators.get(config.id);
     return counted
-      ? [{ config, lines: validatorLines(config, counted, prices, { chains: registry, blockMs }) }]
+      ? [{ config, lines: priceValidator(config, counted, prices, { chains: registry, blockMs }) }]
       : [];
   });
-  const sum = total([...stack, own, ...each.flatMap(({ lines }) => lines)]);
-  const quorum = quorumUsd(prices);
+  const sum = sumUsd([...stack, metricsLine, ...perValidator.flatMap(({ lines }) => lines)]);
+  const quorum = priceQuorum(prices);
   return {
     lines: [
       `A month in which nothing happens, at the prices of ${prices.date} in ${prices.region}, without free tiers; the calls of one minute were counted.`,
-      `  the stack: ${dollars(total([...stack, own]))}`,
-      ...[...stack, own].map(lineOf),
-      ...each.flatMap(({ config, lines }) => [
-        `  ${config.id}: ${dollars(total(lines))} (custody ${config.custody}, ${config.nodes.length} nodes)`,
-        ...lines.map(lineOf),
+      `  the stack: ${formatUsd(sumUsd([...stack, metricsLine]))}`,
+      ...[...stack, metricsLine].map(formatLine),
+      ...perValidator.flatMap(({ config, lines }) => [
+        `  ${config.id}: ${formatUsd(sumUsd(lines))} (custody ${config.custody}, ${config.nodes.length} nodes)`,
+        ...lines.map(formatLine),
       ]),
-      `Together ${dollars(sum)}: ${dollars(sum / Math.max(1, configs.length))} for each of ${configs.length} validators.`,
-      `A quorum of three t4g.small, the least of a tool that runs a quorum of its own, costs ${dollars(quorum)}, whatever it watches.`,
+      `Together ${formatUsd(sum)}: ${formatUsd(sum / Math.max(1, configs.length))} for each of ${configs.length} validators.`,
+      `A quorum of three t4g.small, the least of a tool that runs a quorum of its own, costs ${formatUsd(quorum)}, whatever it watches.`,
     ],
     json: {
       prices: { date: prices.date, region: prices.region },
-      stack: told([...stack, own]),
-      validators: each.map(({ config, lines }) => ({
+      stack: toJsonLines([...stack, metricsLine]),
+      validators: perValidator.map(({ config, lines }) => ({
         validator: config.id,
         custody: config.custody,
         nodes: config.nodes.length,
-        lines: told(lines),
-        usd: cents(total(lines)),
+        lines: toJsonLines(lines),
+        usd: roundUsd(sumUsd(lines)),
       })),
-      usd: cents(sum),
-      perValidatorUsd: cents(sum / Math.max(1, configs.length)),
-      quorumUsd: cents(quorum),
+      usd: roundUsd(sum),
+      perValidatorUsd: roundUsd(sum / Math.max(1, configs.length)),
+      quorumUsd: roundUsd(quorum),
     },
   };
 };
 
-export const costOfFile = async (
+export const estimateFileCost = async (
   file: string,
   blockMs: number | undefined,
 ): Promise<CommandResult<'cost'>> => {
   const { validators } = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
-  return costOf(validators, blockMs);
+  return estimateCost(validators, blockMs);
 };

@@ -1,13 +1,13 @@
 import type { Program, RunOffline } from '../program/action.ts';
 import { BatonError } from '../../core/errors.ts';
 
-const longestBlockMs = 600_000;
+const maxBlockMs = 600_000;
 
 /** @throws BatonError InputInvalid. */
-const blockMsOf = (text: string | undefined): number | undefined => {
+const parseBlockMs = (text: string | undefined): number | undefined => {
   if (text === undefined) return undefined;
   const seconds = Number(text);
-  if (text.trim() !== '' && seconds > 0 && seconds * 1_000 <= longestBlockMs) {
+  if (text.trim() !== '' && seconds > 0 && seconds * 1_000 <= maxBlockMs) {
     return seconds * 1_000;
   }
   throw new BatonError(
@@ -20,8 +20,8 @@ const blockMsOf = (text: string | undefined): number | undefined => {
   );
 };
 
-/** `baton cost`: counted on this machine; asks AWS for nothing. */
-export const registerCost = (program: Program, runHere: RunOffline): void => {
+/** `baton cost`: runs on this machine, without AWS. */
+export const registerCost = (program: Program, runOffline: RunOffline): void => {
   program
     .command('cost <file>')
     .description('estimate the monthly cost of a file’s validators and their stack, offline')
@@ -30,9 +30,9 @@ export const registerCost = (program: Program, runHere: RunOffline): void => {
       'with custody gate: seconds per block or slot (default: as on mainnet)',
     )
     .action(
-      runHere(async (_output, file, { blockSeconds }) => {
-        const { costOfFile } = await import('./answer.ts');
-        return costOfFile(file, blockMsOf(blockSeconds));
+      runOffline(async (_output, file, { blockSeconds }) => {
+        const { estimateFileCost: costOfFile } = await import('./answer.ts');
+        return costOfFile(file, parseBlockMs(blockSeconds));
       }),
     );
 };

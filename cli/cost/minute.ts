@@ -28,14 +28,14 @@ import { survey } from '../../functions/watch/survey.ts';
 import { watch } from '../../functions/watch/watch.ts';
 
 /**
- * One quiet minute: the real watch and survey, on a clock that does not wait, over a table that
- * counts.
+ * Counts the calls of one idle minute, by running the real Watch and Survey on a virtual clock
+ * against a table that counts capacity units.
  */
 
 export interface ValidatorMinute {
-  /** Of watch and survey. */
+  /** Read units of Watch and Survey. */
   readonly watchReads: number;
-  /** Of one page of the fleet in the console. */
+  /** Read units for one load of the console's fleet page. */
   readonly pageReads: number;
   readonly guards: { readonly reads: number; readonly writes: number };
 }
@@ -47,23 +47,23 @@ export interface Minute {
   readonly stackMetrics: number;
   readonly validatorMetrics: number;
   readonly surveySeconds: number;
-  /** Of one page of the fleet in the console, beside those of each validator. */
+  /** Read units for one load of the console's fleet page, apart from those of each validator. */
   readonly pageOwnReads: number;
   readonly pageSeconds: number;
 }
 
 const readUnitBytes = 4_096;
-/** What one call takes in the Region, in milliseconds: only the survey's duration rests on it. */
+/** The duration of one call within the Region. Only the survey's duration depends on it. */
 const callMs = 5;
 const writeUnitBytes = 1_024;
 
-/** Minutes after which a process tells and asks what it does in any other. */
-const minutesBefore = 6;
+/** After this many minutes, the functions make the same calls in every minute. */
+const warmUpMinutes = 6;
 
 const nodes = [nodeId.parse('i-0a11ce0000000001'), nodeId.parse('i-0b0b000000000002')];
 
-/** As `npm run cost` counts: two nodes, two vantages, default timing. */
-export const plainConfig = (id: string): ValidatorConfig =>
+/** The validator that `npm run cost` assumes: two nodes, two vantages, default timing. */
+export const buildSampleConfig = (id: string): ValidatorConfig =>
   validatorConfig.parse({
     id,
     chain: {
@@ -82,7 +82,7 @@ export const plainConfig = (id: string): ValidatorConfig =>
     policy: { approvers: ['role/baton-approver'] },
   });
 
-const reportOf = (
+const buildSampleReport = (
   { id, custody, nodes: [first] }: ValidatorConfig,
   node: string,
   sequence: number,
@@ -106,7 +106,7 @@ const reportOf = (
   },
 });
 
-const leaseOf = ({
+const buildSampleLease = ({
   id,
   nodes: [first, second = first],
 }: ValidatorConfig): Record<string, unknown> => ({
@@ -137,82 +137,85 @@ const leaseOf = ({
   version: 30,
 });
 
-/** Units by the key of the item. */
+/** Capacity units by item key. */
 interface Counts {
   reads: Record<string, number>;
   writes: Record<string, number>;
 }
 
-const unitsOf = (item: unknown): number =>
+const countReadUnits = (item: unknown): number =>
   Math.max(1, Math.ceil(JSON.stringify(item ?? {}).length / readUnitBytes));
 
-/** The survey reads and writes each sheet of its notes once a minute, and pays by their size. */
-const sheetUnits = (configs: readonly ValidatorConfig[], unitBytes: number): number => {
+/** The survey reads and writes each shard of its notes once a minute, and pays by their size. */
+const countNoteShardUnits = (configs: readonly ValidatorConfig[], unitBytes: number): number => {
   const atMs = 1_764_000_000_000;
-  const noteOf = ({ id, nodes: own }: ValidatorConfig): SurveyNote & { validator: string } => ({
+  const buildNote = ({
+    id,
+    nodes: ownNodes,
+  }: ValidatorConfig): SurveyNote & { validator: string } => ({
     validator: id,
     reports: {
       atMs,
       nodes: Object.fromEntries(
-        own.map((node) => [node.id, { sequence: 1e6, seenMs: atMs, afterMs: atMs }]),
+        ownNodes.map((node) => [node.id, { sequence: 1e6, seenMs: atMs, afterMs: atMs }]),
       ),
     },
     heads: [23_456_789, 23_456_789],
     problems: {},
   });
-  const sheets = [...Map.groupBy(configs, ({ id }) => getNoteShard(id)).values()];
-  return sheets.reduce(
-    (sum, some) => sum + Math.ceil(JSON.stringify(some.map(noteOf)).length / unitBytes),
+  const shards = [...Map.groupBy(configs, ({ id }) => getNoteShard(id)).values()];
+  return shards.reduce(
+    (sum, shard) => sum + Math.ceil(JSON.stringify(shard.map(buildNote)).length / unitBytes),
     0,
   );
 };
 
-/** Validators of one shape make the same calls, so one of them is counted for all. */
-const shapeOf = (config: ValidatorConfig): string =>
+/** Validators of the same shape make the same calls, so one of them is counted for all. */
+const getShapeKey = (config: ValidatorConfig): string =>
   [
     config.custody,
     config.nodes.length,
     config.timing.probeMs,
-    unitsOf({ config, hash: 'f'.repeat(64) }),
+    countReadUnits({ config, hash: 'f'.repeat(64) }),
   ].join();
 
 /**
- * Answers as the table would and counts its units by the kind of item.
- * @param names of the whole fleet, whose list is paid for by its size.
+ * A fake table that counts capacity units by item key.
+ * @param names the ids of the whole fleet, because reading that list is billed by its size.
  */
-const countingTable = (
+const createCountingTable = (
   fleet: ReadonlyMap<string, ValidatorConfig>,
   names: readonly string[],
   counts: Counts,
   tick: () => number,
 ): DynamoDBClient => {
-  let looks = 0;
+  let reportReads = 0;
   let atMs = 0;
-  const stored = (pk: string): Record<string, unknown> | undefined => {
+  const getItem = (pk: string): Record<string, unknown> | undefined => {
     const [kind = '', validator = '', node = ''] = pk.split('#');
     if (kind === 'fleet') return { validators: [...fleet.keys()] };
     const config = fleet.get(validator);
     if (config && kind === 'config') return { config, hash: hashJson(config) };
-    if (config && kind === 'lease') return leaseOf(config);
-    if (config && kind === 'node') return reportOf(config, node, (looks += 1));
+    if (config && kind === 'lease') return buildSampleLease(config);
+    if (config && kind === 'node') return buildSampleReport(config, node, (reportReads += 1));
     if (kind === 'watcher') {
       return { owner: 'w', generation: 1, round: 1, atMs: 1_764_000_000_000 + atMs };
     }
     return undefined;
   };
-  const add = (to: Record<string, number>, pk: string, units: number): void => {
-    // sheetUnits counts these for the whole fleet.
+  const add = (totals: Record<string, number>, pk: string, units: number): void => {
+    // countNoteShardUnits counts these for the whole fleet.
     if (pk.startsWith('survey#')) return;
-    to[pk] = (to[pk] ?? 0) + units;
+    totals[pk] = (totals[pk] ?? 0) + units;
   };
-  const answer = (command: unknown): unknown => {
+  const respond = (command: unknown): unknown => {
     atMs = tick();
     if (command instanceof GetItemCommand) {
       const pk = String(command.input.Key?.['pk']?.S);
-      const value = stored(pk);
+      const value = getItem(pk);
       const item = value && marshall({ ...value, pk }, { removeUndefinedValues: true });
       const share = command.input.ConsistentRead ? 1 : 0.5;
-      add(counts.reads, pk, share * unitsOf(pk === 'fleet' ? { validators: names } : value));
+      add(counts.reads, pk, share * countReadUnits(pk === 'fleet' ? { validators: names } : value));
       return { Item: item };
     }
     if (command instanceof UpdateItemCommand) {
@@ -223,16 +226,16 @@ const countingTable = (
     }
     return {};
   };
-  return { send: async (command: unknown) => answer(command) } as unknown as DynamoDBClient;
+  return { send: async (command: unknown) => respond(command) } as unknown as DynamoDBClient;
 };
 
-const counted = (names: Set<string>): MetricsRecorder => ({
+const createMetricCounter = (names: Set<string>): MetricsRecorder => ({
   add: (name) => names.add(name),
-  split: (name, by) => names.add(`${name}/${by}`),
+  split: (name, dimension) => names.add(`${name}/${dimension}`),
   flush: () => undefined,
 });
 
-const perValidator = [
+const perValidatorKinds = [
   'config',
   'lease',
   'node',
@@ -244,16 +247,16 @@ const perValidator = [
   'quarantine',
 ];
 
-/** Units that are this validator's; without one, those that are nobody's. */
-const sumOf = (of: Record<string, number>, validator?: string): number =>
-  Object.entries(of)
+/** Sums this validator's units or, without a validator, those of the stack. */
+const sumUnits = (unitsByKey: Record<string, number>, validator?: string): number =>
+  Object.entries(unitsByKey)
     .map(([pk, units]) => ({ parts: pk.split('#'), units }))
-    .filter(({ parts: [kind = '', whose] }) =>
+    .filter(({ parts: [kind = '', owner] }) =>
       validator === undefined
-        ? !perValidator.includes(kind)
-        : perValidator.includes(kind) && whose === validator,
+        ? !perValidatorKinds.includes(kind)
+        : perValidatorKinds.includes(kind) && owner === validator,
     )
-    .reduce((all, { units }) => all + units, 0);
+    .reduce((sum, { units }) => sum + units, 0);
 
 const chains: Chains = {
   probe: async () => ({
@@ -270,34 +273,37 @@ const chains: Chains = {
 const quiet = { alert: false, failed: false };
 
 /**
- * The units of the guards of one validator. With custody release one holds, and the others' looks
- * at the lease are eventually consistent but for every tenth, at half the price. With custody gate
- * each reads its membership, and nobody holds by a lease.
+ * The capacity units of one validator's guards. With custody `release`, the holder reads the lease
+ * consistently, and each standby does so only every tenth time: its other reads are eventually
+ * consistent, at half the price. In an active-active validator, each guard reads its membership
+ * instead.
  */
-export const guardMinute = ({
+export const countGuardUnits = ({
   custody,
   nodes: { length },
   timing,
 }: ValidatorConfig): { reads: number; writes: number } => {
-  const per = (lengthMs: number): number => 60_000 / lengthMs;
-  const looks = per(getReadDelayMs(quiet, timing));
+  const perMinute = (lengthMs: number): number => 60_000 / lengthMs;
+  const leaseReads = perMinute(getReadDelayMs(quiet, timing));
   const holderMs = getReportIntervalMs({ ...quiet, holds: true }, timing);
   const standbyMs = getReportIntervalMs({ ...quiet, holds: false }, timing);
-  if (custody === 'gate') return { reads: length * looks, writes: length * per(standbyMs) };
+  if (custody === 'gate')
+    return { reads: length * leaseReads, writes: length * perMinute(standbyMs) };
   return {
-    reads: looks * (1 + ((length - 1) * (maxPeeks / 2 + 1)) / (maxPeeks + 1)),
-    writes: per(holderMs) + (length - 1) * per(standbyMs),
+    reads: leaseReads * (1 + ((length - 1) * (maxPeeks / 2 + 1)) / (maxPeeks + 1)),
+    writes: perMinute(holderMs) + (length - 1) * perMinute(standbyMs),
   };
 };
 
 /**
- * @returns the units of one minute of these validators; those of guards by their configured
- * intervals.
+ * @returns the units of one minute with these validators. Those of the guards are computed from
+ * their configured intervals.
  */
 export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<Minute> => {
-  const samples = new Map(configs.map((config) => [shapeOf(config), config]));
+  const samples = new Map(configs.map((config) => [getShapeKey(config), config]));
   const fleet = new Map([...samples.values()].map((config) => [String(config.id), config]));
-  const sampleOf = (config: ValidatorConfig): string => (samples.get(shapeOf(config)) ?? config).id;
+  const getSampleId = (config: ValidatorConfig): string =>
+    (samples.get(getShapeKey(config)) ?? config).id;
   const names = configs.map(({ id }) => id);
   const counts: Counts = { reads: {}, writes: {} };
   const metrics = new Set<string>();
@@ -306,14 +312,14 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     epochMs: () => epochMs(1_764_000_000_000 + nowMs),
     monotonicMs: () => monotonicMs(nowMs),
     sleep: async (length, signal) => {
-      // Work goes on at once here: it comes before the time that it is given.
+      // Let pending work finish before virtual time advances.
       await new Promise(setImmediate);
       signal?.throwIfAborted();
       nowMs += length;
     },
     timeout: () => new AbortController().signal,
   };
-  const client = countingTable(fleet, names, counts, () => {
+  const client = createCountingTable(fleet, names, counts, () => {
     nowMs += callMs / fleet.size;
     return nowMs;
   });
@@ -321,7 +327,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   const deps = {
     clock,
     randomHex: (bytes: number) => 'a'.repeat(2 * bytes),
-    measure: suppressZeros(counted(metrics)),
+    measure: suppressZeros(createMetricCounter(metrics)),
     lease: new LeaseStore(table),
     records: createRecords(table),
     approvals: new Approvals(table),
@@ -343,16 +349,16 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     settings: { dryRun: false, approvalRequired: true },
   } as unknown as Deps;
   const lagging = { ...table, mayLag: surveyMayLag };
-  const ofSurvey = { records: createRecords(lagging), fenceTests: new FenceTests(lagging) };
+  const surveyStores = { records: createRecords(lagging), fenceTests: new FenceTests(lagging) };
   const { signal } = new AbortController();
   let surveySeconds = 0;
-  for (let minute = 0; minute <= minutesBefore; minute += 1) {
+  for (let minute = 0; minute <= warmUpMinutes; minute += 1) {
     [counts.reads, counts.writes] = [{}, {}];
     metrics.clear();
     const startedMs = nowMs;
     await watch({}, deps, signal, () => startedMs + 60_000 + 2 * 5_000 - nowMs);
     const surveyedMs = nowMs;
-    await survey({}, { ...deps, ...ofSurvey }, signal, () => 50_000);
+    await survey({}, { ...deps, ...surveyStores }, signal, () => 50_000);
     surveySeconds = (nowMs - surveyedMs) / 1_000;
   }
   const before = { ...counts.reads };
@@ -360,24 +366,26 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   await readPage(deps, { page: 'fleet', asked: defaultFilter }, signal);
   const page: Record<string, number> = {};
   for (const [pk, units] of Object.entries(counts.reads)) page[pk] = units - (before[pk] ?? 0);
-  const own = [...metrics].filter((name) => /^(LeaseTerm|LeasePhase|Verdict)\//.test(name));
+  const validatorMetrics = [...metrics].filter((name) =>
+    /^(LeaseTerm|LeasePhase|Verdict)\//.test(name),
+  );
   return {
-    stackReads: sumOf(before) + sheetUnits(configs, readUnitBytes),
-    stackWrites: sumOf(counts.writes) + sheetUnits(configs, writeUnitBytes),
+    stackReads: sumUnits(before) + countNoteShardUnits(configs, readUnitBytes),
+    stackWrites: sumUnits(counts.writes) + countNoteShardUnits(configs, writeUnitBytes),
     validators: new Map(
       configs.map((config) => [
         config.id,
         {
-          watchReads: sumOf(before, sampleOf(config)),
-          pageReads: sumOf(page, sampleOf(config)),
-          guards: guardMinute(config),
+          watchReads: sumUnits(before, getSampleId(config)),
+          pageReads: sumUnits(page, getSampleId(config)),
+          guards: countGuardUnits(config),
         },
       ]),
     ),
-    stackMetrics: metrics.size - own.length,
-    validatorMetrics: own.length / fleet.size,
+    stackMetrics: metrics.size - validatorMetrics.length,
+    validatorMetrics: validatorMetrics.length / fleet.size,
     surveySeconds,
-    pageOwnReads: sumOf(page) + sheetUnits(configs, readUnitBytes),
+    pageOwnReads: sumUnits(page) + countNoteShardUnits(configs, readUnitBytes),
     pageSeconds: (nowMs - shownMs) / 1_000,
   };
 };

@@ -3,43 +3,46 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Resolved } from '../../local/template/index.ts';
 import type { Minute, ValidatorMinute } from './minute.ts';
 import type { Prices, Line } from './prices.ts';
-import { warmLine } from './warm.ts';
+import { priceWarmUp } from './warm.ts';
 
 /**
- * What Baton costs a month while nothing happens: the counted calls of a minute, what template.yaml
- * creates, and the prices of prices.json.
+ * The monthly cost of an idle Baton, from the calls of one minute, the resources of template.yaml,
+ * and prices.json.
  */
 
 export const minutesPerMonth = 43_800;
 const hoursPerMonth = 730;
 
-const ofType = (resolved: Resolved, type: string): readonly Readonly<Record<string, unknown>>[] =>
+const listResources = (
+  resolved: Resolved,
+  type: string,
+): readonly Readonly<Record<string, unknown>>[] =>
   Object.values(resolved.resources)
     .filter(({ Type }) => Type === type)
     .map(({ Properties }) => Properties);
 
-/** An alarm on metric math is charged for each metric that it looks at. */
-const alarmMetrics = (alarm: Readonly<Record<string, unknown>>): number => {
+/** An alarm on metric math is charged for each metric that it uses. */
+const countAlarmMetrics = (alarm: Readonly<Record<string, unknown>>): number => {
   const { Metrics: metrics } = alarm as { Metrics?: readonly { MetricStat?: unknown }[] };
   return metrics ? metrics.filter(({ MetricStat }) => MetricStat !== undefined).length : 1;
 };
 
-export const total = (lines: readonly Line[]): number =>
+export const sumUsd = (lines: readonly Line[]): number =>
   lines.reduce((sum, { usd }) => sum + usd, 0);
 
-export const stackLines = (resolved: Resolved, minute: Minute, of: Prices): Line[] => {
-  const { prices } = of;
+export const priceStack = (resolved: Resolved, minute: Minute, priceList: Prices): Line[] => {
+  const { prices } = priceList;
   const memoryGb = (logicalId: string): number =>
     Number(resolved.resources[logicalId]?.Properties['MemorySize']) / 1_024;
   const perMonth = (perMinute: number): number => perMinute * minutesPerMonth;
   const gbSeconds =
     60 * memoryGb('WatchFunction') + minute.surveySeconds * memoryGb('SurveyFunction');
-  const alarms = ofType(resolved, 'AWS::CloudWatch::Alarm').reduce(
-    (sum, alarm) => sum + alarmMetrics(alarm),
+  const alarms = listResources(resolved, 'AWS::CloudWatch::Alarm').reduce(
+    (sum, alarm) => sum + countAlarmMetrics(alarm),
     0,
   );
-  const invocations = ofType(resolved, 'AWS::Scheduler::Schedule').filter(
-    (one) => one['ScheduleExpression'] === 'rate(1 minute)',
+  const invocations = listResources(resolved, 'AWS::Scheduler::Schedule').filter(
+    (schedule) => schedule['ScheduleExpression'] === 'rate(1 minute)',
   ).length;
   return [
     {
@@ -48,18 +51,19 @@ export const stackLines = (resolved: Resolved, minute: Minute, of: Prices): Line
     },
     { what: `${minute.stackMetrics} metrics`, usd: minute.stackMetrics * prices.metricMonth.usd },
     {
-      what: `${alarms} alarmed metrics, ${ofType(resolved, 'AWS::CloudWatch::CompositeAlarm').length} composite alarms`,
+      what: `${alarms} alarmed metrics, ${listResources(resolved, 'AWS::CloudWatch::CompositeAlarm').length} composite alarms`,
       usd:
         alarms * prices.alarmMonth.usd +
-        ofType(resolved, 'AWS::CloudWatch::CompositeAlarm').length * prices.compositeAlarmMonth.usd,
+        listResources(resolved, 'AWS::CloudWatch::CompositeAlarm').length *
+          prices.compositeAlarmMonth.usd,
     },
     {
       what: 'the dashboard',
-      usd: ofType(resolved, 'AWS::CloudWatch::Dashboard').length * prices.dashboardMonth.usd,
+      usd: listResources(resolved, 'AWS::CloudWatch::Dashboard').length * prices.dashboardMonth.usd,
     },
     {
-      what: `${ofType(resolved, 'AWS::KMS::Key').length} keys`,
-      usd: ofType(resolved, 'AWS::KMS::Key').length * prices.kmsKeyMonth.usd,
+      what: `${listResources(resolved, 'AWS::KMS::Key').length} keys`,
+      usd: listResources(resolved, 'AWS::KMS::Key').length * prices.kmsKeyMonth.usd,
     },
     {
       what: 'schedule, requests, traces, the watch’s own items',
@@ -71,33 +75,37 @@ export const stackLines = (resolved: Resolved, minute: Minute, of: Prices): Line
         (perMonth(minute.stackReads) / 1e6) * prices.dynamodbReadMillion.usd +
         (perMonth(minute.stackWrites) / 1e6) * prices.dynamodbWriteMillion.usd,
     },
-    warmLine(resolved, of),
+    priceWarmUp(resolved, priceList),
   ];
 };
 
-/** Each signature of custody gate: one signer's claim wins, and the others find it by a look. */
-const arbiterLines = (
+/**
+ * For each signature of an active-active validator, one member writes the claim, and each of the
+ * others reads it.
+ */
+const priceArbiter = (
   config: ValidatorConfig,
   { prices }: Prices,
-  of: { readonly chains: ChainTable; readonly blockMs: number | undefined },
+  options: { readonly chains: ChainTable; readonly blockMs: number | undefined },
 ): Line[] => {
   const perHour =
     config.custody === 'gate'
-      ? getChainRules(config, of.chains).signaturesPerHour?.(config.chain, of.blockMs)
+      ? getChainRules(config, options.chains).signaturesPerHour?.(config.chain, options.blockMs)
       : undefined;
   if (perHour === undefined) return [];
   const millions = (perHour * hoursPerMonth) / 1e6;
-  const looks = config.nodes.length - 1;
+  const readers = config.nodes.length - 1;
   return [
     {
       what: 'the arbiter: a write of one signer for each signature',
       usd: millions * prices.dynamodbWriteMillion.usd,
     },
     {
-      what: `the arbiter: a look of each of the other ${looks}`,
-      usd: millions * looks * prices.dynamodbReadMillion.usd,
+      what: `the arbiter: a look of each of the other ${readers}`,
+      usd: millions * readers * prices.dynamodbReadMillion.usd,
     },
-    // Who follows has no vote of its own made; each has the extension of its precommit signed.
+    // Only the member that wins the claim has KMS sign the vote, but each member has its own
+    // precommit extension signed.
     ...(config.kmsKey === undefined
       ? []
       : [
@@ -110,11 +118,11 @@ const arbiterLines = (
   ];
 };
 
-export const validatorLines = (
+export const priceValidator = (
   config: ValidatorConfig,
   { guards, watchReads }: ValidatorMinute,
   prices: Prices,
-  of: { readonly chains: ChainTable; readonly blockMs: number | undefined },
+  options: { readonly chains: ChainTable; readonly blockMs: number | undefined },
 ): Line[] => {
   const usd = (perMinute: number, price: number): number =>
     ((perMinute * minutesPerMonth) / 1e6) * price;
@@ -129,16 +137,16 @@ export const validatorLines = (
     },
     { what: 'the guards report', usd: usd(guards.writes, write.usd) },
     { what: 'watch and survey read', usd: usd(watchReads, read.usd) },
-    ...arbiterLines(config, prices, of),
+    ...priceArbiter(config, prices, options),
   ];
 };
 
-/** Metrics of their own, which the first validators of the fleet have. */
-export const ownMetrics = (minute: Minute, { prices }: Prices): number =>
+/** The per-validator metrics, which only the first validators of the fleet have. */
+export const priceValidatorMetrics = (minute: Minute, { prices }: Prices): number =>
   minute.validatorMetrics * prices.metricMonth.usd;
 
-/** A dashboard that stays open and is refreshed once a minute: each time its page is made. */
-export const pageUsd = (
+/** A console page that stays open and is loaded once a minute. */
+export const priceConsolePage = (
   count: number,
   pageReads: number,
   resolved: Resolved,
@@ -149,23 +157,23 @@ export const pageUsd = (
     (minute.pageSeconds * Number(resolved.resources['ConsoleFunction']?.Properties['MemorySize'])) /
     1_024;
   const reads = minute.pageOwnReads + count * pageReads;
-  const once =
+  const usdPerLoad =
     gbSeconds * prices.lambdaGbSecond.usd +
     (prices.lambdaMillionRequests.usd +
       prices.traceMillion.usd +
       reads * prices.dynamodbReadMillion.usd) /
       1e6;
-  return minutesPerMonth * once;
+  return minutesPerMonth * usdPerLoad;
 };
 
 const quorumMachines = 3;
 const diskGb = 8;
 
 /**
- * What a quorum of one's own (etcd, Consul, Raft) needs at least: three small machines with a disk
- * each, without anybody's work.
+ * The minimum for running your own quorum (etcd, Consul, Raft): three small machines with a disk
+ * each, not counting labour.
  */
-export const quorumUsd = ({ prices }: Prices): number =>
+export const priceQuorum = ({ prices }: Prices): number =>
   quorumMachines * (hoursPerMonth * prices.t4gSmallHour.usd + diskGb * prices.gp3GbMonth.usd);
 
-export const dollars = (usd: number): string => `$${usd.toFixed(2)}`;
+export const formatUsd = (usd: number): string => `$${usd.toFixed(2)}`;

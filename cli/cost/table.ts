@@ -3,36 +3,36 @@ import { join } from 'node:path';
 import { registry } from '../../chains/registry.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { loadTemplate, resolveTemplate, type Resolved } from '../../local/template/index.ts';
-import { countMinute, plainConfig } from './minute.ts';
+import { countMinute, buildSampleConfig } from './minute.ts';
 import {
-  dollars,
-  ownMetrics,
-  pageUsd,
-  quorumUsd,
-  stackLines,
-  total,
-  validatorLines,
+  formatUsd,
+  priceValidatorMetrics,
+  priceConsolePage,
+  priceQuorum,
+  priceStack,
+  sumUsd,
+  priceValidator,
 } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
 
 /**
- * The cost tables of docs/costs.md: `npm run cost` prints them, `npm run cost -- --write` puts
- * them there.
+ * The cost tables of docs/costs.md. `npm run cost` prints them, and `npm run cost -- --write`
+ * updates the page.
  */
 
 const root = join(import.meta.dirname, '..', '..');
-const fleets = [1, 10, 100, 1_000] as const;
+const fleetSizes = [1, 10, 100, 1_000] as const;
 
-export const resolvedStack = (): Resolved =>
+export const resolveDefaultStack = (): Resolved =>
   resolveTemplate(loadTemplate(join(root, 'template.yaml')), {
     region: 'us-east-1',
     account: '123456789012',
     stack: 'baton',
   });
 
-/** The same with three nodes of custody gate. */
+/** The sample validator as an active-active one with three nodes. */
 const activeActiveConfig = (): ValidatorConfig => {
-  const plain = plainConfig('gate-1');
+  const plain = buildSampleConfig('gate-1');
   const third = {
     ...plain.nodes[1],
     name: 'cedar',
@@ -42,60 +42,66 @@ const activeActiveConfig = (): ValidatorConfig => {
   return validatorConfig.parse({ ...plain, custody: 'gate', nodes: [...plain.nodes, third] });
 };
 
-const rows = (lines: readonly Line[]): string[] => [
-  ...lines.map(({ what, usd }) => `| ${what} | ${dollars(usd)} |`),
-  `| **together** | **${dollars(total(lines))}** |`,
+const formatRows = (lines: readonly Line[]): string[] => [
+  ...lines.map(({ what, usd }) => `| ${what} | ${formatUsd(usd)} |`),
+  `| **together** | **${formatUsd(sumUsd(lines))}** |`,
 ];
 
-export const costTable = async (): Promise<string> => {
+export const formatCostTables = async (): Promise<string> => {
   const prices = readPrices();
-  const resolved = resolvedStack();
-  const plain = plainConfig('hub-1');
-  const gate = activeActiveConfig();
+  const resolved = resolveDefaultStack();
+  const plain = buildSampleConfig('hub-1');
+  const activeActiveSample = activeActiveConfig();
   const measured = Number(resolved.parameters['ValidatorsMeasured']);
-  const minute = await countMinute([plain, plainConfig('hub-2'), plainConfig('hub-3'), gate]);
-  const of = { chains: registry, blockMs: undefined };
+  const minute = await countMinute([
+    plain,
+    buildSampleConfig('hub-2'),
+    buildSampleConfig('hub-3'),
+    activeActiveSample,
+  ]);
+  const options = { chains: registry, blockMs: undefined };
   const lines = (config: ValidatorConfig): Line[] => {
     const counted = minute.validators.get(config.id);
-    return counted ? validatorLines(config, counted, prices, of) : [];
+    return counted ? priceValidator(config, counted, prices, options) : [];
   };
-  const stack = stackLines(resolved, minute, prices);
+  const stack = priceStack(resolved, minute, prices);
   const validator = lines(plain);
-  const activeActive = lines(gate);
-  const own = ownMetrics(minute, prices);
-  const all = (count: number, each: readonly Line[]): number =>
-    total(stack) + count * total(each) + Math.min(count, measured) * own;
-  const fleet = (count: number): string =>
-    `| ${count} | ${dollars(all(count, validator))} | ${dollars(all(count, validator) / count)} | ${dollars(all(count, activeActive) / count)} |`;
+  const activeActive = lines(activeActiveSample);
+  const metricsUsd = priceValidatorMetrics(minute, prices);
+  const fleetUsd = (count: number, validatorLines: readonly Line[]): number =>
+    sumUsd(stack) + count * sumUsd(validatorLines) + Math.min(count, measured) * metricsUsd;
+  const formatFleetRow = (count: number): string =>
+    `| ${count} | ${formatUsd(fleetUsd(count, validator))} | ${formatUsd(fleetUsd(count, validator) / count)} | ${formatUsd(fleetUsd(count, activeActive) / count)} |`;
   const pageReads = minute.validators.get(plain.id)?.pageReads ?? 0;
   return [
     `Prices of ${prices.date}, ${prices.region}; default timing and parameters.`,
     '',
     '| the stack, a month | |',
     '|---|---|',
-    ...rows(stack),
+    ...formatRows(stack),
     '',
     '| each validator of two nodes in custody `release`, a month | |',
     '|---|---|',
-    ...rows(validator),
-    `| the first ${measured} also have ${minute.validatorMetrics} ${minute.validatorMetrics === 1 ? 'metric' : 'metrics'} of their own | ${dollars(own)} |`,
+    ...formatRows(validator),
+    `| the first ${measured} also have ${minute.validatorMetrics} ${minute.validatorMetrics === 1 ? 'metric' : 'metrics'} of their own | ${formatUsd(metricsUsd)} |`,
     '',
     '| each validator of three nodes in custody `gate`, key in memory, blocks of 6 s, a month | |',
     '|---|---|',
-    ...rows(activeActive),
+    ...formatRows(activeActive),
     '',
     '| validators | all in `release`, a month | per validator | per validator, all in `gate` |',
     '|---|---|---|---|',
-    ...fleets.map(fleet),
+    ...fleetSizes.map(formatFleetRow),
     '',
-    `A tool that needs a quorum of its own costs three t4g.small, ${dollars(quorumUsd(prices))} a month for any number of validators, and somebody to run it.`,
+    `A tool that needs a quorum of its own costs three t4g.small, ${formatUsd(priceQuorum(prices))} a month for any number of validators, and somebody to run it.`,
     '',
     '| validators | the console, open on one dashboard all month and refreshed each minute |',
     '|---|---|',
-    ...fleets
+    ...fleetSizes
       .slice(0, 3)
       .map(
-        (count) => `| ${count} | ${dollars(pageUsd(count, pageReads, resolved, minute, prices))} |`,
+        (count) =>
+          `| ${count} | ${formatUsd(priceConsolePage(count, pageReads, resolved, minute, prices))} |`,
       ),
   ].join('\n');
 };
@@ -103,7 +109,7 @@ export const costTable = async (): Promise<string> => {
 const markers = /<!-- cost -->[\s\S]*<!-- \/cost -->/;
 
 if (import.meta.main) {
-  const table = await costTable();
+  const table = await formatCostTables();
   process.stdout.write(`${table}\n`);
   const file = join(root, 'docs', 'costs.md');
   if (process.argv.includes('--write')) {

@@ -2,15 +2,15 @@ import type { Resolved } from '../../local/template/index.ts';
 import type { Line, Prices } from './prices.ts';
 
 /**
- * What it costs to keep the functions of a failover warm: one call each by its schedule, of which
- * one is a read.
+ * The cost of keeping the failover functions warm: a scheduled invocation of each, which makes one
+ * read.
  */
 
 const callsPerMonth = 8_760;
-/** With a connection made anew; mostly waiting. */
+/** Mostly spent waiting for a new connection. */
 const callSeconds = 0.1;
 
-export const warmLine = ({ resources, attribute }: Resolved, { prices }: Prices): Line => {
+export const priceWarmUp = ({ resources, attribute }: Resolved, { prices }: Prices): Line => {
   const targets = Object.values(resources)
     .filter(({ Type }) => Type === 'AWS::Scheduler::Schedule')
     .map(({ Properties }) => Properties['Target'] as Readonly<Record<string, unknown>>)

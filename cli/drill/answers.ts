@@ -9,45 +9,45 @@ import { scenarios } from './scenarios.ts';
 import type { World } from './world.ts';
 
 /**
- * What people do while a drill runs: they are asked once for each thing that waits, and answer as
- * the scenario says, or in Slack by themselves.
+ * Plays the operators of a drill. Each pending request is handled once, as the scenario says. With
+ * Slack, the user decides there instead.
  */
 
 const id = validatorId.parse(validator);
 const maxTries = 20;
-const againMs = durationMs(1_000);
+const retryMs = durationMs(1_000);
 const statement = 'I have pulled the plug of amber, and seen it dark.';
 
-/** @returns looks once whether something waits, and answers it. */
-export const answersOf = (
+/** @returns a function that checks once for a pending request, and handles it. */
+export const createResponder = (
   options: DrillOptions,
   world: World,
-  tell: (sentence: string) => void,
+  report: (message: string) => void,
 ): (() => Promise<void>) => {
   const scenario = scenarios[options.scenario];
-  const asked = new Set<string>();
+  const handled = new Set<string>();
 
-  /** By hand, where nothing of Baton's can see it: only a person can tell. */
+  /** The power is cut by hand, which Baton cannot observe. Only an attestation can prove it. */
   const cutPower = async (): Promise<void> => {
     if (!scenario.attests) return;
     await world.amber.sandbox.powerOff();
-    tell('sam has pulled the plug of amber, and seen it dark.');
+    report('sam has pulled the plug of amber, and seen it dark.');
   };
 
   const attest = async (): Promise<void> => {
     if (!scenario.attests) {
-      tell('A person is asked to attest that amber cannot sign; nobody does.');
+      report('A person is asked to attest that amber cannot sign; nobody does.');
       return;
     }
-    await untilCounted(world.contextOf('second'));
-    tell('sam attests that amber cannot sign.');
+    await attestWithRetries(world.getContext('second'));
+    report('sam attests that amber cannot sign.');
   };
 
   /**
-   * The chain must have gone on without amber's signatures: whoever has just pulled its plug
-   * answers again.
+   * An attestation counts only once the chain has advanced without amber's signatures, so it is
+   * retried.
    */
-  const untilCounted = async (context: Context, tries = 1): Promise<void> => {
+  const attestWithRetries = async (context: Context, tries = 1): Promise<void> => {
     try {
       await submitDecision(context, validator, {
         answer: 'approve',
@@ -56,21 +56,21 @@ export const answersOf = (
       });
     } catch (error) {
       if (!(error instanceof BatonError)) throw error;
-      tell(`sam is not counted: ${error.message}`);
+      report(`sam is not counted: ${error.message}`);
       if (error.code !== 'HolderSigns' || tries >= maxTries) throw error;
-      await context.clock.sleep(againMs);
-      await untilCounted(context, tries + 1);
+      await context.clock.sleep(retryMs);
+      await attestWithRetries(context, tries + 1);
     }
   };
 
   return async () => {
-    const context = world.contextOf('approver');
+    const context = world.getContext('approver');
     const record = await context.approvals.waiting(id);
-    if (!record || record.state !== 'pending' || asked.has(record.id)) return;
-    asked.add(record.id);
+    if (!record || record.state !== 'pending' || handled.has(record.id)) return;
+    handled.add(record.id);
     if (record.purpose === 'attestation') await cutPower();
     if (world.slack) {
-      tell(`People are asked for the ${record.purpose} in Slack: ${world.slack.server.url}/`);
+      report(`People are asked for the ${record.purpose} in Slack: ${world.slack.server.url}/`);
       return;
     }
     if (scenario.answer === 'nothing') return;
@@ -78,14 +78,14 @@ export const answersOf = (
       await attest();
       return;
     }
-    const yes =
+    const isApproved =
       scenario.answer === 'approve' &&
       (options.ask === null || (await options.ask(record.sentence)));
     await submitDecision(context, validator, {
-      answer: yes ? 'approve' : 'deny',
+      answer: isApproved ? 'approve' : 'deny',
       purpose: 'approval',
       plan: record.planHash.slice(0, 12),
     });
-    tell(`alex ${yes ? 'approves' : 'denies'} the plan ${record.planHash.slice(0, 12)}.`);
+    report(`alex ${isApproved ? 'approves' : 'denies'} the plan ${record.planHash.slice(0, 12)}.`);
   };
 };

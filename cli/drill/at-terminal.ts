@@ -11,12 +11,12 @@ import type { DrillOptions, DrillResult } from './options.ts';
 import { runDrill } from './run.ts';
 import type { ScenarioName } from './scenarios.ts';
 
-/** A drill as somebody at a terminal sees it. */
+/** The terminal front end of `baton drill`. */
 
-/** How long a page stays where nobody can press a key. */
+/** How long the page stays up if there is no terminal. */
 const lingerMs = durationMs(3_000);
 
-export interface Flags {
+export interface DrillFlags {
   readonly chain: 'ticker' | 'cometbft';
   readonly scenario: ScenarioName;
   readonly approve: boolean;
@@ -32,9 +32,9 @@ export interface Flags {
   readonly yes?: true;
 }
 
-const stamp = (atMs: number): string => `+${(atMs / 1_000).toFixed(1).padStart(5)} s`;
+const formatElapsed = (atMs: number): string => `+${(atMs / 1_000).toFixed(1).padStart(5)} s`;
 
-const askAtTerminal = async (question: string): Promise<boolean> => {
+const promptApproval = async (question: string): Promise<boolean> => {
   const terminal = openPrompt();
   try {
     return /^y(es)?$/i.test(await terminal.question(`${question}\nApprove? [y/N] `));
@@ -43,54 +43,51 @@ const askAtTerminal = async (question: string): Promise<boolean> => {
   }
 };
 
-/** Until somebody presses Enter; Ctrl-C ends the whole drill, as ever. */
-const stayAtTerminal = async (sentence: string): Promise<void> => {
+/** Ctrl-C still ends the whole drill. */
+const waitForEnter = async (message: string): Promise<void> => {
   if (!process.stdin.isTTY) return systemClock.sleep(lingerMs);
-  process.stderr.write(`${sentence}\nThe page stays until you press Enter.\n`);
+  process.stderr.write(`${message}\nThe page stays until you press Enter.\n`);
   await once(process.stdin.resume(), 'data');
   process.stdin.pause();
 };
 
-/**
- * The last messages are read after the end: the page stays until somebody at the terminal has seen
- * them.
- */
-const slackAtTerminal = (say: (line: string) => void): NonNullable<DrillOptions['slack']> => ({
+/** The Slack page stays up until the user presses Enter, so that the last messages can be read. */
+const createSlackOptions = (print: (line: string) => void): NonNullable<DrillOptions['slack']> => ({
   page: (url) => {
-    say(`Slack stands at ${url}/ : open it in a browser, choose who you are, and answer there.`);
+    print(`Slack stands at ${url}/ : open it in a browser, choose who you are, and answer there.`);
   },
   until: async () => {
-    if (process.stdin.isTTY) await stayAtTerminal('It has ended.');
+    if (process.stdin.isTTY) await waitForEnter('It has ended.');
   },
 });
 
-const seconds = (ms: number | null): string =>
+const formatSeconds = (ms: number | null): string =>
   ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`;
 
-const closingLine = (result: DrillResult): string => {
+const formatClosingLine = (result: DrillResult): string => {
   if (result.scenario === 'no-guard') {
-    return `This was the negative control: it fails with exit code ${exitCodes.signedTwice} when the detector works. It took ${seconds(result.totalMs)}.`;
+    return `This was the negative control: it fails with exit code ${exitCodes.signedTwice} when the detector works. It took ${formatSeconds(result.totalMs)}.`;
   }
   return result.end === result.expectedEnd
-    ? `It ended as it must: ${result.end}. The drill took ${seconds(result.totalMs)}.`
+    ? `It ended as it must: ${result.end}. The drill took ${formatSeconds(result.totalMs)}.`
     : `It ended in ${result.end}, expected ${result.expectedEnd}.`;
 };
 
-const linesOf = (result: DrillResult): string[] => [
+const formatResult = (result: DrillResult): string[] => [
   '',
   result.sentence,
   ...(result.verdictToSignatureMs === null
     ? []
     : [
-        `Fault to verdict: ${seconds(result.faultToVerdictMs)}. Verdict to first new signature: ${seconds(result.verdictToSignatureMs)}.`,
+        `Fault to verdict: ${formatSeconds(result.faultToVerdictMs)}. Verdict to first new signature: ${formatSeconds(result.verdictToSignatureMs)}.`,
       ]),
-  closingLine(result),
+  formatClosingLine(result),
 ];
 
-/** `--real`: a validator of the stack, there and back. @throws BatonError InputInvalid. */
-const drillReally = async (
+/** `--real`: moves a validator of the stack there and back. @throws BatonError InputInvalid. */
+const runRealDrill = async (
   context: () => Promise<Context>,
-  flags: Flags,
+  flags: DrillFlags,
 ): Promise<CommandResult<'drill'>> => {
   const { validator } = flags;
   if (validator === undefined) {
@@ -102,8 +99,11 @@ const drillReally = async (
   return drillReal(await context(), validator, flags);
 };
 
-/** @throws BatonError InputInvalid: who gives one of these means a real validator. */
-const onlyWithReal = (flags: Flags): void => {
+/**
+ * @throws BatonError InputInvalid, because a user who gives one of these flags means a real
+ * validator.
+ */
+const rejectRealOnlyFlags = (flags: DrillFlags): void => {
   for (const name of ['validator', 'to', 'window', 'yes'] as const) {
     if (flags[name] !== undefined) {
       throw new BatonError('InputInvalid', `--${name} is of --real, which was not given`, {
@@ -114,13 +114,13 @@ const onlyWithReal = (flags: Flags): void => {
   }
 };
 
-const exitCodeOfDrill = (result: DrillResult): number => {
+const getDrillExitCode = (result: DrillResult): number => {
   if (result.signedTwice) return exitCodes.signedTwice;
   return result.ok ? exitCodes.done : exitCodes.notReached;
 };
 
-const drillHere = async (
-  flags: Flags,
+const runLocalDrill = async (
+  flags: DrillFlags,
   json: boolean,
   output: Output,
 ): Promise<CommandResult<'drill'>> => {
@@ -130,7 +130,7 @@ const drillHere = async (
   };
   process.once('SIGINT', stop);
   process.once('SIGTERM', stop);
-  const say = (line: string): void => {
+  const print = (line: string): void => {
     if (json) output.progress(line);
     else process.stdout.write(`${line}\n`);
   };
@@ -142,32 +142,32 @@ const drillHere = async (
       keep: flags.keep,
       built: flags.built ?? null,
       clock: systemClock,
-      ask: flags.approve ? askAtTerminal : null,
+      ask: flags.approve ? promptApproval : null,
       ...(flags.web
         ? {
             web: {
-              open: (url: string) => say(`The page of this drill: ${url}`),
-              stay: stayAtTerminal,
+              open: (url: string) => print(`The page of this drill: ${url}`),
+              stay: waitForEnter,
             },
           }
         : {}),
-      ...(flags.slack ? { slack: slackAtTerminal(say) } : {}),
-      tell: (sentence, atMs) => {
-        say(`${stamp(atMs)}  ${sentence}`);
+      ...(flags.slack ? { slack: createSlackOptions(print) } : {}),
+      report: (message, atMs) => {
+        print(`${formatElapsed(atMs)}  ${message}`);
       },
     },
     (end) => {
       close = end;
     },
   );
-  return { lines: linesOf(result), json: result, exitCode: exitCodeOfDrill(result) };
+  return { lines: formatResult(result), json: result, exitCode: getDrillExitCode(result) };
 };
 
 export const drill = async (
-  flags: Flags,
-  of: { json: boolean; output: Output; context: () => Promise<Context> },
+  flags: DrillFlags,
+  options: { json: boolean; output: Output; context: () => Promise<Context> },
 ): Promise<CommandResult<'drill'>> => {
-  if (flags.real) return drillReally(of.context, flags);
-  onlyWithReal(flags);
-  return drillHere(flags, of.json, of.output);
+  if (flags.real) return runRealDrill(options.context, flags);
+  rejectRealOnlyFlags(flags);
+  return runLocalDrill(flags, options.json, options.output);
 };

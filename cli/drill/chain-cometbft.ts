@@ -5,19 +5,19 @@ import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { active, standby, Testnet } from '../../local/testnet/testnet.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
 
-/** A real CometBFT chain; the guard is the signer of both homes. */
+/** A real CometBFT chain, on which the guard is the signer of both nodes. */
 
 const unitName = 'cometbft.service';
 /**
- * Four equal validators propose in turn: two whole rotations, and the blocks that evidence needs to
- * land.
+ * Four equal validators propose in turn. This covers two full rotations, plus the blocks that
+ * evidence needs to be included.
  */
-const heightsToTell = 12;
+const evidenceHeights = 12;
 const pollMs = durationMs(50);
 const maxPolls = 2_000;
 
-/** Height of the last duty in a guard's durable record; 0 when there is none. */
-export const lastSignedIn = (file: string): number => {
+/** The height of the last duty in a guard's watermark file, or 0 if there is none. */
+export const readLastSignedHeight = (file: string): number => {
   if (!existsSync(file)) return 0;
   return (
     (JSON.parse(readFileSync(file, 'utf8').split('\n')[0] ?? '{}') as { height?: number }).height ??
@@ -25,23 +25,23 @@ export const lastSignedIn = (file: string): number => {
   );
 };
 
-const findingsOf = async (
+const collectFindings = async (
   net: Testnet,
-  of: Parameters<ChainView['findings']>[0],
-  lastOfOld: number,
+  range: Parameters<ChainView['findings']>[0],
+  oldHolderLastSigned: number,
 ): Promise<Findings> => {
   const head = await net.head();
-  const after = Math.max(0, head - of.switchedAt);
+  const after = Math.max(0, head - range.switchedAt);
   return {
     doubleSigned: await net.evidence(1, head),
-    late: of.newNode !== null && lastOfOld > of.switchedAt ? 1 : 0,
-    missed: await net.missed(of.from + 1, head - 1),
+    late: range.newNode !== null && oldHolderLastSigned > range.switchedAt ? 1 : 0,
+    missed: await net.missed(range.from + 1, head - 1),
     how: `the evidence of every block from 1 to ${head} was read from a peer; ${after} heights with each validator proposing in turn lie after the switch`,
   };
 };
 
-/** @param lastSignedBy the last height in the durable record of a node's guard. */
-export const cometbftView = (
+/** @param lastSignedBy the last height in the watermark file of a node's guard. */
+export const createCometbftView = (
   net: Testnet,
   clock: Clock,
   lastSignedBy: (node: DrillNode['name']) => number,
@@ -59,25 +59,29 @@ export const cometbftView = (
   },
   head: () => net.head(),
   firstSignedAbove: async (height) => {
-    for (let at = height + 1; at <= (await net.head()); at += 1) {
-      if (await net.signedAt(at)) return { height: at, atMs: clock.monotonicMs() };
+    for (let next = height + 1; next <= (await net.head()); next += 1) {
+      if (await net.signedAt(next)) return { height: next, atMs: clock.monotonicMs() };
     }
     return null;
   },
-  waitUntilTold: async (height) => {
-    for (let poll = 0; poll < maxPolls && (await net.head()) < height + heightsToTell; poll += 1) {
+  waitForEvidence: async (height) => {
+    for (
+      let poll = 0;
+      poll < maxPolls && (await net.head()) < height + evidenceHeights;
+      poll += 1
+    ) {
       await clock.sleep(pollMs);
     }
   },
-  findings: (of) => findingsOf(net, of, lastSignedBy(of.oldNode)),
-  needValidator: async () => {
+  findings: (range) => collectFindings(net, range, lastSignedBy(range.oldNode)),
+  makeValidatorEssential: async () => {
     await net.stopPeer(3);
     return 'One of the four validators is down: without this one, the others are no two thirds.';
   },
   close: () => net.close(),
 });
 
-export const cometbftChain = async (options: {
+export const createCometbftChain = async (options: {
   dir: string;
   clock: Clock;
   guarded: boolean;
@@ -93,23 +97,23 @@ export const cometbftChain = async (options: {
   const brokenFile = (node: DrillNode): string => join(node.sandbox.root, 'broken');
   const stateFile = ({ sandbox, validator }: DrillNode): string =>
     join(sandbox.root, 'var', 'lib', 'baton', validator, 'watermark.json');
-  const records = new Map<string, string>();
+  const stateFiles = new Map<string, string>();
   return {
-    ...cometbftView(net, clock, (name) => lastSignedIn(records.get(name) ?? '')),
+    ...createCometbftView(net, clock, (name) => readLastSignedHeight(stateFiles.get(name) ?? '')),
     setUp: async (node) => {
-      const number = records.size === 0 ? active : standby;
-      records.set(node.name, stateFile(node));
-      const home = net.homes[number];
+      const homeIndex = stateFiles.size === 0 ? active : standby;
+      stateFiles.set(node.name, stateFile(node));
+      const home = net.homes[homeIndex];
       return {
-        // CometBFT leaves its socket behind when it is killed, and does not start while the file is
-        // there.
+        // CometBFT leaves its socket behind when it is killed, and does not start while that file
+        // exists.
         unit: {
           argv: [
             'sh',
             '-c',
             `rm -f ${home?.socket ?? ''}; test ! -e ${brokenFile(node)} && exec "$@"`,
             'cometbft',
-            ...net.argvOf(number),
+            ...net.argvOf(homeIndex),
           ],
           restart: 'always',
           stopMs: 2_000,
@@ -128,7 +132,7 @@ export const cometbftChain = async (options: {
       node.sandbox.write('broken', '');
       await node.sandbox.killUnit(unitName);
     },
-    mend: (node) => {
+    repair: (node) => {
       rmSync(brokenFile(node), { force: true });
     },
   };

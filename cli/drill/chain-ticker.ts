@@ -8,15 +8,15 @@ import { programFile } from '../../adapters/os/installation.ts';
 import { Ledger } from '../../local/ticker/ledger.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
 
-/** The ticker chain under the generic systemd driver: needs nothing but Node. */
+/** The ticker chain under the generic systemd driver. It needs only Node. */
 
 const tickerDir = join(import.meta.dirname, '..', '..', 'local', 'ticker');
 const unitName = 'tickd.service';
-const heightsToTell = 8;
+const evidenceHeights = 8;
 const pollMs = durationMs(50);
 const maxPolls = 2_000;
 
-const findingsOf = (
+const collectFindings = (
   ledger: Ledger,
   { from, newNode, oldNode }: Parameters<ChainView['findings']>[0],
 ): Findings => {
@@ -45,11 +45,11 @@ const findingsOf = (
 export interface TickerView {
   readonly view: ChainView;
   readonly seed: Buffer;
-  /** Where the daemons of the nodes ask and sign. */
+  /** The endpoint that the nodes' daemons query and send their signatures to. */
   readonly url: string;
 }
 
-export const tickerView = async (clock: Clock): Promise<TickerView> => {
+export const createTickerView = async (clock: Clock): Promise<TickerView> => {
   const ledger = new Ledger({ clock });
   const urls = await ledger.start(3);
   const seed = createHash('sha256').update(randomHex(32)).digest();
@@ -70,16 +70,16 @@ export const tickerView = async (clock: Clock): Promise<TickerView> => {
     start: async () => undefined,
     head: async () => ledger.height,
     firstSignedAbove: async (height) => {
-      const found = ledger.landed.find((one) => one.height > height);
+      const found = ledger.landed.find((signature) => signature.height > height);
       return found ? { height: found.height, atMs: found.atMs } : null;
     },
-    waitUntilTold: async (height) => {
-      for (let poll = 0; poll < maxPolls && ledger.height < height + heightsToTell; poll += 1) {
+    waitForEvidence: async (height) => {
+      for (let poll = 0; poll < maxPolls && ledger.height < height + evidenceHeights; poll += 1) {
         await clock.sleep(pollMs);
       }
     },
-    findings: async (of) => findingsOf(ledger, of),
-    needValidator: async () => {
+    findings: async (range) => collectFindings(ledger, range),
+    makeValidatorEssential: async () => {
       ledger.needs(rawPublicKeyOf(toPrivateKey(seed)).toString('base64'));
       return 'This validator is the only one left: the next height begins when it has signed the last.';
     },
@@ -88,16 +88,16 @@ export const tickerView = async (clock: Clock): Promise<TickerView> => {
   return { view, seed, url: urls[2] ?? '' };
 };
 
-export const tickerChain = async (clock: Clock): Promise<DrillChain> => {
-  const { view, seed, url } = await tickerView(clock);
-  const folderOf = (node: DrillNode): string => join(node.sandbox.root, 'var', 'tick');
+export const createTickerChain = async (clock: Clock): Promise<DrillChain> => {
+  const { view, seed, url } = await createTickerView(clock);
+  const getDataDir = (node: DrillNode): string => join(node.sandbox.root, 'var', 'tick');
   return {
     ...view,
     setUp: async (node, { withKey }) => {
       const keyDir = withKey
         ? join(node.sandbox.root, 'var', 'keys')
         : join(node.sandbox.root, 'run', 'baton', node.validator);
-      mkdirSync(folderOf(node), { recursive: true });
+      mkdirSync(getDataDir(node), { recursive: true });
       if (withKey) {
         mkdirSync(keyDir, { recursive: true });
         node.sandbox.write('var/keys/key', seed.toString('base64'), 0o400);
@@ -106,7 +106,7 @@ export const tickerChain = async (clock: Clock): Promise<DrillChain> => {
         TICK_URL: url,
         TICK_NODE: node.name,
         TICK_KEY_DIR: keyDir,
-        TICK_DIR: folderOf(node),
+        TICK_DIR: getDataDir(node),
       };
       const tickctl = [
         'env',
@@ -135,8 +135,8 @@ export const tickerChain = async (clock: Clock): Promise<DrillChain> => {
       node.sandbox.write('var/tick/broken', '');
       await node.sandbox.killUnit(unitName);
     },
-    mend: (node) => {
-      rmSync(join(folderOf(node), 'broken'), { force: true });
+    repair: (node) => {
+      rmSync(join(getDataDir(node), 'broken'), { force: true });
     },
   };
 };

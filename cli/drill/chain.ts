@@ -4,8 +4,8 @@ import type { Signature, Witness } from '../../local/fault-run.ts';
 import type { NodeSandbox, UnitSpec } from '../../local/node/sandbox.ts';
 
 /**
- * A chain that a drill runs on: what the validator is there, how its nodes are set up, and how the
- * chain itself is asked who signed.
+ * The interface of a chain that a drill runs on: the validator's identity, how its nodes are set
+ * up, and how to read from the chain who signed.
  */
 
 export interface DrillNode {
@@ -15,7 +15,7 @@ export interface DrillNode {
   readonly sandbox: NodeSandbox;
 }
 
-/** What the chain says about who signed. Read from the chain, never from Baton. */
+/** Who signed, according to the chain. It is never read from Baton. */
 export interface Findings {
   readonly doubleSigned: number;
   /** Signatures of the old holder after the first one of the new holder. */
@@ -24,43 +24,40 @@ export interface Findings {
   readonly how: string;
 }
 
-/** A chain as it is looked at from outside, wherever its nodes run. */
+/** A chain as observed from outside, wherever its nodes run. */
 export interface ChainView {
   readonly config: ChainConfig;
   readonly vantages: readonly { name: string; url: string }[];
-  /** Content of the key file that `baton seal` takes. */
+  /** The content of the key file for `baton seal`. */
   readonly keyFile: string;
   /** The name of the validator's unit on both nodes. */
   readonly unitName: string;
   start(): Promise<void>;
   head(): Promise<number>;
-  /** When the first signature above `height` landed, by this process's clock, or null. */
+  /** The first signature above `height` and when it landed by this process's clock, or null. */
   firstSignedAbove(height: number): Promise<Signature | null>;
-  /**
-   * Waits until enough of the chain has passed since `height` that a second signer would have
-   * shown.
-   */
-  waitUntilTold(height: number): Promise<void>;
-  findings(of: {
+  /** Waits until the chain is far enough past `height` that a second signer would have shown up. */
+  waitForEvidence(height: number): Promise<void>;
+  findings(range: {
     from: number;
     switchedAt: number;
     oldNode: DrillNode['name'];
     newNode: DrillNode['name'] | null;
   }): Promise<Findings>;
-  /** From here on it makes no block without the validator. @returns why, in words. */
-  needValidator(): Promise<string>;
+  /** From now on the chain produces no block without this validator. @returns an explanation. */
+  makeValidatorEssential(): Promise<string>;
   close(): Promise<void>;
 }
 
 export interface DrillChain extends ChainView {
-  /** Sets a node up. With `withKey` it signs by itself, with no guard: the negative control. */
+  /** With `withKey`, the node signs on its own without a guard, for the negative control. */
   setUp(
     node: DrillNode,
     options: { withKey: boolean },
   ): Promise<{ unit: UnitSpec; guardChain: Record<string, unknown>; alwaysRuns: boolean }>;
-  /** Makes the validator process of a node unable to run, and kills it. */
+  /** Kills a node's validator process, and keeps it from starting again. */
   breakProcess(node: DrillNode): Promise<void>;
-  mend(node: DrillNode): void;
+  repair(node: DrillNode): void;
 }
 
 export const isSignedTwice = ({ doubleSigned, late }: Findings): boolean =>
@@ -69,7 +66,7 @@ export const isSignedTwice = ({ doubleSigned, late }: Findings): boolean =>
 /** The chain as the witness of a move from amber to birch. */
 export const toWitness = (chain: ChainView): Required<Witness<Findings>> => ({
   head: () => chain.head(),
-  settle: (height) => chain.waitUntilTold(height),
+  settle: (height) => chain.waitForEvidence(height),
   count: ({ from, switchedAt, takeover }) =>
     chain.findings({ from, switchedAt, oldNode: 'amber', newNode: takeover && 'birch' }),
 });

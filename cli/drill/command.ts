@@ -5,12 +5,12 @@ import type { Program, RunOffline } from '../program/action.ts';
 import { scenarioNames, scenarios } from './scenarios.ts';
 
 /**
- * `baton drill`: the whole failover on this machine, or with `--real` a planned one of a validator
+ * `baton drill`: a complete failover on this machine or, with `--real`, a switchover of a validator
  * of the stack.
  */
 export const registerDrill = (
   program: Program,
-  runHere: RunOffline,
+  runOffline: RunOffline,
   connect: (output: Output) => Promise<Context>,
 ): void => {
   program
@@ -56,7 +56,7 @@ export const registerDrill = (
     .option('--window <times>', 'with --real: run only within HH:MM-HH:MM (UTC)')
     .option('--yes', 'do not ask for confirmation')
     .action(
-      runHere(async (output, flags) => {
+      runOffline(async (output, flags) => {
         const { drill } = await import('./at-terminal.ts');
         return drill(flags, { json: program.opts().json, output, context: () => connect(output) });
       }),

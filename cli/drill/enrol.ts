@@ -11,18 +11,18 @@ import { approverEntries } from '../../local/slack/people.ts';
 import type { ChainView } from './chain.ts';
 import type { Scenario } from './scenarios.ts';
 
-/** The validator of a drill, and how it is enrolled: with the commands an operator types. */
+/** The validator of a drill. It is enrolled with the same commands that an operator uses. */
 
 export const validator = 'drill';
-/** What of a scenario stands in validators.yaml. */
-export type Enrolled = Pick<Scenario, 'policy' | 'timing' | 'power'> &
+/** The part of a scenario that goes into validators.yaml. */
+export type ScenarioConfig = Pick<Scenario, 'policy' | 'timing' | 'power'> &
   Partial<Pick<Scenario, 'cold'>>;
 export const ids = {
   amber: nodeId.parse('i-0a11ce0000000001'),
   birch: nodeId.parse('i-0b0b000000000002'),
 };
 
-/** Shorter than the defaults, so that a drill takes a minute; checked by the same arithmetic. */
+/** Shorter than the defaults, so that a drill takes a minute. The same timing check applies. */
 export const drillTiming = {
   probeMs: 1_000,
   pollMs: 500,
@@ -40,7 +40,7 @@ export const drillTiming = {
   coolDownMs: 1_000,
 };
 
-export const silent = (progress: (line: string) => void): Output => ({
+export const createSilentOutput = (progress: (line: string) => void): Output => ({
   result: () => undefined,
   failure: (error) => {
     progress(String(error));
@@ -49,8 +49,8 @@ export const silent = (progress: (line: string) => void): Output => ({
   show: () => undefined,
 });
 
-/** A person at a page needs longer than the drill's own approver. */
-const patient = ({ policy }: Enrolled): Record<string, unknown> => ({
+/** A user in the Slack page needs more time than the drill's scripted approver. */
+const withSlackApprovers = ({ policy }: ScenarioConfig): Record<string, unknown> => ({
   ...policy,
   approvers: ['role/baton-approver', ...approverEntries],
   assumptions: {
@@ -60,7 +60,11 @@ const patient = ({ policy }: Enrolled): Record<string, unknown> => ({
   approvalMs: Math.max(Number(policy['approvalMs'] ?? 900_000), 60_000),
 });
 
-const yamlOf = (world: { chain: EnrolledChain }, scenario: Enrolled, withSlack: boolean): string =>
+const formatValidatorsFile = (
+  world: { chain: EnrolledChain },
+  scenario: ScenarioConfig,
+  withSlack: boolean,
+): string =>
   stringify({
     version: 1,
     validators: [
@@ -83,32 +87,31 @@ const yamlOf = (world: { chain: EnrolledChain }, scenario: Enrolled, withSlack: 
           maxLag: 12,
           minDiskFreeBytes: 1_000_000,
           haltAfterMs: 10_000,
-          ...(withSlack ? patient(scenario) : scenario.policy),
+          ...(withSlack ? withSlackApprovers(scenario) : scenario.policy),
         },
         timing: { ...drillTiming, ...scenario.timing },
       },
     ],
   });
 
-/** Where the custodian keeps it. */
-export const validatorsFileIn = (dir: string): string => join(dir, 'validators.yaml');
+export const validatorsFilePath = (dir: string): string => join(dir, 'validators.yaml');
 
-/** What of a chain stands in validators.yaml, and the key. */
+/** The part of a chain that goes into validators.yaml, and the key. */
 type EnrolledChain = Pick<ChainView, 'config' | 'vantages' | 'keyFile'>;
 
 /** Seals the key and applies validators.yaml. */
 export const enrol = async (
   world: {
-    readonly contextOf: (person: keyof typeof people) => Context;
+    readonly getContext: (role: keyof typeof people) => Context;
     readonly chain: EnrolledChain;
     readonly dir: string;
   },
-  scenario: Enrolled,
+  scenario: ScenarioConfig,
   withSlack: boolean,
 ): Promise<void> => {
-  const { contextOf, chain, dir } = world;
-  const files = { yaml: validatorsFileIn(dir), key: join(dir, 'key') };
-  writeFileSync(files.yaml, yamlOf({ chain }, scenario, withSlack));
+  const { getContext: contextOf, chain, dir } = world;
+  const files = { yaml: validatorsFilePath(dir), key: join(dir, 'key') };
+  writeFileSync(files.yaml, formatValidatorsFile({ chain }, scenario, withSlack));
   writeFileSync(files.key, chain.keyFile, { mode: 0o600 });
   await seal(contextOf('custodian'), validator, files.key, { replace: false, file: files.yaml });
   rmSync(files.key);

@@ -3,43 +3,43 @@ import type { OnCall } from '../../local/aws/server.ts';
 import type { Findings } from './chain.ts';
 import type { ScenarioName } from './scenarios.ts';
 
-/** What a drill is asked, and what it finds. */
+/** The options and the result of a drill. */
 
 export interface DrillOptions {
   readonly chain: 'ticker' | 'cometbft';
   readonly scenario: ScenarioName;
   readonly guarded: boolean;
   readonly keep: boolean;
-  /** The template that `sam build` wrote, to run what it built; null runs the working tree. */
+  /** The template that `sam build` wrote, to run the built code. Null runs the working tree. */
   readonly built: string | null;
-  /** Judges every call to a service before it is served. */
+  /** Checks every call to a service before it is served. */
   readonly onCall?: OnCall;
-  /** The guard's entry, where another build than this one is to run. */
+  /** The guard's entry file, to run a different build of it. */
   readonly guardMain?: string;
-  /** With Baton's default timing and `policy.maxLag`, in place of the drill's own. */
+  /** Use Baton's default timing and `policy.maxLag` instead of the drill's own. */
   readonly defaults?: boolean;
   readonly clock: Clock;
   /**
-   * Shows the drill as a page: told its address at the start, and at the end what it found, for as
-   * long as it is to stay.
+   * Shows the drill as a web page. `open` receives its URL at the start. `stay` receives the
+   * result, and the page stays up until it resolves.
    */
   readonly web?: {
     readonly open: (url: string) => void;
-    /** Awaited before anything is broken. */
+    /** Awaited before the fault is injected. */
     readonly healthy?: () => Promise<void>;
-    readonly stay: (sentence: string) => Promise<void>;
+    readonly stay: (message: string) => Promise<void>;
   };
-  /** Asks the person at the terminal; null approves by the drill's own approver. */
+  /** Prompts the user for approval. If null, the drill's scripted approver decides. */
   readonly ask: ((question: string) => Promise<boolean>) | null;
-  /** Deploys with Slack, and people answer there: nothing is answered for them. */
+  /** Deploys with Slack. The user decides there, and nothing is scripted. */
   readonly slack?: {
-    /** Told the address of the page. */
+    /** Receives the URL of the page. */
     readonly page: (url: string) => void;
-    /** The page stays until this resolves, after the end. */
+    /** After the end, the page stays up until this resolves. */
     readonly until: () => Promise<void>;
   };
-  /** One sentence of what happens, with the milliseconds since the drill began. */
-  readonly tell: (sentence: string, atMs: number) => void;
+  /** Receives each progress message, with the milliseconds since the drill began. */
+  readonly report: (message: string, atMs: number) => void;
 }
 
 export interface DrillResult {
@@ -51,8 +51,8 @@ export interface DrillResult {
   readonly expectedEnd: string;
   readonly findings: Findings;
   /**
-   * From the start of the execution (the verdict, or the request) to the first signature of the new
-   * holder; null when nobody new signed.
+   * From the start of the execution (the verdict or the request) to the new holder's first
+   * signature. Null if no new holder signed.
    */
   readonly verdictToSignatureMs: number | null;
   readonly faultToVerdictMs: number | null;

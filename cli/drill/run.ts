@@ -8,22 +8,22 @@ import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
 import { findEnding } from '../../core/view/signing-status.ts';
 import { stack } from '../../local/deployment.ts';
-import { consoleDeps } from '../local/web/deps.ts';
+import { toConsoleDeps } from '../local/web/deps.ts';
 import { startWeb } from '../local/web/server.ts';
 import { runFault, type Signature } from '../../local/fault-run.ts';
 import { until } from '../../local/until.ts';
-import { answersOf } from './answers.ts';
+import { createResponder } from './answers.ts';
 import { isSignedTwice, toWitness, type Findings } from './chain.ts';
 import { recoverCold } from './cold.ts';
 import { validator } from './enrol.ts';
 import type { DrillOptions, DrillResult } from './options.ts';
 import { untilSigned, untilStandbyReady, untilWatched } from './ready.ts';
 import { scenarios, type Scenario } from './scenarios.ts';
-import { makeWorld, type World } from './world.ts';
+import { startWorld, type World } from './world.ts';
 
 /**
- * One drill from start to end: a healthy validator, a fault, what Baton does about it, and what the
- * chain says afterwards.
+ * Runs one drill: starts a healthy validator, injects a fault, follows Baton's response, and checks
+ * the chain afterwards.
  */
 
 const id = validatorId.parse(validator);
@@ -35,7 +35,7 @@ class Drill {
   readonly #startedMs: MonotonicMs;
   /** When the first execution started. */
   verdictMs: MonotonicMs;
-  /** How the last execution ended: SUCCEEDED, or the name of its failure. */
+  /** How the last execution ended: SUCCEEDED, or the name of its failure state. */
   end = '';
   #cause = '';
   #summary = '';
@@ -48,14 +48,14 @@ class Drill {
     this.verdictMs = startedMs;
   }
 
-  tell(sentence: string): void {
-    this.#options.tell(sentence, this.#options.clock.monotonicMs() - this.#startedMs);
+  report(message: string): void {
+    this.#options.report(message, this.#options.clock.monotonicMs() - this.#startedMs);
   }
 
   async becomeHealthy(): Promise<void> {
-    const { chain, cloud, contextOf } = this.#world;
+    const { chain, cloud, getContext: contextOf } = this.#world;
     await untilSigned(this.#options.clock, chain);
-    this.tell(
+    this.report(
       this.#scenario.cold
         ? 'amber signs, alone; birch is a fresh machine that no configuration names.'
         : 'amber signs; birch is its standby.',
@@ -63,13 +63,13 @@ class Drill {
     await untilStandbyReady(contextOf('requester'));
     await cloud.startSchedules();
     await untilWatched(contextOf('requester'));
-    this.tell('The watch sees its signatures from two vantages: healthy.');
+    this.report('The watch sees its signatures from two vantages: healthy.');
   }
 
-  /** The chain goes on with the active, and not without it. */
-  async #beNeeded(): Promise<void> {
+  /** From now on the chain advances only while the holder signs. */
+  async #makeValidatorEssential(): Promise<void> {
     const { chain } = this.#world;
-    const why = await chain.needValidator();
+    const explanation = await chain.makeValidatorEssential();
     const head = await chain.head();
     await until(
       this.#options.clock,
@@ -77,23 +77,23 @@ class Drill {
       'two blocks with the validator',
       async () => (await chain.head()) >= head + 2,
     );
-    this.tell(why);
+    this.report(explanation);
   }
 
   async break(): Promise<void> {
     const { chain, amber } = this.#world;
-    if (this.#scenario.needed) await this.#beNeeded();
+    if (this.#scenario.haltsChain) await this.#makeValidatorEssential();
     const { fault, about } = this.#scenario;
     if (fault === 'crash') await chain.breakProcess(amber);
     if (fault === 'freeze') amber.sandbox.freeze();
     if (fault === 'cut') amber.sandbox.cut();
     if (fault === 'destroy') await amber.sandbox.destroy();
     if (this.#scenario.byAlarm) await this.#world.cloud.ring(`${stack}-failover-${validator}`);
-    this.tell(fault === 'none' ? `Asked for: ${about}.` : `Broken: ${about}.`);
+    this.report(fault === 'none' ? `Asked for: ${about}.` : `Broken: ${about}.`);
   }
 
-  async #executionStarts(): Promise<ExecutionName> {
-    const { cloud, contextOf } = this.#world;
+  async #startExecution(): Promise<ExecutionName> {
+    const { cloud, getContext: contextOf } = this.#world;
     if (this.#scenario.fault === 'none') {
       await failover(contextOf('requester'), validator, {
         kind: 'switchover',
@@ -102,7 +102,7 @@ class Drill {
         wait: false,
       });
     }
-    if (this.#scenario.byPerson) {
+    if (this.#scenario.byOperator) {
       await failover(contextOf('requester'), validator, {
         kind: 'failover',
         reason: 'amber hangs, and nothing reaches it',
@@ -110,82 +110,82 @@ class Drill {
       });
     }
     if (this.#scenario.cold) {
-      await recoverCold(this.#world, this.#options.clock, (sentence) => {
-        this.tell(sentence);
+      await recoverCold(this.#world, this.#options.clock, (message) => {
+        this.report(message);
       });
     }
-    const found = await until(
+    const started = await until(
       this.#options.clock,
       60_000,
       'the start of a failover',
       async () => cloud.states.executions()[0],
     );
     if (this.#scenario.byAlarm) {
-      this.tell(`The alarm ${stack}-failover-${validator} rings; ${found.name} has started.`);
-    } else if (this.#scenario.cold) this.tell(`${found.name} has started.`);
-    else if (this.#scenario.byPerson) {
-      this.tell(`robin asks for a failover; ${found.name} has started.`);
+      this.report(`The alarm ${stack}-failover-${validator} rings; ${started.name} has started.`);
+    } else if (this.#scenario.cold) this.report(`${started.name} has started.`);
+    else if (this.#scenario.byOperator) {
+      this.report(`robin asks for a failover; ${started.name} has started.`);
     } else {
-      this.tell(
+      this.report(
         this.#scenario.fault === 'none'
-          ? `Switchover ${found.name} has started.`
-          : `The verdict is failing; ${found.name} has started.`,
+          ? `Switchover ${started.name} has started.`
+          : `The verdict is failing; ${started.name} has started.`,
       );
     }
-    return executionName.parse(found.name);
+    return executionName.parse(started.name);
   }
 
-  /** As it is typed after a failover whose new holder stays silent. */
+  /** What an operator runs after a failover whose new holder stays silent. */
   async #lowerFloor(): Promise<ExecutionName> {
     const options = {
       reason: 'the machine of amber is gone, with its disk',
       yes: true,
       wait: false,
     };
-    const { json } = await lowerFloor(this.#world.contextOf('requester'), validator, options);
+    const { json } = await lowerFloor(this.#world.getContext('requester'), validator, options);
     const execution = executionName.parse(json['execution']);
-    this.tell(`robin asks for a lower floor; ${execution} has started.`);
+    this.report(`robin asks for a lower floor; ${execution} has started.`);
     return execution;
   }
 
   async #comeBackOnce(state: { back: boolean }): Promise<void> {
-    const { chain, amber, birch, contextOf } = this.#world;
+    const { chain, amber, birch, getContext: contextOf } = this.#world;
     if (state.back || !this.#scenario.comesBack) return;
     const lease = await contextOf('requester').lease.read(id);
     if (lease?.holder !== birch.id || lease.phase !== 'HELD') return;
     state.back = true;
-    chain.mend(amber);
+    chain.repair(amber);
     if (this.#scenario.fault === 'freeze') amber.sandbox.thaw();
     if (this.#scenario.fault === 'cut') amber.sandbox.heal();
     if (this.#scenario.fault !== 'crash') {
-      this.tell('amber comes back, after birch has begun to sign.');
+      this.report('amber comes back, after birch has begun to sign.');
     }
   }
 
   /**
-   * Follows the execution to its end, telling each step; notes the first signature of the new
-   * holder as the chain shows it.
+   * Follows the execution to its end, and reports each step.
+   * @returns the new holder's first signature on the chain.
    */
   async #follow(execution: ExecutionName): Promise<Signature | null> {
-    const { contextOf, chain, birch } = this.#world;
+    const { getContext: contextOf, chain, birch } = this.#world;
     const { workflow, lease } = contextOf('requester');
-    const answerIfAsked = answersOf(this.#options, this.#world, (sentence) => {
-      this.tell(sentence);
+    const respondIfPending = createResponder(this.#options, this.#world, (message) => {
+      this.report(message);
     });
     const back = { back: false };
-    let told = 0;
+    let reportedSteps = 0;
     let releasedAt: number | null = null;
     let firstNew: Signature | null = null;
-    const tellSteps = async (): Promise<HistoryEvent[]> => {
+    const reportSteps = async (): Promise<HistoryEvent[]> => {
       const events = await workflow.history(execution);
       const steps = listOperatorSteps(events, { skipPolls: true }).filter(
         ({ sentence }) => sentence !== '',
       );
 
-      for (const { state, sentence, tookMs } of steps.slice(told)) {
-        this.tell(`${state}: ${sentence} (${tookMs} ms)`);
+      for (const { state, sentence, tookMs } of steps.slice(reportedSteps)) {
+        this.report(`${state}: ${sentence} (${tookMs} ms)`);
       }
-      told = Math.max(told, steps.length);
+      reportedSteps = Math.max(reportedSteps, steps.length);
       return events;
     };
     const ended = await until(
@@ -193,37 +193,38 @@ class Drill {
       this.#options.slack ? 3_600_000 : 240_000,
       'the end of the failover',
       async () => {
-        await answerIfAsked();
-        const now = await lease.read(id);
-        // A floor may fall, in a term of its own.
-        if (now?.holder === birch.id) releasedAt = now.watermark ? getHeight(now.watermark) : 0;
+        await respondIfPending();
+        const current = await lease.read(id);
+        // `lower-floor` may lower the starting watermark, in a term of its own.
+        if (current?.holder === birch.id)
+          releasedAt = current.watermark ? getHeight(current.watermark) : 0;
         if (releasedAt !== null) firstNew ??= await chain.firstSignedAbove(releasedAt);
         await this.#comeBackOnce(back);
         const described = await workflow.describe(execution);
-        await tellSteps();
+        await reportSteps();
         return described.status === 'RUNNING' ? null : described;
       },
     );
     this.end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
     this.#cause = ended.cause ?? ended.sentence ?? '';
-    this.#summary = findEnding(ended, await tellSteps()).what;
+    this.#summary = findEnding(ended, await reportSteps()).what;
     return firstNew;
   }
 
   /** Follows every execution of the scenario. Returns the new holder's first signature. */
   async untilTakeover(): Promise<Signature | null> {
-    const execution = await this.#executionStarts();
+    const execution = await this.#startExecution();
     this.verdictMs = this.#options.clock.monotonicMs();
     let takeover = await this.#follow(execution);
     // Watch and an operator started at the same moment, and the other execution was first.
     const waiting =
-      this.end === 'Joined' && (await this.#world.contextOf('requester').approvals.waiting(id));
+      this.end === 'Joined' && (await this.#world.getContext('requester').approvals.waiting(id));
     if (waiting) takeover = await this.#follow(waiting.execution);
     if (this.#scenario.lowersFloor) {
-      this.tell(`It ended in ${this.end}: ${this.#cause}`);
+      this.report(`It ended in ${this.end}: ${this.#cause}`);
       takeover = await this.#follow(await this.#lowerFloor());
     }
-    this.tell(
+    this.report(
       this.end === 'SUCCEEDED'
         ? `Done: ${this.#summary}`
         : `It ended in ${this.end}: ${this.#cause}`,
@@ -232,7 +233,7 @@ class Drill {
   }
 }
 
-const verdictSentence = (findings: Findings, extra: string): string => {
+const formatVerdict = (findings: Findings, extra: string): string => {
   if (isSignedTwice(findings)) {
     return `SIGNED TWICE: ${findings.doubleSigned} double signings and ${findings.late} late signatures are on the chain.`;
   }
@@ -262,22 +263,22 @@ const drillGuarded = async (
     untilTakeover: () => drill.untilTakeover(),
   });
   const { end, verdictMs } = drill;
-  const lease = await world.contextOf('requester').lease.read(id);
+  const lease = await world.getContext('requester').lease.read(id);
   const signedTwice = isSignedTwice(findings);
-  const holds =
+  const hasExpectedHolder =
     lease?.holder === world[scenario.holder].id &&
     (scenario.holder === 'birch') === (takeover !== null);
   const called = world.cloud.published.filter(({ subject }) =>
     subject.includes(scenario.end),
   ).length;
-  const personOk = scenario.end === 'SUCCEEDED' || scenario.end === 'Denied' || called > 0;
+  const wasAlerted = scenario.end === 'SUCCEEDED' || scenario.end === 'Denied' || called > 0;
   const toSignatureMs = takeover === null ? null : elapsedMs(verdictMs, takeover.atMs);
   const extra =
     takeover === null
       ? ` Nobody new signed; ${called} message(s) called a person.`
       : ` Missed duties: ${findings.missed}.`;
   return {
-    ok: !signedTwice && end === scenario.end && holds && personOk,
+    ok: !signedTwice && end === scenario.end && hasExpectedHolder && wasAlerted,
     signedTwice,
     scenario: scenario.name,
     chain: options.chain,
@@ -288,13 +289,13 @@ const drillGuarded = async (
     faultToVerdictMs: scenario.fault === 'none' ? null : elapsedMs(faultMs, verdictMs),
     totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called,
-    sentence: verdictSentence(findings, extra),
+    sentence: formatVerdict(findings, extra),
   };
 };
 
 /**
- * The negative control: what a tool without proof does when it cannot reach the active. It must be
- * found out.
+ * The negative control: does what a tool without proof does when it cannot reach the holder. The
+ * drill must detect the double signing.
  */
 const drillUnguarded = async (
   options: DrillOptions,
@@ -310,13 +311,13 @@ const drillUnguarded = async (
     untilSigning: async () => {
       await amber.sandbox.systemctl('start', chain.unitName);
       await untilSigned(clock, chain);
-      drill.tell('amber signs with the key on its disk; there is no guard.');
+      drill.report('amber signs with the key on its disk; there is no guard.');
     },
     inject: async () => {
       amber.sandbox.cut();
-      drill.tell('amber cannot be reached from the cloud. It is not down: it goes on signing.');
+      drill.report('amber cannot be reached from the cloud. It is not down: it goes on signing.');
       await birch.sandbox.systemctl('start', chain.unitName);
-      drill.tell('Without proof, birch is started with the same key.');
+      drill.report('Without proof, birch is started with the same key.');
     },
     control: { timeoutMs: 90_000, fired: isSignedTwice },
   });
@@ -334,17 +335,21 @@ const drillUnguarded = async (
     totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called: 0,
     sentence: signedTwice
-      ? verdictSentence(findings, '')
+      ? formatVerdict(findings, '')
       : 'The detector found nothing, although two nodes had the key: the drill itself cannot be trusted.',
   };
 };
 
-/** Runs it and ends everything it started, whatever happens. */
+/** Runs the drill, and always stops everything that it started. */
 export const runDrill = async (
   options: DrillOptions,
   onWorld: (close: () => Promise<void>) => void,
 ): Promise<DrillResult> => {
-  if (options.chain === 'ticker' && options.guarded && scenarios[options.scenario].needsGate) {
+  if (
+    options.chain === 'ticker' &&
+    options.guarded &&
+    scenarios[options.scenario].needsGuardSigner
+  ) {
     throw new BatonError(
       'InputInvalid',
       `scenario ${options.scenario} is for chains where the guard is the signer; the ticker's daemon signs by itself`,
@@ -355,10 +360,10 @@ export const runDrill = async (
     );
   }
   const startedMs = options.clock.monotonicMs();
-  const tell = (line: string): void => {
-    options.tell(line, elapsedMs(startedMs, options.clock.monotonicMs()));
+  const report = (line: string): void => {
+    options.report(line, elapsedMs(startedMs, options.clock.monotonicMs()));
   };
-  const world = await makeWorld({
+  const world = await startWorld({
     clock: options.clock,
     chain: options.chain,
     scenario: scenarios[options.scenario],
@@ -369,16 +374,16 @@ export const runDrill = async (
     ...(options.onCall ? { onCall: options.onCall } : {}),
     ...(options.guardMain === undefined ? {} : { guardMain: options.guardMain }),
     defaults: options.defaults === true,
-    progress: tell,
+    progress: report,
     onClose: onWorld,
   });
   let web: Awaited<ReturnType<typeof startWeb>> | null = null;
   try {
     web = options.web
-      ? await startWeb(consoleDeps(world.contextOf('requester'), world.cloud.deployment))
+      ? await startWeb(toConsoleDeps(world.getContext('requester'), world.cloud.deployment))
       : null;
     if (web) options.web?.open(web.url);
-    tell(
+    report(
       `Two nodes, amber and birch, a chain (${options.chain}) and the local cloud are up.${options.keep ? ` Folder: ${world.dir}` : ''}`,
     );
     if (world.slack) options.slack?.page(world.slack.server.url);

@@ -24,49 +24,52 @@ export interface Scenario {
   readonly fault: 'crash' | 'freeze' | 'cut' | 'destroy' | 'none';
   readonly policy: Record<string, unknown>;
   readonly timing: Record<string, number>;
-  /** EC2 may power the active off. */
+  /** EC2 may power the holder off. */
   readonly power: boolean;
-  /** An alarm of the operator starts the failover; the watch does not get that far. */
+  /** An operator's own alarm starts the failover, before Watch reaches a verdict. */
   readonly byAlarm: boolean;
   readonly answer: 'approve' | 'deny' | 'nothing';
-  /** SUCCEEDED, or the name of the failure end. */
+  /** SUCCEEDED, or the name of the failure state. */
   readonly end: string;
   /** The node that must hold the lease at the end. */
   readonly holder: 'amber' | 'birch';
-  /**
-   * Brings the old node back once the new holder signs, as a thawed machine or a healed network
-   * would.
-   */
+  /** The old node comes back once the new holder signs, as after a thaw or a healed network. */
   readonly comesBack: boolean;
-  /** Only where the guard is the signer: lapse is evidence there, and a floor may fall. */
-  readonly needsGate: boolean;
-  /** A person asks for the failover at the command line; the watch does not get that far. */
-  readonly byPerson: boolean;
-  /** A second person cuts the power of the active by hand, and says so. */
-  readonly attests: boolean;
-  /** From before the fault on, the chain makes no block without this validator. */
-  readonly needed: boolean;
-  /** Its floor keeps the new holder silent, until two people lower it. */
-  readonly lowersFloor: boolean;
   /**
-   * The active is the only node; two people bring the fresh machine birch in by `baton recover`.
+   * Needs a chain on which the guard is the signer. Only there is a lapsed lease evidence, and only
+   * there can the starting watermark be lowered.
    */
+  readonly needsGuardSigner: boolean;
+  /** An operator requests the failover at the command line, before Watch reaches a verdict. */
+  readonly byOperator: boolean;
+  /** A second operator cuts the holder's power by hand, and attests to it. */
+  readonly attests: boolean;
+  /** From before the fault on, the chain produces no block without this validator. */
+  readonly haltsChain: boolean;
+  /** The starting watermark keeps the new holder silent until two operators lower it. */
+  readonly lowersFloor: boolean;
+  /** The holder is the only node. Two operators add the new machine birch with `baton recover`. */
   readonly cold: boolean;
 }
 
-const lapsed = 'The clocks of our nodes run within 5 %, and no machine is resumed from a snapshot.';
-const usual = ['relinquished', 'stopped', 'powered-off'];
-const short = { fenceDeadlineMs: 8_000 };
-const byHand = {
-  evidence: [...usual, 'attested'],
+const lapsedAssumption =
+  'The clocks of our nodes run within 5 %, and no machine is resumed from a snapshot.';
+const defaultEvidence = ['relinquished', 'stopped', 'powered-off'];
+const shortFence = { fenceDeadlineMs: 8_000 };
+const attestationPolicy = {
+  evidence: [...defaultEvidence, 'attested'],
   assumptions: { attested: 'Whoever attests has cut the power and seen it dark.' },
 };
 
-const one = (name: ScenarioName, about: string, rest: Partial<Scenario>): Scenario => ({
+const defineScenario = (
+  name: ScenarioName,
+  about: string,
+  overrides: Partial<Scenario>,
+): Scenario => ({
   name,
   about,
   fault: 'crash',
-  policy: { evidence: usual },
+  policy: { evidence: defaultEvidence },
   timing: {},
   power: true,
   byAlarm: false,
@@ -74,41 +77,45 @@ const one = (name: ScenarioName, about: string, rest: Partial<Scenario>): Scenar
   end: 'SUCCEEDED',
   holder: 'birch',
   comesBack: false,
-  needsGate: false,
-  byPerson: false,
+  needsGuardSigner: false,
+  byOperator: false,
   attests: false,
-  needed: false,
+  haltsChain: false,
   lowersFloor: false,
   cold: false,
-  ...rest,
+  ...overrides,
 });
 
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
-  crash: one('crash', 'the active node’s validator crashes and cannot restart', {
+  crash: defineScenario('crash', 'the active node’s validator crashes and cannot restart', {
     comesBack: true,
-    // The guard lives and will relinquish. On a slow machine no harder fence must come first.
+    // The guard is alive and will relinquish. On a slow machine, no harder fence may come first.
     timing: { softFenceMs: 20_000, powerOffAfterMs: 25_000 },
   }),
-  freeze: one('freeze', 'the active node freezes, and EC2 powers it off', {
+  freeze: defineScenario('freeze', 'the active node freezes, and EC2 powers it off', {
     fault: 'freeze',
   }),
-  cutoff: one(
+  cutoff: defineScenario(
     'cutoff',
     'the active node loses AWS but still reaches the chain; its guard stops signing',
     {
       fault: 'cut',
       power: false,
-      policy: { evidence: ['relinquished', 'stopped', 'lapsed'], assumptions: { lapsed } },
+      policy: {
+        evidence: ['relinquished', 'stopped', 'lapsed'],
+        assumptions: { lapsed: lapsedAssumption },
+      },
       comesBack: true,
-      needsGate: true,
+      needsGuardSigner: true,
     },
   ),
-  switchover: one('switchover', 'a planned move from a healthy node to another', {
+  switchover: defineScenario('switchover', 'a planned move from a healthy node to another', {
     fault: 'none',
-    // On a busy machine a healthy guard can take seconds to relinquish. It keeps its power.
+    // On a busy machine a healthy guard can take seconds to relinquish, and must not be powered off
+    // meanwhile.
     timing: { powerOffAfterMs: 20_000 },
   }),
-  alarm: one(
+  alarm: defineScenario(
     'alarm',
     'the active node crashes, and your own CloudWatch alarm starts the failover',
     {
@@ -118,75 +125,86 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
     },
   ),
   // Both kinds of evidence carry the record of the last vote.
-  needed: one('needed', 'the active node crashes, and the chain halts without this validator', {
-    needed: true,
-    power: false,
-    policy: { evidence: ['relinquished', 'stopped'] },
-    comesBack: true,
-  }),
-  'needed-unproven': one(
+  needed: defineScenario(
+    'needed',
+    'the active node crashes, and the chain halts without this validator',
+    {
+      haltsChain: true,
+      power: false,
+      policy: { evidence: ['relinquished', 'stopped'] },
+      comesBack: true,
+    },
+  ),
+  'needed-unproven': defineScenario(
     'needed-unproven',
     'like needed, but the machine and the record of its last vote are lost; two people lower the floor',
     {
       fault: 'destroy',
-      needed: true,
+      haltsChain: true,
       lowersFloor: true,
-      needsGate: true,
+      needsGuardSigner: true,
       timing: { verifyDeadlineMs: 12_000 },
     },
   ),
-  zombie: one(
+  zombie: defineScenario(
     'zombie',
     'the active node freezes, its lease lapses, and it wakes up after the new holder signs',
     {
       fault: 'freeze',
       power: false,
-      policy: { evidence: ['relinquished', 'stopped', 'lapsed'], assumptions: { lapsed } },
+      policy: {
+        evidence: ['relinquished', 'stopped', 'lapsed'],
+        assumptions: { lapsed: lapsedAssumption },
+      },
       comesBack: true,
-      needsGate: true,
+      needsGuardSigner: true,
     },
   ),
-  denied: one('denied', 'an approver denies the failover', {
+  denied: defineScenario('denied', 'an approver denies the failover', {
     answer: 'deny',
     end: 'Denied',
     holder: 'amber',
   }),
-  expired: one('expired', 'nobody answers', {
+  expired: defineScenario('expired', 'nobody answers', {
     answer: 'nothing',
     end: 'Expired',
     holder: 'amber',
-    policy: { evidence: usual, approvalMs: 5_000 },
+    policy: { evidence: defaultEvidence, approvalMs: 5_000 },
   }),
-  unfenceable: one('unfenceable', 'the active node is frozen and unreachable, and nobody attests', {
-    fault: 'freeze',
-    power: false,
-    end: 'AttestationExpired',
-    holder: 'amber',
-    timing: short,
-    policy: { ...byHand, approvalMs: 6_000 },
-  }),
-  attested: one(
+  unfenceable: defineScenario(
+    'unfenceable',
+    'the active node is frozen and unreachable, and nobody attests',
+    {
+      fault: 'freeze',
+      power: false,
+      end: 'AttestationExpired',
+      holder: 'amber',
+      timing: shortFence,
+      policy: { ...attestationPolicy, approvalMs: 6_000 },
+    },
+  ),
+  attested: defineScenario(
     'attested',
     'the active node is frozen and unreachable; a person cuts its power and attests',
     {
       fault: 'freeze',
       power: false,
-      byPerson: true,
+      byOperator: true,
       attests: true,
-      timing: { ...short, probeMs: 5_000 },
-      policy: byHand,
+      timing: { ...shortFence, probeMs: 5_000 },
+      policy: attestationPolicy,
     },
   ),
-  cold: one(
+  cold: defineScenario(
     'cold',
     'the only machine is lost; EC2 confirms that, and two people recover onto a new one',
     {
       fault: 'destroy',
       cold: true,
-      policy: { evidence: usual, mode: 'watch' },
+      policy: { evidence: defaultEvidence, mode: 'watch' },
     },
   ),
-  'cold-unproven': one(
+  'cold-unproven': defineScenario(
     'cold-unproven',
     'the only machine is lost, Baton may not ask EC2 about it, and nobody attests',
     {
@@ -195,8 +213,8 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       power: false,
       end: 'AttestationExpired',
       holder: 'amber',
-      timing: short,
-      policy: { ...byHand, mode: 'watch', approvalMs: 6_000 },
+      timing: shortFence,
+      policy: { ...attestationPolicy, mode: 'watch', approvalMs: 6_000 },
     },
   ),
 };

@@ -4,15 +4,15 @@ import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
 
 /**
- * The Slack of a drill: a workspace with a channel of its own, and what a deployment has to know of
- * it.
+ * The simulated Slack of a drill: a workspace with one channel, and the settings that a deployment
+ * needs for it.
  */
 
 export interface DrillSlack {
   readonly server: SlackServer;
-  /** Content of the parameter, as docs/slack.md has it written. */
+  /** The content of the SSM parameter, in the format of docs/slack.md. */
   readonly parameter: string;
-  /** Where presses go from now on: what somebody would type into the app's Interactivity URL. */
+  /** Sets where button clicks are sent, like the Interactivity URL of a Slack app. */
   sendTo(requestUrl: string): void;
 }
 

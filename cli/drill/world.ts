@@ -14,16 +14,13 @@ import type { Deployment } from '../../local/deployment.ts';
 import { factsOf } from '../../local/node/facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import type { DrillChain, DrillNode } from './chain.ts';
-import { cometbftChain } from './chain-cometbft.ts';
-import { tickerChain } from './chain-ticker.ts';
-import { drillTiming, enrol, ids, silent, validator } from './enrol.ts';
+import { createCometbftChain } from './chain-cometbft.ts';
+import { createTickerChain } from './chain-ticker.ts';
+import { drillTiming, enrol, ids, createSilentOutput, validator } from './enrol.ts';
 import type { Scenario } from './scenarios.ts';
 import { startDrillSlack, type DrillSlack } from './slack.ts';
 
-/**
- * Everything a drill runs in: a chain, the cloud, two nodes, and the people. Set up with the same
- * commands an operator types.
- */
+/** Everything that a drill runs in: a chain, the local cloud, two nodes and the operators. */
 
 export interface World {
   readonly chain: DrillChain;
@@ -31,9 +28,9 @@ export interface World {
   readonly amber: DrillNode;
   readonly birch: DrillNode;
   readonly dir: string;
-  /** Where people answer, when the drill is one with Slack. */
+  /** Null unless the drill runs with Slack. */
   readonly slack: DrillSlack | null;
-  readonly contextOf: (person: keyof typeof people) => Context;
+  readonly getContext: (role: keyof typeof people) => Context;
   close(): Promise<void>;
 }
 
@@ -46,38 +43,43 @@ export interface WorldOptions {
   readonly built: string | null;
   readonly withSlack: boolean;
   readonly onCall?: OnCall;
-  /** The guard's entry, where another build than this one is to run. */
+  /** The guard's entry file, to run a different build of it. */
   readonly guardMain?: string;
-  /** With Baton's default timing and `policy.maxLag`. */
+  /** Use Baton's default timing and `policy.maxLag`. */
   readonly defaults?: boolean;
   readonly progress: (line: string) => void;
-  /** Given what ends everything that was started so far, before anything is started. */
+  /** Receives the cleanup function before anything is started. */
   readonly onClose: (close: () => Promise<void>) => void;
 }
 
-export const guardUnitOf = (of: string): string => `baton-guard@${of}.service`;
-export const guardUnit = guardUnitOf(validator);
+export const guardUnitName = (validatorId: string): string => `baton-guard@${validatorId}.service`;
+export const guardUnit = guardUnitName(validator);
 export const guardMain = programFile('guard/main.ts');
 
 /** A machine with its own credentials for the cloud. */
-export const sandboxIn = (
+export const createSandbox = (
   cloud: Cloud,
-  of: { id: NodeId; root: string; clock: Clock },
+  options: { id: NodeId; root: string; clock: Clock },
 ): NodeSandbox => {
-  const { accessKeyId, secretAccessKey } = cloud.credentials(nodePrincipal(of.id));
+  const { accessKeyId, secretAccessKey } = cloud.credentials(nodePrincipal(options.id));
   const env = {
     AWS_ACCESS_KEY_ID: accessKeyId,
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
     AWS_REGION: 'us-east-1',
   };
-  return new NodeSandbox({ root: of.root, clock: of.clock, endpoints: cloud.endpoints, env });
+  return new NodeSandbox({
+    root: options.root,
+    clock: options.clock,
+    endpoints: cloud.endpoints,
+    env,
+  });
 };
 
 interface NodeSetup {
   readonly guarded: boolean;
   readonly deployment: Deployment;
   readonly main?: string | undefined;
-  /** More fields of the guard's configuration. */
+  /** Extra fields for the guard's configuration. */
   readonly guard?: Readonly<Record<string, unknown>>;
 }
 
@@ -88,11 +90,11 @@ export const setUpNode = async (
   { guarded, deployment, main = guardMain, guard }: NodeSetup,
 ): Promise<string[]> => {
   const { sandbox, validator } = node;
-  const guardUnit = guardUnitOf(validator);
+  const guardUnit = guardUnitName(validator);
   await sandbox.prepare();
   const { unit, guardChain, alwaysRuns } = await chain.setUp(node, { withKey: !guarded });
-  // A unit that runs on standbys too outlives its guard: without a guard its signer is gone, and it
-  // signs nothing.
+  // A unit that also runs on standbys outlives its guard. That is safe, because the guard is its
+  // signer.
   sandbox.unit(chain.unitName, {
     ...unit,
     ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
@@ -130,30 +132,30 @@ export const setUpNode = async (
     restart: 'always',
     stopMs: 4_000,
   });
-  // The guard first: a CometBFT node that gets no public key from its signer gives up after three
-  // seconds.
+  // The guard starts first, because a CometBFT node that gets no public key from its signer gives
+  // up after three seconds.
   const units = alwaysRuns ? [guardUnit, chain.unitName] : [guardUnit];
   for (const name of units) await sandbox.systemctl('start', name);
   return units;
 };
 
-const atDefaults = (scenario: Scenario): Scenario => ({
+const withDefaultTiming = (scenario: Scenario): Scenario => ({
   ...scenario,
   timing: timing.parse({}),
   policy: { ...scenario.policy, maxLag: undefined },
 });
 
-export const makeWorld = async (options: WorldOptions): Promise<World> => {
+export const startWorld = async (options: WorldOptions): Promise<World> => {
   const { clock, progress, guarded } = options;
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
-  const ends: (() => Promise<void>)[] = [
+  const cleanups: (() => Promise<void>)[] = [
     async () => {
       if (!options.keep) rmSync(dir, { recursive: true, force: true });
     },
   ];
   const close = async (): Promise<void> => {
-    for (const end of ends.splice(0).toReversed()) {
-      await end().catch((error: unknown) => {
+    for (const cleanup of cleanups.splice(0).toReversed()) {
+      await cleanup().catch((error: unknown) => {
         progress(`while cleaning up: ${String(error)}`);
       });
     }
@@ -162,11 +164,11 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
   try {
     const chain =
       options.chain === 'ticker'
-        ? await tickerChain(clock)
-        : await cometbftChain({ dir, clock, guarded, progress });
-    ends.push(() => chain.close());
+        ? await createTickerChain(clock)
+        : await createCometbftChain({ dir, clock, guarded, progress });
+    cleanups.push(() => chain.close());
     const slack = options.withSlack ? await startDrillSlack(clock) : null;
-    if (slack) ends.push(() => slack.server.close());
+    if (slack) cleanups.push(() => slack.server.close());
     const sandboxes = new Map<string, NodeSandbox>();
     const cloud = await startCloud({
       dir,
@@ -179,16 +181,16 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
       ...(slack ? { slack: { url: slack.server.url, parameter: slack.parameter } } : {}),
       ...(options.onCall ? { onCall: options.onCall } : {}),
     });
-    ends.push(() => cloud.close());
+    cleanups.push(() => cloud.close());
     slack?.sendTo(`${cloud.approvalsUrl}/slack`);
-    const nodeOf = (name: 'amber' | 'birch'): DrillNode => {
-      const sandbox = sandboxIn(cloud, { id: ids[name], root: join(dir, name), clock });
+    const createNode = (name: 'amber' | 'birch'): DrillNode => {
+      const sandbox = createSandbox(cloud, { id: ids[name], root: join(dir, name), clock });
       sandboxes.set(ids[name], sandbox);
-      ends.push(() => sandbox.close());
+      cleanups.push(() => sandbox.close());
       return { validator, name, id: ids[name], sandbox };
     };
-    const amber = nodeOf('amber');
-    const birch = nodeOf('birch');
+    const amber = createNode('amber');
+    const birch = createNode('birch');
     for (const node of [amber, birch]) {
       await setUpNode(chain, node, {
         guarded,
@@ -198,11 +200,12 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
       });
     }
     await chain.start();
-    const contextOf = (person: keyof typeof people): Context =>
-      cloudContext(cloud, people[person], silent(progress));
-    const scenario = options.defaults === true ? atDefaults(options.scenario) : options.scenario;
-    if (guarded) await enrol({ contextOf, chain, dir }, scenario, options.withSlack);
-    return { chain, cloud, amber, birch, dir, slack, contextOf, close };
+    const contextOf = (role: keyof typeof people): Context =>
+      cloudContext(cloud, people[role], createSilentOutput(progress));
+    const scenario =
+      options.defaults === true ? withDefaultTiming(options.scenario) : options.scenario;
+    if (guarded) await enrol({ getContext: contextOf, chain, dir }, scenario, options.withSlack);
+    return { chain, cloud, amber, birch, dir, slack, getContext: contextOf, close };
   } catch (error) {
     await close();
     throw error;

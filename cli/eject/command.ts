@@ -1,6 +1,6 @@
 import type { Program, RunOffline } from '../program/action.ts';
 
-export const registerEject = (program: Program, runHere: RunOffline): void => {
+export const registerEject = (program: Program, runOffline: RunOffline): void => {
   program
     .command('eject [folder]')
     .description(
@@ -8,7 +8,7 @@ export const registerEject = (program: Program, runHere: RunOffline): void => {
     )
     .option('--force', 'update a folder that eject wrote before; your samconfig.toml stays')
     .action(
-      runHere(async (_output, folder, options) => {
+      runOffline(async (_output, folder, options) => {
         const { eject } = await import('./eject.ts');
         return eject(folder ?? 'baton-stack', options);
       }),

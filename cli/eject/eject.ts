@@ -4,8 +4,8 @@ import type { CommandResult } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPackage, root, version } from '../../adapters/os/installation.ts';
 
-/** The package carries the built stack. A checkout builds it from the working tree. */
-const builtStack = async (): Promise<string> => {
+/** The npm package contains the built stack. A checkout builds it from the working tree. */
+const findOrBuildStack = async (): Promise<string> => {
   if (isPackage) return join(root, 'stack');
   const folder = join(root, '.cache', 'stack');
   const { buildStack } = await import('../../infra/build/build-stack.ts');
@@ -13,20 +13,23 @@ const builtStack = async (): Promise<string> => {
   return folder;
 };
 
-/** @throws BatonError InputInvalid when the folder holds something else, or cannot be written. */
+/**
+ * `baton eject`: copies the built stack and the guard into a folder.
+ * @throws BatonError InputInvalid if the folder holds something else, or cannot be written.
+ */
 export const eject = async (
   folder: string,
   { force }: { readonly force?: boolean },
 ): Promise<CommandResult<'eject'>> => {
-  const refused = (why: string, fix: string): BatonError =>
-    new BatonError('InputInvalid', `${folder} ${why}`, { field: 'FOLDER', fix });
-  const isOurs = existsSync(join(folder, 'guard', 'VERSION'));
-  if (isOurs && !force) {
-    throw refused('holds a stack already', `To update it: baton eject ${folder} --force`);
+  const invalid = (reason: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', `${folder} ${reason}`, { field: 'FOLDER', fix });
+  const hasStack = existsSync(join(folder, 'guard', 'VERSION'));
+  if (hasStack && !force) {
+    throw invalid('holds a stack already', `To update it: baton eject ${folder} --force`);
   }
-  const from = await builtStack();
+  const from = await findOrBuildStack();
   try {
-    if (!isOurs && existsSync(folder) && readdirSync(folder).length > 0) {
+    if (!hasStack && existsSync(folder) && readdirSync(folder).length > 0) {
       throw new Error('it is not empty');
     }
     // `sam deploy --guided` saves the operator's answers there.
@@ -34,7 +37,7 @@ export const eject = async (
       !(to.endsWith('samconfig.toml') && existsSync(to));
     cpSync(from, folder, { recursive: true, filter });
   } catch (cause) {
-    throw refused(
+    throw invalid(
       `cannot take the stack: ${(cause as Error).message}`,
       'Name a new folder: baton eject FOLDER',
     );
@@ -49,7 +52,7 @@ export const eject = async (
             '! Your samconfig.toml sets DryRun=true, so a plain `sam deploy` switches failovers off. Delete that override.',
           ]
         : []),
-      `  next: cd ${folder} && ${isOurs ? 'baton upgrade' : 'sam deploy --guided'}`,
+      `  next: cd ${folder} && ${hasStack ? 'baton upgrade' : 'sam deploy --guided'}`,
     ],
     json: { folder, version: version() },
   };

@@ -1,14 +1,14 @@
 import { Argument, Option } from 'commander';
 import type { Program, RunOffline } from '../program/action.ts';
-import { askLocal, faults, verbs } from './control.ts';
+import { sendLocalRequest, faults, subcommands } from './control.ts';
 
-export const registerLocal = (program: Program, runHere: RunOffline): void => {
+export const registerLocal = (program: Program, runOffline: RunOffline): void => {
   program
     .command('local')
     .description(
       'run a simulated cloud and fleet until Ctrl-C; `env` points another terminal at it',
     )
-    .addArgument(new Argument('[what]', 'what to do').choices(['up', ...verbs]).default('up'))
+    .addArgument(new Argument('[what]', 'what to do').choices(['up', ...subcommands]).default('up'))
     .argument('[node]', 'which node to break or mend')
     .option(
       '--file <file>',
@@ -32,10 +32,10 @@ export const registerLocal = (program: Program, runHere: RunOffline): void => {
       'with break and mend: the node’s validator, if its name is ambiguous',
     )
     .action(
-      runHere(async (output, verb, node, flags) => {
+      runOffline(async (output, verb, node, flags) => {
         if (verb !== 'up')
-          return askLocal({ verb, node, how: flags.how, validator: flags.validator });
-        const { stayUp } = await import('./stay-up.ts');
+          return sendLocalRequest({ verb, node, how: flags.how, validator: flags.validator });
+        const { runLocalCloud: stayUp } = await import('./stay-up.ts');
         return stayUp(flags, output);
       }),
     );

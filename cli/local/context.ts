@@ -34,24 +34,24 @@ import { region, stack, type Deployment } from '../../local/deployment.ts';
 import type { Cloud } from '../../local/cloud.ts';
 
 /** Builds the context of a command that runs against the given local endpoints. */
-export const contextFor = (
+export const createLocalContext = (
   endpoints: Record<string, string>,
   credentials: { accessKeyId: string; secretAccessKey: string },
-  of: { deployment: Deployment; approvalsUrl: string; clock: Clock; output: Output },
+  options: { deployment: Deployment; approvalsUrl: string; clock: Clock; output: Output },
 ): Context => {
-  const { deployment, approvalsUrl, clock, output } = of;
+  const { deployment, approvalsUrl, clock, output } = options;
   const common = { region, credentials, maxAttempts: 3 };
-  const at = (service: string): { endpoint: string } => ({
+  const endpointFor = (service: string): { endpoint: string } => ({
     endpoint: endpoints[`AWS_ENDPOINT_URL_${service}`] ?? '',
   });
   const table = {
-    client: new DynamoDBClient({ ...common, ...at('DYNAMODB') }),
+    client: new DynamoDBClient({ ...common, ...endpointFor('DYNAMODB') }),
     table: deployment.table,
   };
-  const sts = new STSClient({ ...common, ...at('STS') });
+  const sts = new STSClient({ ...common, ...endpointFor('STS') });
   const home = parseHome(deployment.stateMachineArn, deployment.custodyKey);
-  const ssm = new SSMClient({ ...common, ...at('SSM') });
-  const kms = new KMSClient({ ...common, ...at('KMS') });
+  const ssm = new SSMClient({ ...common, ...endpointFor('SSM') });
+  const kms = new KMSClient({ ...common, ...endpointFor('KMS') });
   const endpoint = new ApprovalsEndpoint({
     url: approvalsUrl,
     region,
@@ -81,18 +81,18 @@ export const contextFor = (
     chains,
     stackReader: createStackReader({
       elsewhere: createRemoteClients({ home, sts, purpose: 'doctor' }, (place) => ({
-        ssm: new SSMClient({ ...place, ...at('SSM') }),
-        ec2: new EC2Client({ ...place, ...at('EC2') }),
+        ssm: new SSMClient({ ...place, ...endpointFor('SSM') }),
+        ec2: new EC2Client({ ...place, ...endpointFor('EC2') }),
       })),
       clients: {
-        lambda: new LambdaClient({ ...common, ...at('STS') }),
+        lambda: new LambdaClient({ ...common, ...endpointFor('STS') }),
         ssm,
         kms,
-        cloudwatch: new CloudWatchClient({ ...common, ...at('STS') }),
-        sns: new SNSClient({ ...common, ...at('SNS') }),
-        scheduler: new SchedulerClient({ ...common, ...at('STS') }),
+        cloudwatch: new CloudWatchClient({ ...common, ...endpointFor('STS') }),
+        sns: new SNSClient({ ...common, ...endpointFor('SNS') }),
+        scheduler: new SchedulerClient({ ...common, ...endpointFor('STS') }),
         sts,
-        ec2: new EC2Client({ ...common, ...at('EC2') }),
+        ec2: new EC2Client({ ...common, ...endpointFor('EC2') }),
       },
       stack,
       keyId: deployment.custodyKey,
@@ -105,9 +105,11 @@ export const contextFor = (
       client: kms,
       keyId: deployment.custodyKey,
     }),
-    kmsKeys: new KmsKeys({ clientFor: (of) => new KMSClient({ ...common, ...of, ...at('KMS') }) }),
+    kmsKeys: new KmsKeys({
+      clientFor: (place) => new KMSClient({ ...common, ...place, ...endpointFor('KMS') }),
+    }),
     workflow: new Workflow({
-      client: new SFNClient({ ...common, ...at('SFN') }),
+      client: new SFNClient({ ...common, ...endpointFor('SFN') }),
       stateMachine: deployment.stateMachineArn,
     }),
     whoAmI: () => getCallerArn(sts),
@@ -120,7 +122,7 @@ export const contextFor = (
 /** Builds the context of a command that the operator with this ARN runs against a local cloud. */
 export const cloudContext = (cloud: Cloud, arn: string, output: Output): Context => {
   const { deployment, approvalsUrl, clock } = cloud;
-  return contextFor(cloud.endpoints, cloud.credentials(arn), {
+  return createLocalContext(cloud.endpoints, cloud.credentials(arn), {
     deployment,
     approvalsUrl,
     clock,

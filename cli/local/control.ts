@@ -8,15 +8,15 @@ import type { CommandResult } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 
 /**
- * How another terminal reaches a running `baton local`: one JSON request on a socket that only this
- * user can open.
+ * How another terminal reaches a running `baton local`: one JSON request on a Unix socket that only
+ * this user can open.
  */
 
-export const verbs = ['env', 'status', 'break', 'mend', 'stop'] as const;
+export const subcommands = ['env', 'status', 'break', 'mend', 'stop'] as const;
 export const faults = ['crash', 'freeze', 'cut', 'power-off', 'destroy'] as const;
 
 export interface LocalRequest {
-  readonly verb: (typeof verbs)[number];
+  readonly verb: (typeof subcommands)[number];
   readonly how: (typeof faults)[number];
   readonly node?: string | undefined;
   readonly validator?: string | undefined;
@@ -24,11 +24,11 @@ export interface LocalRequest {
 
 type LocalReply = { answer: CommandResult<'local'> } | { error: ReturnType<BatonError['toJSON']> };
 
-const folder = (): string =>
+const controlDir = (): string =>
   resolve(process.env['BATON_LOCAL_DIR'] ?? join(homedir(), '.cache', 'baton', 'local'));
-const socketFile = (): string => join(folder(), 'control.sock');
+const socketFile = (): string => join(controlDir(), 'control.sock');
 
-const connected = async (): Promise<Socket | null> => {
+const tryConnect = async (): Promise<Socket | null> => {
   const socket = createConnection(socketFile());
   try {
     await once(socket, 'connect');
@@ -38,52 +38,52 @@ const connected = async (): Promise<Socket | null> => {
   }
 };
 
-/** Waits while the cloud is still starting. @throws BatonError InputInvalid when none runs. */
-export const askLocal = async (request: LocalRequest): Promise<CommandResult<'local'>> => {
-  const socket = await connected();
-  const said = socket ? await text(socket.end(JSON.stringify(request))).catch(() => '') : '';
-  if (said === '') {
+/** Waits while the cloud is still starting. @throws BatonError InputInvalid if none is running. */
+export const sendLocalRequest = async (request: LocalRequest): Promise<CommandResult<'local'>> => {
+  const socket = await tryConnect();
+  const body = socket ? await text(socket.end(JSON.stringify(request))).catch(() => '') : '';
+  if (body === '') {
     throw new BatonError('InputInvalid', 'no local cloud is running', {
       fix: 'Start one in another terminal: baton local',
     });
   }
-  const reply = JSON.parse(said) as LocalReply;
+  const reply = JSON.parse(body) as LocalReply;
   if ('answer' in reply) return reply.answer;
   throw new BatonError(reply.error.code, reply.error.message, reply.error);
 };
 
 /**
- * @returns what stops listening, once every request has its answer.
- * @throws BatonError InputInvalid when one runs already.
+ * @returns a function that stops listening once every request has its response.
+ * @throws BatonError InputInvalid if a local cloud is already running.
  */
 export const serveLocal = async (
   handle: (request: LocalRequest) => Promise<CommandResult<'local'>>,
 ): Promise<() => Promise<void>> => {
-  const other = await connected();
+  const other = await tryConnect();
   if (other) {
     other.destroy();
     throw new BatonError('InputInvalid', 'a local cloud is running already', {
       fix: 'baton local stop   (or set BATON_LOCAL_DIR to run a second one)',
     });
   }
-  mkdirSync(folder(), { recursive: true, mode: 0o700 });
+  mkdirSync(controlDir(), { recursive: true, mode: 0o700 });
   // A cloud that was killed leaves its socket behind.
   rmSync(socketFile(), { force: true });
 
-  const replyTo = async (said: string): Promise<LocalReply> => {
+  const replyTo = async (body: string): Promise<LocalReply> => {
     try {
-      return { answer: await handle(JSON.parse(said) as LocalRequest) };
+      return { answer: await handle(JSON.parse(body) as LocalRequest) };
     } catch (error) {
       if (error instanceof BatonError) return { error: error.toJSON() };
       return { error: { code: 'DrillFailed', message: String(error), fix: 'baton local status' } };
     }
   };
   const server = createServer({ allowHalfOpen: true }, (socket) => {
-    let said = '';
+    let body = '';
     socket.setEncoding('utf8');
     socket.on('error', () => socket.destroy());
-    socket.on('data', (piece: string) => (said += piece));
-    socket.on('end', () => void replyTo(said).then((reply) => socket.end(JSON.stringify(reply))));
+    socket.on('data', (chunk: string) => (body += chunk));
+    socket.on('end', () => void replyTo(body).then((reply) => socket.end(JSON.stringify(reply))));
   });
   await once(server.listen(socketFile()), 'listening');
   return async () => void (await once(server.close(), 'close'));

@@ -11,25 +11,25 @@ import type { Clock } from '../../core/safety/time.ts';
 import { buildArtifacts } from '../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
 import type { DrillChain } from '../drill/chain.ts';
-import { cometbftChain } from '../drill/chain-cometbft.ts';
-import { tickerChain } from '../drill/chain-ticker.ts';
-import { drillTiming, silent, validatorsFileIn } from '../drill/enrol.ts';
+import { createCometbftChain } from '../drill/chain-cometbft.ts';
+import { createTickerChain } from '../drill/chain-ticker.ts';
+import { drillTiming, createSilentOutput, validatorsFilePath } from '../drill/enrol.ts';
 import { startDrillSlack } from '../drill/slack.ts';
 import { until } from '../../local/until.ts';
-import { sandboxIn, setUpNode } from '../drill/world.ts';
+import { createSandbox, setUpNode } from '../drill/world.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
-import { consoleDeps } from './web/deps.ts';
+import { toConsoleDeps } from './web/deps.ts';
 import { startWeb } from './web/server.ts';
 import { PracticeNode } from './node.ts';
-import type { WantedValidator } from './wanted-fleet.ts';
+import type { ValidatorSpec } from './wanted-fleet.ts';
 
 /**
- * Starts the cloud, the chains and the nodes, and enrols the fleet with the commands that an
- * operator types.
+ * Starts the cloud, the chains and the nodes, and enrols the fleet with the same commands that an
+ * operator uses.
  */
 
 export interface RunningValidator {
-  readonly wanted: WantedValidator;
+  readonly spec: ValidatorSpec;
   readonly chain: DrillChain;
   readonly nodes: readonly PracticeNode[];
 }
@@ -46,11 +46,11 @@ interface FleetOptions {
   readonly dir: string;
   readonly clock: Clock;
   readonly progress: (line: string) => void;
-  /** Gets what ends each part, as soon as that part exists. */
-  readonly atEnd: (end: () => Promise<void>) => void;
+  /** Receives the cleanup function of each part, as soon as that part exists. */
+  readonly addCleanup: (end: () => Promise<void>) => void;
 }
 
-/** More patient than a drill, because people work on this machine meanwhile. */
+/** Longer timeouts than in a drill, because the user keeps working on this machine. */
 const timing = {
   ...drillTiming,
   probeMs: 2_000,
@@ -64,7 +64,11 @@ const timing = {
 };
 const readyMs = 120_000;
 
-const entryOf = ({ wanted, chain, nodes }: RunningValidator): Record<string, unknown> => ({
+const toFileEntry = ({
+  spec: wanted,
+  chain,
+  nodes,
+}: RunningValidator): Record<string, unknown> => ({
   ...wanted,
   chain: chain.config,
   nodes: nodes.slice(0, wanted.nodes.length).map(({ node: { id } }, index) => ({
@@ -81,16 +85,16 @@ const enrolAll = async (
   validators: readonly RunningValidator[],
   dir: string,
 ): Promise<void> => {
-  const file = validatorsFileIn(dir);
+  const file = validatorsFilePath(dir);
   writeFileSync(
     file,
     stringify(
-      { version: 1, validators: validators.map(entryOf) },
+      { version: 1, validators: validators.map(toFileEntry) },
       { aliasDuplicateObjects: false },
     ),
   );
   const key = join(dir, 'key');
-  for (const { wanted, chain } of validators) {
+  for (const { spec: wanted, chain } of validators) {
     writeFileSync(key, chain.keyFile, { mode: 0o600 });
     await seal(custodian, wanted.id, key, { replace: false, file });
     rmSync(key);
@@ -99,7 +103,9 @@ const enrolAll = async (
     yes: true,
     attest: 'These keys were made for the local cloud; no other copy exists.',
   });
-  for (const { wanted } of validators.filter((one) => one.wanted.custody === 'gate')) {
+  for (const { spec: wanted } of validators.filter(
+    (validator) => validator.spec.custody === 'gate',
+  )) {
     for (const { name } of wanted.nodes) {
       await gate(custodian, { subcommand: 'add', validator: wanted.id, node: name }, { yes: true });
     }
@@ -108,7 +114,7 @@ const enrolAll = async (
 
 const untilSigning = async (
   { records, clock }: Context,
-  { wanted, chain, nodes }: RunningValidator,
+  { spec: wanted, chain, nodes }: RunningValidator,
 ): Promise<void> => {
   const head = await chain.head();
   await until(clock, readyMs, `the first signature of ${wanted.id}`, () =>
@@ -125,8 +131,8 @@ const untilSigning = async (
 };
 
 export const startFleet = async (
-  fleet: readonly WantedValidator[],
-  { dir, clock, progress, atEnd }: FleetOptions,
+  fleet: readonly ValidatorSpec[],
+  { dir, clock, progress, addCleanup: atEnd }: FleetOptions,
 ): Promise<RunningFleet> => {
   const slack = await startDrillSlack(clock);
   atEnd(() => slack.server.close());
@@ -143,40 +149,43 @@ export const startFleet = async (
   slack.sendTo(`${cloud.approvalsUrl}/slack`);
 
   const validators: RunningValidator[] = [];
-  for (const wanted of fleet) {
-    const chain = await (wanted.chain === 'ticker'
-      ? tickerChain(clock)
-      : cometbftChain({ dir, clock, guarded: true, progress }));
+  for (const spec of fleet) {
+    const chain = await (spec.chain === 'ticker'
+      ? createTickerChain(clock)
+      : createCometbftChain({ dir, clock, guarded: true, progress }));
     atEnd(() => chain.close());
-    const names = wanted.nodes.map(({ name }) => name);
-    // A fresh machine for `baton recover`.
+    const names = spec.nodes.map(({ name }) => name);
+    // A spare machine for `baton recover`.
     if (names.length === 1) names.push(names[0] === 'spare' ? 'fresh' : 'spare');
     const nodes: PracticeNode[] = [];
     for (const name of names) {
       const number = String(machines.size + 1);
       const id = nodeId.parse(`i-${number.padStart(8, '0')}`);
-      const sandbox = sandboxIn(cloud, { id, root: join(dir, id), clock });
+      const sandbox = createSandbox(cloud, { id, root: join(dir, id), clock });
       machines.set(id, sandbox);
       atEnd(() => sandbox.close());
-      const node = { validator: wanted.id, name, id, sandbox };
+      const node = { validator: spec.id, name, id, sandbox };
       const units = await setUpNode(chain, node, {
         guarded: true,
         deployment: cloud.deployment,
-        guard: { timing, custody: wanted.custody },
+        guard: { timing, custody: spec.custody },
       });
       nodes.push(new PracticeNode(node, chain, units));
     }
     await chain.start();
-    validators.push({ wanted, chain, nodes });
+    validators.push({ spec, chain, nodes });
   }
 
   progress('The nodes are up. Enrolling the fleet.');
-  const custodian = cloudContext(cloud, people.custodian, silent(progress));
+  const custodian = cloudContext(cloud, people.custodian, createSilentOutput(progress));
   await enrolAll(custodian, validators, dir);
-  for (const one of validators) await untilSigning(custodian, one);
+  for (const validator of validators) await untilSigning(custodian, validator);
   await cloud.startSchedules();
   const web = await startWeb(
-    consoleDeps(cloudContext(cloud, people.requester, silent(progress)), cloud.deployment),
+    toConsoleDeps(
+      cloudContext(cloud, people.requester, createSilentOutput(progress)),
+      cloud.deployment,
+    ),
   );
   atEnd(() => web.close());
   return { cloud, dir, page: web.url, slack: `${slack.server.url}/`, validators };

@@ -4,14 +4,14 @@ import { wipe } from '../../adapters/os/key-files.ts';
 import type { DrillChain, DrillNode } from '../drill/chain.ts';
 import type { LocalRequest } from './control.ts';
 
-/** A node that people break and mend by hand. */
+/** A simulated node that the user can break and repair. */
 export class PracticeNode {
   readonly node: DrillNode;
   readonly #chain: DrillChain;
   readonly #units: readonly string[];
   readonly #faults = new Set<string>();
 
-  /** @param units what it starts when it boots. */
+  /** @param units the units that it starts at boot. */
   constructor(node: DrillNode, chain: DrillChain, units: readonly string[]) {
     this.node = node;
     this.#chain = chain;
@@ -25,7 +25,7 @@ export class PracticeNode {
       : power;
   }
 
-  /** @returns what happened, in a sentence. */
+  /** @returns a message that says what happened. */
   async break(how: LocalRequest['how']): Promise<string> {
     const { sandbox, name } = this.node;
     const isDown = sandbox.state() !== 'running' || (how === 'crash' && this.#faults.has('freeze'));
@@ -55,8 +55,8 @@ export class PracticeNode {
   }
 
   /**
-   * Ends every fault, and does what an operator does on a fenced machine. The lease still decides
-   * who signs.
+   * Ends every fault, and does what an operator would do on a fenced machine. The lease still
+   * decides who signs.
    */
   async mend(): Promise<string> {
     const { sandbox, name, validator } = this.node;
@@ -65,12 +65,12 @@ export class PracticeNode {
         fix: 'Start afresh: baton local stop, then baton local',
       });
     }
-    this.#chain.mend(this.node);
+    this.#chain.repair(this.node);
     sandbox.heal();
     if (sandbox.state() === 'running') {
       sandbox.thaw();
     } else {
-      // On a real machine /run is memory, which the power cut has emptied.
+      // On a real machine /run is in memory, so the power cut has emptied it.
       wipe(join(sandbox.root, 'run', 'baton', validator));
       await sandbox.powerOn();
     }

@@ -7,16 +7,19 @@ import { getPrincipalName } from '../../core/safety/approval.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { people } from '../../local/cloud.ts';
 import { region, stack } from '../../local/deployment.ts';
-import { validatorsFileIn } from '../drill/enrol.ts';
+import { validatorsFilePath } from '../drill/enrol.ts';
 import { serveLocal, type LocalRequest } from './control.ts';
 import { startFleet, type RunningFleet } from './fleet.ts';
 import type { PracticeNode } from './node.ts';
-import { wantedFleet } from './wanted-fleet.ts';
+import { loadFleetSpec } from './wanted-fleet.ts';
 
-/** `baton local`: keeps the fleet up, and answers other terminals until somebody ends it. */
+/**
+ * `baton local`: keeps the fleet running, and serves requests from other terminals until it is
+ * stopped.
+ */
 
-/** With one of these left set, a command could reach a real stack. */
-const cleared = [
+/** If one of these stayed set, a command could reach a real stack. */
+const clearedVariables = [
   'AWS_ACCESS_KEY_ID',
   'AWS_SECRET_ACCESS_KEY',
   'AWS_SESSION_TOKEN',
@@ -28,13 +31,13 @@ const cleared = [
   'BATON_APPROVALS_URL',
 ];
 
-const saying = (sentence: string): CommandResult<'local'> => ({
+const toMessageResult = (sentence: string): CommandResult<'local'> => ({
   lines: [sentence],
   json: { sentence },
 });
 
-/** Each person is a profile, as on AWS. */
-const environmentOf = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => {
+/** Each operator gets an AWS profile. */
+const buildEnvironment = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => {
   const profiles = Object.values(people).map((arn) => {
     const { accessKeyId, secretAccessKey } = cloud.credentials(arn);
     return `[${getPrincipalName(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
@@ -42,7 +45,7 @@ const environmentOf = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => 
   const credentials = join(dir, 'credentials');
   writeFileSync(credentials, profiles.join(''));
   const variables = {
-    ...Object.fromEntries(cleared.map((name) => [name, ''])),
+    ...Object.fromEntries(clearedVariables.map((name) => [name, ''])),
     ...cloud.endpoints,
     AWS_ENDPOINT_URL: cloud.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
     AWS_REGION: region,
@@ -59,15 +62,15 @@ const environmentOf = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => 
   return { lines, json: { variables } };
 };
 
-/** As the chains and machines themselves tell it, not as Baton does. */
-const statusOf = async ({
+/** Read from the chains and machines themselves, not from Baton. */
+const readLocalStatus = async ({
   page,
   slack,
   dir,
   validators: running,
 }: RunningFleet): Promise<CommandResult<'local'>> => {
   const validators = await Promise.all(
-    running.map(async ({ wanted, chain, nodes }) => {
+    running.map(async ({ spec: wanted, chain, nodes }) => {
       const head = await chain.head();
       const { doubleSigned } = await chain.findings({
         from: head,
@@ -89,25 +92,25 @@ const statusOf = async ({
     ...nodes.map(({ node, id, state }) => `  ${node} (${id}): ${state}`),
   ]);
   return {
-    lines: [...lines, `Page:  ${page}`, `Slack: ${slack}`, `Fleet: ${validatorsFileIn(dir)}`],
+    lines: [...lines, `Page:  ${page}`, `Slack: ${slack}`, `Fleet: ${validatorsFilePath(dir)}`],
     json: { page, slack, folder: dir, validators },
   };
 };
 
-const nodeOf = (
+const requireNode = (
   { validators }: RunningFleet,
   { verb, node: name, validator }: LocalRequest,
 ): PracticeNode => {
-  const all = validators.flatMap(({ nodes }) => nodes);
-  const [found, other] = all.filter(
+  const nodes = validators.flatMap(({ nodes }) => nodes);
+  const [found, other] = nodes.filter(
     ({ node }) =>
       (node.name === name || node.id === name) && (validator ?? node.validator) === node.validator,
   );
   if (!found) {
-    const known = all.map(({ node }) => `${node.name} of ${node.validator}`).join(', ');
+    const known = nodes.map(({ node }) => `${node.name} of ${node.validator}`).join(', ');
     throw new BatonError('InputInvalid', `NODE is ${name ?? 'missing'}: expected ${known}`, {
       field: 'NODE',
-      fix: `baton local ${verb} ${all[0]?.node.name}`,
+      fix: `baton local ${verb} ${nodes[0]?.node.name}`,
     });
   }
   if (other) {
@@ -119,17 +122,17 @@ const nodeOf = (
   return found;
 };
 
-const answerTo = async (
+const handleRequest = async (
   fleet: RunningFleet,
   request: LocalRequest,
 ): Promise<CommandResult<'local'>> => {
-  if (request.verb === 'env') return environmentOf(fleet);
-  if (request.verb === 'status') return statusOf(fleet);
-  const node = nodeOf(fleet, request);
-  return saying(await (request.verb === 'break' ? node.break(request.how) : node.mend()));
+  if (request.verb === 'env') return buildEnvironment(fleet);
+  if (request.verb === 'status') return readLocalStatus(fleet);
+  const node = requireNode(fleet, request);
+  return toMessageResult(await (request.verb === 'break' ? node.break(request.how) : node.mend()));
 };
 
-const welcome = (holder: string | undefined): string[] => [
+const formatWelcome = (holder: string | undefined): string[] => [
   '',
   'The local cloud is up. In another terminal:',
   '  eval "$(baton local env)"',
@@ -139,49 +142,51 @@ const welcome = (holder: string | undefined): string[] => [
   'Alerts appear below. Ctrl-C ends everything.',
 ];
 
-export const stayUp = async (
-  options: Parameters<typeof wantedFleet>[0],
+export const runLocalCloud = async (
+  options: Parameters<typeof loadFleetSpec>[0],
   output: Output,
 ): Promise<CommandResult<'local'>> => {
   const progress = (line: string): void => output.progress(line);
-  const wanted = await wantedFleet(options, progress);
+  const specs = await loadFleetSpec(options, progress);
   const ready = Promise.withResolvers<RunningFleet>();
-  const stopAsked = Promise.withResolvers<null>();
+  const stopRequested = Promise.withResolvers<null>();
   const ended = Promise.withResolvers<null>();
-  const farewell = saying('The local cloud has ended, and its files are gone.');
+  const farewell = toMessageResult('The local cloud has ended, and its files are gone.');
   const stopServing = await serveLocal(async (request) => {
     if (request.verb === 'stop') {
-      stopAsked.resolve(null);
+      stopRequested.resolve(null);
       await ended.promise;
       return farewell;
     }
     const fleet = await Promise.race([ready.promise, ended.promise]);
     if (!fleet) throw new Error('the local cloud did not start');
-    return answerTo(fleet, request);
+    return handleRequest(fleet, request);
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
-    process.on(signal, () => stopAsked.resolve(null));
+    process.on(signal, () => stopRequested.resolve(null));
   }
 
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
-  const ends: (() => Promise<void>)[] = [];
+  const cleanups: (() => Promise<void>)[] = [];
   try {
     progress('Starting the local cloud; this takes about half a minute.');
-    const starting = startFleet(wanted, {
+    const starting = startFleet(specs, {
       dir,
       clock: systemClock,
       progress,
-      atEnd: (end) => ends.push(end),
+      addCleanup: (cleanup) => cleanups.push(cleanup),
     });
-    const fleet = await Promise.race([starting, stopAsked.promise]);
+    const fleet = await Promise.race([starting, stopRequested.promise]);
     if (fleet) {
       ready.resolve(fleet);
-      progress([...(await statusOf(fleet)).lines, ...welcome(wanted[0]?.holder)].join('\n'));
-      await stopAsked.promise;
+      progress(
+        [...(await readLocalStatus(fleet)).lines, ...formatWelcome(specs[0]?.holder)].join('\n'),
+      );
+      await stopRequested.promise;
     }
   } finally {
-    for (let end = ends.pop(); end; end = ends.pop()) {
-      await end().catch((error: unknown) => progress(`while cleaning up: ${String(error)}`));
+    for (let cleanup = cleanups.pop(); cleanup; cleanup = cleanups.pop()) {
+      await cleanup().catch((error: unknown) => progress(`while cleaning up: ${String(error)}`));
     }
     rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
     ended.resolve(null);

@@ -6,11 +6,11 @@ import { BatonError } from '../../core/errors.ts';
 import { approverEntries } from '../../local/slack/people.ts';
 
 /**
- * What the local cloud takes from an operator's file. Addresses, keys and machine ids stay out, so
- * it can reach nothing real.
+ * What the local cloud takes from an operator's file. Addresses, keys and machine ids are left out,
+ * so it can reach nothing real.
  */
 
-export interface WantedValidator {
+export interface ValidatorSpec {
   readonly id: string;
   readonly chain: 'ticker' | 'cometbft';
   readonly custody: 'release' | 'gate';
@@ -20,32 +20,32 @@ export interface WantedValidator {
 }
 
 /** Each node is three processes. */
-const mostNodes = 12;
-/** alex and sam. */
-const mostQuorum = 2;
-const reason = 'Machines, people and Slack are all on this one computer.';
+const maxNodes = 12;
+/** The local cloud has two approvers, alex and sam. */
+const maxQuorum = 2;
+const assumption = 'Machines, people and Slack are all on this one computer.';
 
-const localPolicy = (
-  of: Pick<Policy, 'mode' | 'quorum' | 'evidence' | 'approvalMs'>,
+const buildLocalPolicy = (
+  settings: Pick<Policy, 'mode' | 'quorum' | 'evidence' | 'approvalMs'>,
 ): Partial<Policy> => ({
-  ...of,
+  ...settings,
   approvers: ['role/baton-approver', ...approverEntries],
-  assumptions: { lapsed: reason, attested: reason, slack: reason },
+  assumptions: { lapsed: assumption, attested: assumption, slack: assumption },
   maxLag: 12,
   maxPerDay: 100,
   minDiskFreeBytes: 1_000_000,
   haltAfterMs: 10_000,
 });
 
-/** Nobody can cut the power of hub-2's nodes, so a frozen one needs an attestation. */
-const usualFleet = (chain: WantedValidator['chain']): WantedValidator[] => {
-  const policy = localPolicy({
+/** hub-2's nodes have no power fence, so a frozen one needs an attestation. */
+const buildDefaultFleet = (chain: ValidatorSpec['chain']): ValidatorSpec[] => {
+  const policy = buildLocalPolicy({
     mode: 'approve',
     quorum: 1,
     evidence: ['relinquished', 'stopped', 'powered-off', 'attested'],
     approvalMs: 900_000,
   });
-  const nodes = (names: string[], power: boolean): WantedValidator['nodes'] =>
+  const nodes = (names: string[], power: boolean): ValidatorSpec['nodes'] =>
     names.map((name) => ({ name, power }));
   return [
     {
@@ -68,15 +68,15 @@ const usualFleet = (chain: WantedValidator['chain']): WantedValidator[] => {
 };
 
 /**
- * @param tell gets each setting that cannot be kept here.
+ * @param warn receives each setting that the local cloud must override.
  * @throws BatonError as `apply` would, or InputInvalid for too many nodes.
  */
-export const wantedFleet = async (
-  of: { readonly file?: string; readonly chain: WantedValidator['chain'] },
-  tell: (line: string) => void,
-): Promise<WantedValidator[]> => {
-  const { file } = of;
-  if (file === undefined) return usualFleet(of.chain);
+export const loadFleetSpec = async (
+  options: { readonly file?: string; readonly chain: ValidatorSpec['chain'] },
+  warn: (line: string) => void,
+): Promise<ValidatorSpec[]> => {
+  const { file } = options;
+  if (file === undefined) return buildDefaultFleet(options.chain);
   const { validators } = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
   const tooMany = (message: string): BatonError =>
     new BatonError('InputInvalid', message, {
@@ -84,33 +84,34 @@ export const wantedFleet = async (
       fix: 'Practise with a copy of the file that has fewer.',
     });
   const count = validators.flatMap(({ nodes }) => nodes).length;
-  if (count > mostNodes) {
-    throw tooMany(`${file} has ${count} nodes, and one machine runs at most ${mostNodes}`);
+  if (count > maxNodes) {
+    throw tooMany(`${file} has ${count} nodes, and one machine runs at most ${maxNodes}`);
   }
 
   return validators.map(({ id, custody, holder, nodes, policy }, index) => {
-    const chain = index === 0 ? of.chain : 'ticker';
+    const chain = index === 0 ? options.chain : 'ticker';
     if (chain === 'cometbft' && nodes.length > 2) {
       throw tooMany(`${id} has ${nodes.length} nodes, and the local CometBFT chain has room for 2`);
     }
-    const kept = <T extends string | number>(field: string, wanted: T, here: T): T => {
-      if (wanted !== here) tell(`${id}: ${field} is ${here} here, not ${wanted}.`);
-      return here;
+    const override = <T extends string | number>(field: string, configured: T, local: T): T => {
+      if (configured !== local) warn(`${id}: ${field} is ${local} here, not ${configured}.`);
+      return local;
     };
-    // The ticker's daemon signs by itself: it has no arbiter, and no lapse proves anything.
+    // The ticker's daemon signs on its own, so it has no arbiter, and a lapsed lease proves
+    // nothing.
     const possible = policy.evidence.filter((kind) => chain === 'cometbft' || kind !== 'lapsed');
     const evidence: Policy['evidence'] = possible.length > 0 ? possible : ['relinquished'];
-    kept('evidence', policy.evidence.join(), evidence.join());
-    kept('onControlPlaneLoss', policy.onControlPlaneLoss, 'stop');
-    const mode = kept('mode', policy.mode, policy.mode === 'auto' ? 'approve' : policy.mode);
-    const quorum = kept('quorum', policy.quorum, Math.min(policy.quorum, mostQuorum));
+    override('evidence', policy.evidence.join(), evidence.join());
+    override('onControlPlaneLoss', policy.onControlPlaneLoss, 'stop');
+    const mode = override('mode', policy.mode, policy.mode === 'auto' ? 'approve' : policy.mode);
+    const quorum = override('quorum', policy.quorum, Math.min(policy.quorum, maxQuorum));
     return {
       id,
       chain,
       holder,
-      custody: kept('custody', custody, chain === 'cometbft' ? custody : 'release'),
+      custody: override('custody', custody, chain === 'cometbft' ? custody : 'release'),
       nodes: nodes.map(({ name, power }) => ({ name, power: power !== false })),
-      policy: localPolicy({ mode, quorum, evidence, approvalMs: policy.approvalMs }),
+      policy: buildLocalPolicy({ mode, quorum, evidence, approvalMs: policy.approvalMs }),
     };
   });
 };

@@ -10,7 +10,7 @@ import { validator } from '../../cli/drill/enrol.ts';
 import { runDrill } from '../../cli/drill/run.ts';
 import { scenarios } from '../../cli/drill/scenarios.ts';
 import { until } from '../../local/until.ts';
-import { guardMain, guardUnit, makeWorld, type World } from '../../cli/drill/world.ts';
+import { guardMain, guardUnit, startWorld, type World } from '../../cli/drill/world.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { releasedTree, releases } from './tree.ts';
 
@@ -22,7 +22,7 @@ const id = validatorId.parse(validator);
  * Upgrades as `install.sh` does: the validator stops with its guard, and starts with the new one.
  */
 const upgrade = async (
-  { records }: ReturnType<World['contextOf']>,
+  { records }: ReturnType<World['getContext']>,
   { id: node, sandbox }: DrillNode,
 ): Promise<void> => {
   await sandbox.systemctl('stop', guardUnit);
@@ -62,7 +62,7 @@ describe.each(releases)('guards of %s', (release) => {
       messages.push(message);
     };
     const result = await runDrill(
-      { ...usual, scenario: 'crash', ask: null, tell: log },
+      { ...usual, scenario: 'crash', ask: null, report: log },
       () => undefined,
     );
     expect(result, messages.join('\n')).toMatchObject({
@@ -77,14 +77,14 @@ describe.each(releases)('guards of %s', (release) => {
    * holder.
    */
   test('a node-by-node upgrade keeps signing, without a double signature', async () => {
-    const world = await makeWorld({
+    const world = await startWorld({
       ...usual,
       scenario: scenarios.switchover,
       withSlack: false,
       progress: () => undefined,
       onClose: () => undefined,
     });
-    const { chain, amber, birch, contextOf } = world;
+    const { chain, amber, birch, getContext: contextOf } = world;
     const signsOn = async (): Promise<void> => {
       const head = await chain.head();
       await until(systemClock, 30_000, `a signature above ${head}`, () =>
@@ -128,7 +128,7 @@ describe.each(releases)('guards of %s', (release) => {
         phase: 'HELD',
         term: 2,
       });
-      await chain.waitUntilTold(switchedAt);
+      await chain.waitForEvidence(switchedAt);
       expect(
         await chain.findings({ from, switchedAt, oldNode: 'amber', newNode: 'birch' }),
       ).toMatchObject({ doubleSigned: 0, late: 0 });

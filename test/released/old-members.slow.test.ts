@@ -11,7 +11,7 @@ import { rootArn, type AwsServer } from '../../local/aws/server.ts';
 import { endpointsOf } from '../../local/cloud.ts';
 import { drillTiming, ids } from '../../cli/drill/enrol.ts';
 import { until } from '../../local/until.ts';
-import { guardMain, guardUnitOf } from '../../cli/drill/world.ts';
+import { guardMain, guardUnitName } from '../../cli/drill/world.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { client, dir, dynamo, records, useCli } from '../support/cli-harness.ts';
@@ -100,12 +100,12 @@ const startMember = async (
     paths,
   };
   const file = sandbox.write('etc/baton/hub.json', JSON.stringify(config), 0o600);
-  sandbox.unit(guardUnitOf(hub), {
+  sandbox.unit(guardUnitName(hub), {
     argv: [process.execPath, main, '--config', file],
     restart: 'always',
     stopMs: 4_000,
   });
-  await sandbox.systemctl('start', guardUnitOf(hub));
+  await sandbox.systemctl('start', guardUnitName(hub));
 
   // The guard reconnects when its node has been idle for a long time.
   let [socket] = await connected;

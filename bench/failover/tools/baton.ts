@@ -11,7 +11,13 @@ import { executionName } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
-import { drillTiming, enrol, ids, silent, validator } from '../../../cli/drill/enrol.ts';
+import {
+  drillTiming,
+  enrol,
+  ids,
+  createSilentOutput,
+  validator,
+} from '../../../cli/drill/enrol.ts';
 import { untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
@@ -153,7 +159,7 @@ const tool = (variant: Variant): Tool => ({
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
     const contextOf = (person: keyof typeof people): Context =>
-      cloudContext(cloud, people[person], silent(note));
+      cloudContext(cloud, people[person], createSilentOutput(note));
     const chain = {
       config: { kind: 'cometbft', chainId, publicKey: key.publicKey },
       vantages: urls.map((url, at) => ({ name: `vantage-${at + 1}`, url })),
@@ -161,7 +167,7 @@ const tool = (variant: Variant): Tool => ({
     };
     mkdirSync(dir, { recursive: true });
     await enrol(
-      { contextOf, chain, dir },
+      { getContext: contextOf, chain, dir },
       { policy: variant.policy, timing: { ...variant.timing }, power: variant.power },
       false,
     );

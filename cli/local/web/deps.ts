@@ -3,8 +3,8 @@ import type { Deps } from '../../../functions/middleware/deps.ts';
 import type { ConsoleDeps } from '../../../functions/operators/console-read.ts';
 import type { Deployment } from '../../../local/deployment.ts';
 
-/** What the console reads with, as a person who may read: the same adapters as the function's. */
-export const consoleDeps = (
+/** Gives the console the same adapters as its Lambda function, with an operator's credentials. */
+export const toConsoleDeps = (
   context: Context,
   { functions }: Pick<Deployment, 'functions'>,
 ): Pick<Deps, ConsoleDeps> => ({

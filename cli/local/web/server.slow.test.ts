@@ -2,7 +2,7 @@ import { request, type IncomingHttpHeaders } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { FakeWorld } from '../../../test/support/deps.ts';
-import { startWeb, wantedAt, type WebPage } from './server.ts';
+import { startWeb, parsePageRequest, type WebPage } from './server.ts';
 
 const pages: WebPage[] = [];
 afterEach(async () => {
@@ -17,17 +17,17 @@ const start = async (): Promise<{ url: string; world: FakeWorld }> => {
   return { url: page.url, world };
 };
 
-interface Answer {
+interface PageResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
 
-/** Until the answer ends, or holds `until`. */
-const ask = (
+/** Reads until the response ends or contains `until`. */
+const fetchPage = (
   url: string,
   of: { method?: string; headers?: Record<string, string>; until?: string } = {},
-): Promise<Answer> =>
+): Promise<PageResponse> =>
   new Promise((resolve, reject) => {
     const sent = request(
       url,
@@ -51,10 +51,10 @@ const ask = (
     sent.end();
   });
 
-test('the page lies on loopback, is kept by nobody, and runs no script but its own', async () => {
+test('the page is served on loopback, is never cached, and runs only its own script', async () => {
   const { url } = await start();
   expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/$/);
-  const { status, headers, body } = await ask(`${url}failover/by-hand`);
+  const { status, headers, body } = await fetchPage(`${url}failover/by-hand`);
   expect(status).toBe(200);
   expect(headers).toMatchObject({
     'cache-control': 'no-store',
@@ -64,13 +64,15 @@ test('the page lies on loopback, is kept by nobody, and runs no script but its o
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
   });
   expect(body).toContain('Step Functions has no such execution');
-  expect((await ask(`${url}console.css`)).headers['content-type']).toBe('text/css; charset=utf-8');
-  expect((await ask(`${url}console.js`)).headers['content-type']).toBe(
+  expect((await fetchPage(`${url}console.css`)).headers['content-type']).toBe(
+    'text/css; charset=utf-8',
+  );
+  expect((await fetchPage(`${url}console.js`)).headers['content-type']).toBe(
     'text/javascript; charset=utf-8',
   );
 });
 
-describe('who is led here from elsewhere is not let in', () => {
+describe('a request from another host or origin is refused', () => {
   test.each([
     ['another name of this machine', { host: 'evil.example' }],
     ['another port', { host: '127.0.0.1:1' }],
@@ -79,23 +81,23 @@ describe('who is led here from elsewhere is not let in', () => {
   ])('%s', async (_, headers: Record<string, string>) => {
     const { url } = await start();
     for (const path of ['', 'console.js', 'events?of=%2F']) {
-      expect(await ask(url + path, { headers })).toMatchObject({
+      expect(await fetchPage(url + path, { headers })).toMatchObject({
         status: 403,
         body: 'not for you',
       });
     }
   });
-  test('its own page is', async () => {
+  test('a request from its own origin is allowed', async () => {
     const { url } = await start();
-    expect((await ask(`${url}console.css`, { headers: { origin: url.slice(0, -1) } })).status).toBe(
-      200,
-    );
+    expect(
+      (await fetchPage(`${url}console.css`, { headers: { origin: url.slice(0, -1) } })).status,
+    ).toBe(200);
   });
 });
 
-test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])('it takes nothing: %s', async (method) => {
+test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])('the method %s is refused', async (method) => {
   const { url } = await start();
-  expect((await ask(url, { method })).status).toBe(405);
+  expect((await fetchPage(url, { method })).status).toBe(405);
 });
 
 test.each([
@@ -108,41 +110,41 @@ test.each([
   '/?show=nonsense',
   '/?other=1',
   '/events?of=%2Fnowhere',
-])('there is no page at %s, and what is there says so', async (path) => {
+])('%s gives a page that says it does not exist', async (path) => {
   const { url } = await start();
-  const { status, body } = await ask(url + path.slice(1));
+  const { status, body } = await fetchPage(url + path.slice(1));
   expect(status).toBe(404);
   expect(body).toContain('this page could not be loaded.');
   expect(body).not.toContain('<script>');
 });
 
-test('what is wrong behind it is a page, too', async () => {
+test('a failed read gives an error page', async () => {
   const { url, world } = await start();
   world.down.add('executions');
-  const { status, body } = await ask(`${url}failover/by-hand`);
+  const { status, body } = await fetchPage(`${url}failover/by-hand`);
   expect(status).toBe(502);
   expect(body).toContain('LeaseUnreachable: this page could not be loaded.');
 });
 
-test('news come once, then word that nothing has changed, then news again, then the end', async () => {
+test('events send the page once, then a heartbeat, then each change, then the end', async () => {
   const { url, world } = await start();
   world.execution = { status: 'SUCCEEDED' };
   const of = `${url}events?of=${encodeURIComponent('/failover/by-hand')}`;
-  const still = await ask(of, { until: 'event: still' });
+  const still = await fetchPage(of, { until: 'event: still' });
   expect(still.headers['content-type']).toBe('text/event-stream');
   expect(still.body.match(/event: \w+/g)).toEqual(['event: page', 'event: still']);
-  const changed = ask(of, { until: 'ended as FAILED' });
-  await ask(of, { until: 'event: still' });
+  const changed = fetchPage(of, { until: 'ended as FAILED' });
+  await fetchPage(of, { until: 'event: still' });
   world.execution = { status: 'FAILED' };
   expect((await changed).body.match(/event: page/g)?.length).toBe(2);
-  const ended = ask(of, { until: 'event: end' });
-  await ask(of, { until: 'event: still' });
+  const ended = fetchPage(of, { until: 'event: end' });
+  await fetchPage(of, { until: 'event: still' });
   await Promise.all(pages.splice(0).map((one) => one.close()));
   expect((await ended).body).toContain('The drill is over');
 });
 
-test('an address says what is wanted', () => {
-  const at = (path: string) => wantedAt(new URL(path, 'http://127.0.0.1:1'));
+test('a URL is parsed into a page request', () => {
+  const at = (path: string) => parsePageRequest(new URL(path, 'http://127.0.0.1:1'));
   expect(at('/?find=hub&sort=name')).toEqual({
     page: 'fleet',
     asked: { find: 'hub', show: 'all', sort: 'name' },

@@ -23,16 +23,14 @@ import {
 import { closeServer, listen } from '../../../local/loopback.ts';
 
 /**
- * The console as a page on loopback: the same reader and the same pages as the function, live by
- * server-sent events. Reads only.
+ * Serves the console on loopback, with the same queries and pages as its Lambda function, and live
+ * updates through server-sent events. Read-only.
  */
 
 const readMs = durationMs(20_000);
-const agesEveryMs = 5_000;
-const everyMs = durationMs(500);
-/**
- * Browsers keep six connections to one place; more than this many readers are not of one person.
- */
+const durationRefreshMs = 5_000;
+const pollMs = durationMs(500);
+/** A browser keeps up to six connections to a host, so one user never needs more than this. */
 const maxReaders = 32;
 
 export const headers = {
@@ -45,8 +43,8 @@ export const headers = {
   'x-content-type-options': 'nosniff',
 } as const;
 
-/** The line that says as of when a page is. */
-const moment = /<p class="at">.*?<\/p>/s;
+/** The line with the page's timestamp. */
+const timestampLine = /<p class="at">.*?<\/p>/s;
 const script = readFileSync(
   join(import.meta.dirname, '..', '..', '..', 'functions', 'console', 'client.mjs'),
   'utf8',
@@ -55,7 +53,7 @@ const script = readFileSync(
 const runbooks = join(import.meta.dirname, '..', '..', '..', 'docs', 'runbooks');
 const runbookFiles = readdirSync(runbooks);
 
-const asked = contract.input.pick({ find: true, show: true, sort: true });
+const fleetFilter = contract.input.pick({ find: true, show: true, sort: true });
 const invalid = (what: string) => ({
   what,
   code: 'InputInvalid' as const,
@@ -63,20 +61,20 @@ const invalid = (what: string) => ({
 });
 
 /** @throws BatonError InputInvalid. */
-export const wantedAt = (address: URL): PageRequest => {
+export const parsePageRequest = (address: URL): PageRequest => {
   const [, kind = '', name = '', ...more] = address.pathname.split('/');
   if (address.pathname === '/') {
     return {
       page: 'fleet',
-      asked: parseWith(asked, Object.fromEntries(address.searchParams), invalid('address')),
+      asked: parseWith(fleetFilter, Object.fromEntries(address.searchParams), invalid('address')),
     };
   }
-  const plain = decodeURIComponent(name);
+  const decoded = decodeURIComponent(name);
   if (kind === 'validator' && more.length === 0) {
-    return { page: 'validator', validator: parseWith(validatorId, plain, invalid('validator')) };
+    return { page: 'validator', validator: parseWith(validatorId, decoded, invalid('validator')) };
   }
   if (kind === 'failover' && more.length === 0) {
-    return { page: 'failover', execution: parseWith(executionName, plain, invalid('execution')) };
+    return { page: 'failover', execution: parseWith(executionName, decoded, invalid('execution')) };
   }
   throw new BatonError('InputInvalid', 'there is no such page', { fix: 'Go back to the fleet: /' });
 };
@@ -84,16 +82,16 @@ export const wantedAt = (address: URL): PageRequest => {
 export interface WebPage {
   /** The address to open. */
   readonly url: string;
-  /** Tells every reader that nothing more will come, and closes. */
+  /** Notifies every reader that no more updates will come, and closes. */
   close(): Promise<void>;
 }
 
 interface Reader {
-  readonly wanted: PageRequest;
+  readonly page: PageRequest;
   readonly response: ServerResponse;
 }
 
-class Web {
+class ConsoleServer {
   readonly #deps: Pick<Deps, ConsoleDeps>;
 
   readonly #readers = new Set<Reader>();
@@ -103,71 +101,74 @@ class Web {
     this.#deps = deps;
   }
 
-  async #view(wanted: PageRequest): Promise<PageView> {
+  async #view(page: PageRequest): Promise<PageView> {
     const { clock } = this.#deps;
     const signal = AbortSignal.any([this.#closed.signal, clock.timeout(readMs)]);
-    return readPage(this.#deps, wanted, signal).catch((error: unknown) =>
+    return readPage(this.#deps, page, signal).catch((error: unknown) =>
       toErrorPage(error, clock.epochMs()),
     );
   }
 
-  async #follow(wanted: PageRequest, response: ServerResponse): Promise<void> {
+  async #follow(page: PageRequest, response: ServerResponse): Promise<void> {
     if (this.#readers.size >= maxReaders) {
       response.writeHead(503, headers).end();
       return;
     }
-    const reader = { wanted, response };
+    const reader = { wanted: page, response };
     this.#readers.add(reader);
     response.writeHead(200, { ...headers, 'content-type': 'text/event-stream' });
     response.once('close', () => this.#readers.delete(reader));
     let shown = '';
     let shownMs = 0;
     while (this.#readers.has(reader)) {
-      const view = await this.#view(wanted);
+      const view = await this.#view(page);
       if (!this.#readers.has(reader)) return;
-      const inside = renderPageContent(view);
-      const told = inside.replace(moment, '');
-      // Seconds that count up are renewed now and then, not with each look.
-      const onlyTime =
-        stripDurations(told) === stripDurations(shown) && view.view.atMs - shownMs < agesEveryMs;
-      // What has not changed is not put there anew: somebody may be marking a line of it.
-      if (told === shown || onlyTime) {
+      const content = renderPageContent(view);
+      const comparable = content.replace(timestampLine, '');
+      // Durations that count up are refreshed occasionally, not at every poll.
+      const onlyDurationsChanged =
+        stripDurations(comparable) === stripDurations(shown) &&
+        view.view.atMs - shownMs < durationRefreshMs;
+      // Unchanged content is not sent again, because the user may be selecting text in it.
+      if (comparable === shown || onlyDurationsChanged) {
         response.write(`event: still\ndata: ${JSON.stringify(formatUtc(view.view.atMs))}\n\n`);
       } else {
-        response.write(`event: page\ndata: ${JSON.stringify(inside)}\n\n`);
-        shown = told;
+        response.write(`event: page\ndata: ${JSON.stringify(content)}\n\n`);
+        shown = comparable;
         shownMs = view.view.atMs;
       }
-      await this.#deps.clock.sleep(everyMs, this.#closed.signal).catch(() => undefined);
+      await this.#deps.clock.sleep(pollMs, this.#closed.signal).catch(() => undefined);
     }
   }
 
-  /** Whoever is led here by another page, or by another name of this machine, is not let in. */
-  #isOwn({ headers: { host, origin } }: IncomingMessage, own: string): boolean {
-    return host === own && (origin === undefined || origin === `http://${own}`);
+  /** Refuses requests from another origin, or through another host name (DNS rebinding). */
+  #isOwn({ headers: { host, origin } }: IncomingMessage, ownHost: string): boolean {
+    return host === ownHost && (origin === undefined || origin === `http://${ownHost}`);
   }
 
-  async serve(request: IncomingMessage, response: ServerResponse, own: string): Promise<void> {
+  async serve(request: IncomingMessage, response: ServerResponse, ownHost: string): Promise<void> {
     const send = (status: number, type: string, body: string): void => {
       response
         .writeHead(status, { ...headers, 'content-type': `${type}; charset=utf-8` })
         .end(request.method === 'HEAD' ? undefined : body);
     };
-    if (!this.#isOwn(request, own)) return send(403, 'text/plain', 'not for you');
+    if (!this.#isOwn(request, ownHost)) return send(403, 'text/plain', 'not for you');
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       return send(405, 'text/plain', 'read only');
     }
-    const address = new URL(request.url ?? '/', `http://${own}`);
+    const address = new URL(request.url ?? '/', `http://${ownHost}`);
     if (address.pathname === '/console.css') return send(200, 'text/css', styleSheet());
     if (address.pathname === '/console.js') return send(200, 'text/javascript', script);
     const runbook = runbookFiles.find((file) => address.pathname === `/runbooks/${file}`);
     if (runbook) return send(200, 'text/plain', readFileSync(join(runbooks, runbook), 'utf8'));
     const live = address.pathname === '/events';
     try {
-      const path = live ? new URL(address.searchParams.get('of') ?? '/', `http://${own}`) : address;
-      const wanted = wantedAt(path);
-      if (live) return await this.#follow(wanted, response);
-      const view = await this.#view(wanted);
+      const path = live
+        ? new URL(address.searchParams.get('of') ?? '/', `http://${ownHost}`)
+        : address;
+      const page = parsePageRequest(path);
+      if (live) return await this.#follow(page, response);
+      const view = await this.#view(page);
       send(
         view.page === 'trouble' ? 502 : 200,
         'text/html',
@@ -178,33 +179,32 @@ class Web {
     }
   }
 
-  /** Resolves when every reader was told, or after half a second. */
+  /** Resolves when every reader has been notified, or after half a second. */
   async end(): Promise<void> {
     const last = `event: end\ndata: ${JSON.stringify('The drill is over: this page stays as it was at its end.')}\n\n`;
-    const told = [...this.#readers].map(
+    const flushed = [...this.#readers].map(
       ({ response }) => new Promise<void>((done) => response.end(last, done)),
     );
     this.#readers.clear();
-    await Promise.race([Promise.all(told), this.#deps.clock.sleep(everyMs)]);
+    await Promise.race([Promise.all(flushed), this.#deps.clock.sleep(pollMs)]);
     this.#closed.abort();
   }
 }
 
-/** Starts the page. */
 export const startWeb = async (deps: Pick<Deps, ConsoleDeps>): Promise<WebPage> => {
-  const web = new Web(deps);
-  let own = '';
+  const consoleServer = new ConsoleServer(deps);
+  let ownHost = '';
   const server = createServer((request, response) => {
-    web.serve(request, response, own).catch(() => {
+    consoleServer.serve(request, response, ownHost).catch(() => {
       response.destroy();
     });
   });
   const url = await listen(server);
-  own = url.slice('http://'.length);
+  ownHost = url.slice('http://'.length);
   return {
     url: `${url}/`,
     close: async () => {
-      await web.end();
+      await consoleServer.end();
       await closeServer(server);
     },
   };

@@ -42,7 +42,7 @@ export const runBuiltFailovers = async (
         onCall: (call) => enforcer.authorize(call),
         clock: systemClock,
         ask: null,
-        tell: () => undefined,
+        report: () => undefined,
       },
       () => undefined,
     );

@@ -13,9 +13,9 @@ import { executionName, nodeId, validatorId } from '../../../core/safety/ids.ts'
 import { buildArtifacts } from '../../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud } from '../../../local/cloud.ts';
 import { account } from '../../../local/deployment.ts';
-import { cometbftChain } from '../../../cli/drill/chain-cometbft.ts';
-import { tickerChain } from '../../../cli/drill/chain-ticker.ts';
-import { drillTiming, silent } from '../../../cli/drill/enrol.ts';
+import { createCometbftChain } from '../../../cli/drill/chain-cometbft.ts';
+import { createTickerChain } from '../../../cli/drill/chain-ticker.ts';
+import { drillTiming, createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { until } from '../../../local/until.ts';
 import { setUpNode } from '../../../cli/drill/world.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
@@ -102,8 +102,8 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
   cleanups.push(() => rmSync(dir, { recursive: true, force: true }));
   const chain = await (kind === 'ticker'
-    ? tickerChain(clock)
-    : cometbftChain({ dir, clock, guarded: true, progress: () => undefined }));
+    ? createTickerChain(clock)
+    : createCometbftChain({ dir, clock, guarded: true, progress: () => undefined }));
   cleanups.push(() => chain.close());
   const { cloud, court, machine } = await startCloudWithNodes(dir, nodes);
   for (const node of nodes) {
@@ -122,7 +122,7 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
     cloudContext(
       cloud,
       people[role],
-      silent(() => undefined),
+      createSilentOutput(() => undefined),
     );
   const requester = as('requester');
   const approver = as('approver');
@@ -220,7 +220,7 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
   };
   const requireSound = async () => {
     const head = await chain.head();
-    await chain.waitUntilTold(head);
+    await chain.waitForEvidence(head);
     expect(
       await chain.findings({ from: 1, switchedAt: head, oldNode: 'amber', newNode: null }),
     ).toMatchObject({ doubleSigned: 0 });

@@ -9,7 +9,7 @@ import { apply } from '../../../cli/apply/apply.ts';
 import { gate } from '../../../cli/gate.ts';
 import { undo } from '../../../cli/undo.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
-import { silent } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import {
   chainSignedBy,
   enrolKey,
@@ -50,7 +50,7 @@ useCli();
 const newKey = makeKeyFromSeed(Buffer.alloc(32, 9));
 const renamed = 'cosmos-main' as ValidatorId;
 const table = () => ({ client, table: 'baton' });
-const context = () => createTestContext(silent(() => undefined));
+const context = () => createTestContext(createSilentOutput(() => undefined));
 const enrolling = { yes: true, attest: statement };
 const watermarkAt = (height: number) => ({ kind: 'consensus', height, round: 0, step: 3 }) as const;
 const stateFile = (height: number) =>

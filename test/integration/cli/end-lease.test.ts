@@ -5,7 +5,7 @@ import { fenceByCommand } from '../../../cli/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
-import { silent } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-harness.ts';
 import {
   alive,
@@ -35,7 +35,7 @@ const destroyed = ['--attest', 'The provider destroyed the machine and its disk 
 
 /** A context whose clock advances while a command sleeps. */
 const timedContext = () => {
-  const context = createTestContext(silent(() => undefined));
+  const context = createTestContext(createSilentOutput(() => undefined));
   let nowMs = 0;
   const sleep = context.clock.sleep.bind(context.clock);
   Object.assign(context.clock, {

@@ -26,7 +26,7 @@ import { LocalKms } from '../../../local/aws/kms.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/small.ts';
 import { endpointsOf, people } from '../../../local/cloud.ts';
-import { drillTiming, silent } from '../../../cli/drill/enrol.ts';
+import { drillTiming, createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
@@ -95,7 +95,7 @@ const startFixture = async (label: string) => {
   const operatorOn = (name: string): Context => {
     const table = { client, table: name };
     return {
-      ...createTestContext(silent(() => undefined)),
+      ...createTestContext(createSilentOutput(() => undefined)),
       keys,
       table,
       records: createRecords(table),

@@ -5,7 +5,7 @@ import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { removeFromConfig } from '../../../cli/node/remove.ts';
 import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/node/entries.ts';
 import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
-import { silent } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import {
   alive,
   baton,
@@ -24,7 +24,7 @@ import { amber, birch, fencing, yaml } from '../../support/core.ts';
 
 useCli();
 
-const context = () => createTestContext(silent(() => undefined));
+const context = () => createTestContext(createSilentOutput(() => undefined));
 const stored = async () => (await records().readConfig(hub))?.config;
 const refusal = async (...args: string[]) => [
   await baton(...args),

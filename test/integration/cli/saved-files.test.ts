@@ -8,7 +8,7 @@ import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
-import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
+import { countMinute, buildSampleConfig } from '../../../cli/cost/minute.ts';
 import { dir, file, batonText, text, useCli } from '../../support/cli-harness.ts';
 import { yaml } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
@@ -81,7 +81,7 @@ test('the example names roles that the template creates by default', () => {
   ]);
 });
 test('each of a thousand validators costs the same as a single one, and their list costs more', async () => {
-  const fleet = Array.from({ length: 1_000 }, (_, index) => plainConfig(`hub-${index}`));
+  const fleet = Array.from({ length: 1_000 }, (_, index) => buildSampleConfig(`hub-${index}`));
   const [all, one] = [await countMinute(fleet), await countMinute(fleet.slice(0, 1))];
   expect([...all.validators.values()]).toEqual(fleet.flatMap(() => [...one.validators.values()]));
   expect(all.stackReads).toBeGreaterThan(one.stackReads);

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { base58 } from '../../../chains/base58.ts';
 import { seal as sealCommand } from '../../../cli/seal/seal.ts';
-import { silent } from '../../../cli/drill/enrol.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import {
   baton,
   client,
@@ -176,7 +176,7 @@ describe('for an enrolled validator', () => {
 
 test('a replacement is staged if apply enrols the earlier key meanwhile', async () => {
   await seal(hubKey.file);
-  const context = createTestContext(silent(() => undefined));
+  const context = createTestContext(createSilentOutput(() => undefined));
   const encrypt = context.keys.seal.bind(context.keys);
   context.keys.seal = async (input) => {
     expect(await apply(), text).toBe(0);

@@ -8,7 +8,7 @@ import { bundle } from '../../../cli/bundle/bundle.ts';
 import { failover } from '../../../cli/failover/failover.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { scenarios } from '../../../cli/drill/scenarios.ts';
-import { makeWorld } from '../../../cli/drill/world.ts';
+import { startWorld } from '../../../cli/drill/world.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 
 /** The real functions, guards and SSM documents, on the local cloud. */
@@ -22,7 +22,12 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
     ...scenarios.switchover,
     timing: { ...scenarios.crash.timing, verifyDeadlineMs: 15_000 },
   };
-  const { chain, birch, contextOf, dir } = await makeWorld({
+  const {
+    chain,
+    birch,
+    getContext: contextOf,
+    dir,
+  } = await startWorld({
     clock,
     chain: 'ticker',
     scenario,

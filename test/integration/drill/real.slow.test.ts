@@ -20,7 +20,7 @@ import { people } from '../../../local/cloud.ts';
 import { validator } from '../../../cli/drill/enrol.ts';
 import { scenarios } from '../../../cli/drill/scenarios.ts';
 import { until } from '../../../local/until.ts';
-import { makeWorld, type World } from '../../../cli/drill/world.ts';
+import { startWorld, type World } from '../../../cli/drill/world.ts';
 import { localCredentials } from '../../../local/dynamo.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
@@ -47,7 +47,7 @@ const waitUntilHealthy = async (): Promise<void> => {
   const { chain, amber, birch } = world;
   const head = await chain.head();
   await until(systemClock, 60_000, 'the first signature', () => chain.firstSignedAbove(head));
-  const { records } = world.contextOf('requester');
+  const { records } = world.getContext('requester');
   await until(
     systemClock,
     60_000,
@@ -61,7 +61,7 @@ const waitUntilHealthy = async (): Promise<void> => {
 
 /** Approves every pending request, as a second operator would. */
 const approveAll = async (signal: AbortSignal): Promise<void> => {
-  const approver = world.contextOf('approver');
+  const approver = world.getContext('approver');
   while (!signal.aborted) {
     await submitDecision(approver, validator, { answer: 'approve', purpose: 'approval' }).catch(
       () => undefined,
@@ -73,7 +73,7 @@ const approveAll = async (signal: AbortSignal): Promise<void> => {
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'baton-real-'));
   const scenario = { ...scenarios.switchover, power: false, timing: slowTiming };
-  world = await makeWorld({
+  world = await startWorld({
     clock: systemClock,
     chain: 'ticker',
     scenario,

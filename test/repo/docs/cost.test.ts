@@ -4,17 +4,17 @@ import { describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { costOf } from '../../../cli/cost/answer.ts';
-import { countMinute, guardMinute, plainConfig } from '../../../cli/cost/minute.ts';
+import { estimateCost } from '../../../cli/cost/answer.ts';
+import { countMinute, countGuardUnits, buildSampleConfig } from '../../../cli/cost/minute.ts';
 import { readPrices } from '../../../cli/cost/prices.ts';
-import { costTable, resolvedStack } from '../../../cli/cost/table.ts';
-import { warmLine } from '../../../cli/cost/warm.ts';
+import { formatCostTables, resolveDefaultStack } from '../../../cli/cost/table.ts';
+import { priceWarmUp } from '../../../cli/cost/warm.ts';
 
 /** Checks that docs/costs.md matches the current code, template and prices. */
 
 test('counts the calls in an idle minute of four validators with two nodes each', async () => {
   const { validators, ...rest } = await countMinute(
-    ['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(plainConfig),
+    ['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(buildSampleConfig),
   );
   expect(rest).toEqual({
     // The wake-up signal is read 240 times, at half a unit each.
@@ -36,7 +36,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
 });
 
 describe('the guards of one validator', () => {
-  const two = plainConfig('hub-1');
+  const two = buildSampleConfig('hub-1');
   const of = (more: object): ValidatorConfig => ({ ...two, ...more });
   const third = {
     ...two.nodes[1],
@@ -62,19 +62,24 @@ describe('the guards of one validator', () => {
     ],
     ['another timing', of({ timing }), { reads: 93, writes: 32 }],
   ])('%s', (_, config, units) => {
-    expect(guardMinute(config)).toEqual(units);
+    expect(countGuardUnits(config)).toEqual(units);
   });
 });
 
 test('signatures under custody gate are counted from the block time', () => {
-  expect(registry['cometbft']?.signaturesPerHour?.(plainConfig('hub-1').chain, undefined)).toBe(
-    1_200,
+  expect(
+    registry['cometbft']?.signaturesPerHour?.(buildSampleConfig('hub-1').chain, undefined),
+  ).toBe(1_200);
+  expect(registry['cometbft']?.signaturesPerHour?.(buildSampleConfig('hub-1').chain, 2_000)).toBe(
+    3_600,
   );
-  expect(registry['cometbft']?.signaturesPerHour?.(plainConfig('hub-1').chain, 2_000)).toBe(3_600);
 });
 
 test('the cost of a file is that of its stack and each of its validators', async () => {
-  const { json, lines } = await costOf([plainConfig('hub-1'), plainConfig('hub-2')], undefined);
+  const { json, lines } = await estimateCost(
+    [buildSampleConfig('hub-1'), buildSampleConfig('hub-2')],
+    undefined,
+  );
   expect(
     json.validators.map(({ validator, custody, nodes }) => [validator, custody, nodes]),
   ).toEqual([
@@ -90,7 +95,7 @@ test('the cost of a file is that of its stack and each of its validators', async
 });
 
 test('keeping seven functions warm takes 61,320 calls, each with a request, a trace, a read and 0.1 s', () => {
-  const { what, usd } = warmLine(resolvedStack(), readPrices());
+  const { what, usd } = priceWarmUp(resolveDefaultStack(), readPrices());
   expect(what).toBe('7 functions of a failover, kept warm each five minutes');
   // 61,320 × $6.325 ÷ 1,000,000, and 1,971 GB-seconds.
   expect(usd).toBeCloseTo(0.38785 + 0.02628, 4);
@@ -101,7 +106,7 @@ test('docs/costs.md contains the table from `npm run cost -- --write`', async ()
     /<!-- cost -->\n([\s\S]*?)\n<!-- \/cost -->/.exec(
       readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'costs.md'), 'utf8'),
     ) ?? [];
-  expect(table).toBe(await costTable());
+  expect(table).toBe(await formatCostTables());
 });
 
 test('each price names its source', () => {

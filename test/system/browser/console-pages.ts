@@ -7,7 +7,7 @@ import { buildFleetView } from '../../../functions/console/fleet-view.ts';
 import { renderDocument, styleSheet, type PageView } from '../../../functions/console/page.ts';
 import { buildValidatorView } from '../../../functions/console/validator-view.ts';
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
-import { headers, wantedAt } from '../../../cli/local/web/server.ts';
+import { headers, parsePageRequest } from '../../../cli/local/web/server.ts';
 import { makeFailoverEvents, nowMs } from '../../support/console.ts';
 import { collectPageErrors } from './chromium.ts';
 
@@ -34,7 +34,7 @@ export const makeFailoverPage = (running: boolean): PageView => ({
 
 /** The page at this address for this fleet. */
 export const buildPage = (snapshots: readonly ValidatorSnapshot[], address: URL): PageView => {
-  const wanted = wantedAt(address);
+  const wanted = parsePageRequest(address);
   if (wanted.page === 'fleet') {
     return { page: 'fleet', view: buildFleetView(snapshots, fleetFacts), asked: wanted.asked };
   }

@@ -35,7 +35,7 @@ const startDrill = () => {
       clock: systemClock,
       ask: null,
       slack: { page: page.resolve, until: () => over.promise },
-      tell: (line) => {
+      report: (line) => {
         progressLines.push(line);
       },
     },

@@ -6,8 +6,8 @@ import { buildProgram } from '../../../cli/baton.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
 import type { people } from '../../../local/cloud.ts';
 import type { Scenario } from '../../../cli/drill/scenarios.ts';
-import { makeWorld, type World } from '../../../cli/drill/world.ts';
-import { consoleDeps } from '../../../cli/local/web/deps.ts';
+import { startWorld, type World } from '../../../cli/drill/world.ts';
+import { toConsoleDeps } from '../../../cli/local/web/deps.ts';
 import { startWeb } from '../../../cli/local/web/server.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
@@ -36,7 +36,7 @@ export class OnCall {
     scenario: Scenario,
     atEnd: (end: () => Promise<void>) => void,
   ): Promise<OnCall> {
-    const world = await makeWorld({
+    const world = await startWorld({
       clock,
       chain: 'ticker',
       scenario,
@@ -49,7 +49,9 @@ export class OnCall {
     });
     await eventually(async () => expect(await world.chain.firstSignedAbove(0)).not.toBeNull());
     await world.cloud.startSchedules();
-    const web = await startWeb(consoleDeps(world.contextOf('requester'), world.cloud.deployment));
+    const web = await startWeb(
+      toConsoleDeps(world.getContext('requester'), world.cloud.deployment),
+    );
     const phone = await browser.newContext({
       viewport: { width: 390, height: 844 },
       timezoneId: 'Asia/Tokyo',
@@ -69,7 +71,7 @@ export class OnCall {
     const streams = { out: note, err: note, setExitCode: () => undefined, terminal: false };
     const ask = async (): Promise<string | null> => answers.shift() ?? null;
     const program = buildProgram(
-      (output) => ({ ...this.world.contextOf(role), output, ask }),
+      (output) => ({ ...this.world.getContext(role), output, ask }),
       (options) => createOutput(options, streams),
     );
     await program.parseAsync(['node', ...line.split(' ')]);

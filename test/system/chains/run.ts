@@ -74,7 +74,7 @@ const drill = (of: {
     built: null,
     ask: null,
   } as const;
-  return runDrill({ ...how, ...of, tell: (line) => say(`  ${line}`) }, () => undefined);
+  return runDrill({ ...how, ...of, report: (line) => say(`  ${line}`) }, () => undefined);
 };
 
 const cometbft = async (): Promise<Row> => {

@@ -20,8 +20,8 @@ import { cliJson } from '../../../cli/json/index.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import { people } from '../../../local/cloud.ts';
-import { type TickerView, tickerView } from '../../../cli/drill/chain-ticker.ts';
-import { silent } from '../../../cli/drill/enrol.ts';
+import { type TickerView, createTickerView } from '../../../cli/drill/chain-ticker.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { until } from '../../../local/until.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
@@ -75,7 +75,7 @@ const reader = () =>
   cloudContext(
     aws.cloud,
     people.approver,
-    silent(() => undefined),
+    createSilentOutput(() => undefined),
   );
 const parameters = () =>
   aws.cloudFormation.live().find(({ stack }) => stack === 'baton')?.parameters;
@@ -188,7 +188,7 @@ beforeAll(async () => {
   await must(String(page[0]));
   aws = await startEmptyAccount(dir, cwd, agentOf);
   Object.assign(env, aws.env);
-  chain = await tickerView(clock);
+  chain = await createTickerView(clock);
   await build({
     entryPoints: [join(root, 'local/ticker/tickd.ts')],
     outfile: join(dir, 'tick/tickd.mjs'),

@@ -179,7 +179,7 @@ export const runScenario = async (
       ...toWitness(view),
       settle: async (switchedAt) => {
         if (seen.back) await clock.sleep(backMs);
-        await view.waitUntilTold(Math.max(switchedAt, seen.back ? await view.head() : 0));
+        await view.waitForEvidence(Math.max(switchedAt, seen.back ? await view.head() : 0));
         ended = await endOf(world, seen);
       },
     },

@@ -9,15 +9,15 @@ import type { Artifacts } from '../../../local/deployment.ts';
 import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import type { ChainView } from '../../../cli/drill/chain.ts';
-import { cometbftView, lastSignedIn } from '../../../cli/drill/chain-cometbft.ts';
-import { tickerView } from '../../../cli/drill/chain-ticker.ts';
+import { createCometbftView, readLastSignedHeight } from '../../../cli/drill/chain-cometbft.ts';
+import { createTickerView } from '../../../cli/drill/chain-ticker.ts';
 import {
   drillTiming,
   enrol,
   ids,
-  silent,
+  createSilentOutput,
   validator,
-  type Enrolled,
+  type ScenarioConfig,
 } from '../../../cli/drill/enrol.ts';
 import { active, standby, Testnet } from '../../../local/testnet/testnet.ts';
 import {
@@ -59,7 +59,7 @@ export interface RigWorld {
 }
 
 /** What the machines are built from. */
-export interface RigSetup extends Enrolled {
+export interface RigSetup extends ScenarioConfig {
   /** Ticker: a daemon that has the key and signs by itself. CometBFT: the guard is the signer. */
   readonly chain: 'cometbft' | 'ticker';
   readonly disk: 'memory' | 'image';
@@ -114,8 +114,8 @@ const cometChain = async (
   });
   await net.prepare({ guarded: options.guarded });
   return {
-    view: cometbftView(net, options.clock, (name) =>
-      lastSignedIn(join(rootOf(name as 'amber' | 'birch'), stateFile)),
+    view: createCometbftView(net, options.clock, (name) =>
+      readLastSignedHeight(join(rootOf(name as 'amber' | 'birch'), stateFile)),
     ),
     fit: async (node) => {
       const home = net.homes[numberOf(node.name)];
@@ -145,7 +145,7 @@ WantedBy=multi-user.target
 };
 
 const tickerRig = async (options: RigWorldOptions): Promise<RigChain> => {
-  const { view, seed, url } = await tickerView(options.clock);
+  const { view, seed, url } = await createTickerView(options.clock);
   const daemon = join(options.dir, 'tickd.mjs');
   await build({
     entryPoints: [join(root, 'local', 'ticker', 'tickd.ts')],
@@ -327,8 +327,8 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
     writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
   };
   const contextOf = (person: keyof typeof people): Context =>
-    cloudContext(cloud, people[person], silent(note));
-  if (guarded) await enrol({ contextOf, chain: view, dir }, scenario, false);
+    cloudContext(cloud, people[person], createSilentOutput(note));
+  if (guarded) await enrol({ getContext: contextOf, chain: view, dir }, scenario, false);
   return {
     clock,
     dir,
