@@ -31,7 +31,7 @@ export const registerCost = (program: Program, runOffline: RunOffline): void => 
     )
     .action(
       runOffline(async (_output, file, { blockSeconds }) => {
-        const { estimateFileCost: costOfFile } = await import('./answer.ts');
+        const { estimateFileCost: costOfFile } = await import('./estimate.ts');
         return costOfFile(file, parseBlockMs(blockSeconds));
       }),
     );

@@ -1,7 +1,7 @@
 import { getChainRules, type ChainTable } from '../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Resolved } from '../../local/template/index.ts';
-import type { Minute, ValidatorMinute } from './minute.ts';
+import type { Minute, ValidatorMinute } from './idle-minute.ts';
 import type { Prices, Line } from './prices.ts';
 import { priceWarmUp } from './warm.ts';
 

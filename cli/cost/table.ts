@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { registry } from '../../chains/registry.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { loadTemplate, resolveTemplate, type Resolved } from '../../local/template/index.ts';
-import { countMinute, buildSampleConfig } from './minute.ts';
+import { countMinute, buildSampleConfig } from './idle-minute.ts';
 import {
   formatUsd,
   priceValidatorMetrics,

@@ -57,7 +57,7 @@ export const registerDrill = (
     .option('--yes', 'do not ask for confirmation')
     .action(
       runOffline(async (output, flags) => {
-        const { drill } = await import('./at-terminal.ts');
+        const { drill } = await import('./drill.ts');
         return drill(flags, { json: program.opts().json, output, context: () => connect(output) });
       }),
     );

@@ -35,7 +35,7 @@ export const registerLocal = (program: Program, runOffline: RunOffline): void =>
       runOffline(async (output, verb, node, flags) => {
         if (verb !== 'up')
           return sendLocalRequest({ verb, node, how: flags.how, validator: flags.validator });
-        const { runLocalCloud: stayUp } = await import('./stay-up.ts');
+        const { runLocalCloud: stayUp } = await import('./up.ts');
         return stayUp(flags, output);
       }),
     );

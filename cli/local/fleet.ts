@@ -21,7 +21,7 @@ import type { NodeSandbox } from '../../local/node/sandbox.ts';
 import { toConsoleDeps } from './web/deps.ts';
 import { startWeb } from './web/server.ts';
 import { PracticeNode } from './node.ts';
-import type { ValidatorSpec } from './wanted-fleet.ts';
+import type { ValidatorSpec } from './fleet-spec.ts';
 
 /**
  * Starts the cloud, the chains and the nodes, and enrols the fleet with the same commands that an

@@ -8,7 +8,7 @@ import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
-import { countMinute, buildSampleConfig } from '../../../cli/cost/minute.ts';
+import { countMinute, buildSampleConfig } from '../../../cli/cost/idle-minute.ts';
 import { dir, file, batonText, text, useCli } from '../../support/cli-harness.ts';
 import { yaml } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';

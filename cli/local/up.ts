@@ -11,7 +11,7 @@ import { validatorsFilePath } from '../drill/enrol.ts';
 import { serveLocal, type LocalRequest } from './control.ts';
 import { startFleet, type RunningFleet } from './fleet.ts';
 import type { PracticeNode } from './node.ts';
-import { loadFleetSpec } from './wanted-fleet.ts';
+import { loadFleetSpec } from './fleet-spec.ts';
 
 /**
  * `baton local`: keeps the fleet running, and serves requests from other terminals until it is

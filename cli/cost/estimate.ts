@@ -3,7 +3,7 @@ import type { CommandResult } from '../shared/output.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
-import { countMinute } from './minute.ts';
+import { countMinute } from './idle-minute.ts';
 import {
   formatUsd,
   priceValidatorMetrics,
