@@ -2,21 +2,21 @@ import { once } from 'node:events';
 import type { ChildProcess } from 'node:child_process';
 
 /**
- * The next message of a child process.
- * @param who it is, for people.
- * @throws Error when it ends before.
+ * Waits for the next message from a child process.
+ * @param childName names the child in the error message.
+ * @throws Error if the child exits first.
  */
-export const answered = async <T>(child: ChildProcess, who: string): Promise<T> => {
-  const over = new AbortController();
-  const { signal } = over;
+export const nextMessage = async <T>(child: ChildProcess, childName: string): Promise<T> => {
+  const controller = new AbortController();
+  const { signal } = controller;
   try {
     const ended = once(child, 'exit', { signal }).then(() => {
-      throw new Error(`${who} ended before it answered`);
+      throw new Error(`${childName} ended before it answered`);
     });
     const [message] = (await Promise.race([once(child, 'message', { signal }), ended])) as [T];
     return message;
   } finally {
-    // What was not waited for any longer must not pile up on a child that answers often.
-    over.abort();
+    // Remove the unused listener, or they would pile up on a child that sends many messages.
+    controller.abort();
   }
 };

@@ -12,19 +12,19 @@ import { launch } from '../test/system/browser/chromium.ts';
 import { makeFleet, nowMs } from '../test/support/console.ts';
 
 /**
- * How fast the page of a thousand validators is: made, sent, drawn, and answered by, each beside a
- * page of one sentence in the same run. `npm run bench:console` prints the figures, and at last one
- * line of JSON.
+ * Measures how fast the page of a thousand validators is built, sent and painted, and how fast it
+ * responds to input. The paint is compared with a one-sentence page in the same run. `npm run
+ * bench:console` prints the figures and then one line of JSON.
  */
 
 const validators = 1_000;
 const runs = 5;
-const typed = 'hub-77';
+const searchText = 'hub-77';
 
-const seen = makeFleet(validators);
+const snapshots = makeFleet(validators);
 const view = {
   page: 'fleet',
-  view: buildFleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }),
+  view: buildFleetView(snapshots, { watchAlive: true, atMs: nowMs, dryRun: false }),
 } as const;
 const mode = {
   kind: 'widget',
@@ -43,8 +43,8 @@ const median = (values: readonly number[]): number =>
 const round = (value: number): number => Math.round(value * 10) / 10;
 
 /**
- * Notes the largest paint, and the slowest answer to a key or a click, as Event Timing tells it:
- * steps of 8 ms, and nothing below 16.
+ * Records the largest paint and the response times to keys and clicks. Event Timing reports those
+ * in steps of 8 ms, and none below 16 ms.
  */
 const observe = `
   window.figures = { paintMs: 0, answersMs: [] };
@@ -59,8 +59,8 @@ interface Figures {
   readonly answersMs: readonly number[];
 }
 
-const figuresOf = async (page: Page): Promise<Figures> => {
-  // Entries come after the frame that they are of.
+const readFigures = async (page: Page): Promise<Figures> => {
+  // Entries arrive after the frame that they describe.
   await page.evaluate(
     'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
   );
@@ -71,54 +71,59 @@ const figuresOf = async (page: Page): Promise<Figures> => {
 const visit = async (
   browser: Browser,
   url: string,
-  act: (page: Page) => Promise<void>,
+  action: (page: Page) => Promise<void>,
 ): Promise<Figures> => {
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
   try {
     const page = await context.newPage();
     await page.addInitScript(observe);
     await page.goto(url);
-    // The largest paint is told until somebody does something.
-    const { paintMs } = await figuresOf(page);
-    await act(page);
-    return { ...(await figuresOf(page)), paintMs };
+    // The browser reports the largest paint only until the first interaction.
+    const { paintMs } = await readFigures(page);
+    await action(page);
+    return { ...(await readFigures(page)), paintMs };
   } finally {
     await context.close();
   }
 };
 
-const nothing = async (): Promise<void> => undefined;
-const type = async (page: Page): Promise<void> => {
-  await page.getByLabel('Find').pressSequentially(typed, { delay: 60 });
+const doNothing = async (): Promise<void> => undefined;
+const typeSearch = async (page: Page): Promise<void> => {
+  await page.getByLabel('Find').pressSequentially(searchText, { delay: 60 });
   await page.getByText('Showing 11 of 1000.').waitFor();
 };
 const click = async (page: Page): Promise<void> => {
   await page.locator('table.fleet tbody tr').nth(3).locator('td').nth(3).click();
 };
 
-/** Milliseconds of each call, after one that is not counted. */
-const timed = (act: () => unknown): number => {
-  act();
+/** The median duration of a call, after one warm-up call. */
+const measureMedianMs = (action: () => unknown): number => {
+  action();
   return median(
     Array.from({ length: runs }, () => {
       const startedMs = systemClock.monotonicMs();
-      act();
+      action();
       return systemClock.monotonicMs() - startedMs;
     }),
   );
 };
 
 const measure = async (browser: Browser, url: string) => {
-  const [paints, plain, keys, clicks]: [number[], number[], number[], number[]] = [[], [], [], []];
+  const [paints, trivialPaints, keys, clicks]: [number[], number[], number[], number[]] = [
+    [],
+    [],
+    [],
+    [],
+  ];
   for (let run = 0; run < runs; run += 1) {
-    plain.push((await visit(browser, `${url}/trivial`, nothing)).paintMs);
-    const typing = await visit(browser, url, type);
+    trivialPaints.push((await visit(browser, `${url}/trivial`, doNothing)).paintMs);
+    const typing = await visit(browser, url, typeSearch);
     paints.push(typing.paintMs);
     keys.push(Math.max(0, ...typing.answersMs));
     clicks.push(Math.max(0, ...(await visit(browser, url, click)).answersMs));
   }
   const paintMs = median(paints);
-  const trivialPaintMs = median(plain);
+  const trivialPaintMs = median(trivialPaints);
   return {
     paintMs: round(paintMs),
     trivialPaintMs: round(trivialPaintMs),
@@ -147,9 +152,11 @@ try {
     pageBytes: Buffer.byteLength(renderDocument(view, null)),
     widgetBytes: Buffer.byteLength(renderWidget(view, mode)),
     viewMs: round(
-      timed(() => buildFleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false })),
+      measureMedianMs(() =>
+        buildFleetView(snapshots, { watchAlive: true, atMs: nowMs, dryRun: false }),
+      ),
     ),
-    widgetMs: round(timed(() => renderWidget(view, mode))),
+    widgetMs: round(measureMedianMs(() => renderWidget(view, mode))),
     ...inBrowser,
   };
   for (const [name, value] of Object.entries(figures)) {

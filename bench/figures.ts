@@ -1,4 +1,4 @@
-/** What benches say of several runs. */
+/** Statistics over several runs. */
 
 export interface Range {
   readonly min: number;
@@ -6,8 +6,8 @@ export interface Range {
   readonly max: number;
 }
 
-/** The median is the middle one, or the mean of the two in the middle. Null of nothing. */
-export const rangeOf = (values: readonly number[]): Range | null => {
+/** The minimum, median and maximum, or null if there are no values. */
+export const getRange = (values: readonly number[]): Range | null => {
   const sorted = values.toSorted((a, b) => a - b);
   const min = sorted[0];
   const max = sorted.at(-1);
@@ -18,6 +18,6 @@ export const rangeOf = (values: readonly number[]): Range | null => {
   return { min, median: (lower + upper) / 2, max };
 };
 
-/** Of values in order: the one with this share of them below it. 0 of nothing. */
+/** The value below which this share of the sorted values falls, or 0 if there are none. */
 export const percentile = (sorted: readonly number[], share: number): number =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;

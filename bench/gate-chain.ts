@@ -9,29 +9,32 @@ import { cometbftBinary } from '../local/testnet/binary.ts';
 import { Testnet } from '../local/testnet/testnet.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { percentile } from './figures.ts';
-import { backAbove } from './gate/back.ts';
-import { faults, phasesOf, type Phase } from './gate/faults.ts';
+import { waitForSigners } from './gate/back.ts';
+import { faults, listPhases, type Phase } from './gate/faults.ts';
 import { names, nodeUnit, startWorld, type World } from './gate/world.ts';
 
 /**
- * Active-active on a real CometBFT chain: one validator on three nodes with three guards, each
- * signature decided by the arbiter, while each signer, node and way to the arbiter is killed in
- * turn, and two at once. `npm run bench:gate-chain` prints a table, and at last one line of JSON.
- * It fails when a duty was signed twice, or when more blocks were missed under a single fault than
- * a validator missed that had none. `--quick` is shorter, and fails for the first alone; `--kms`
- * has the key in the KMS of this machine, which takes `--kms-ms` for a signature; `--control` runs
- * the nodes without a gate, each with the key on its disk, and must find evidence.
+ * Active-active on a real CometBFT chain: one validator on three nodes with three guards, and an
+ * arbiter that decides each signature. Each signer, node and connection to the arbiter is broken in
+ * turn, and then two at once.
+ *
+ * `npm run bench:gate-chain` prints a table and then one line of JSON. It fails if a duty was
+ * signed twice, or if a single fault caused more missed blocks than a validator without faults had.
+ *
+ * `--quick` is shorter, and fails only on a double signature. `--kms` keeps the key in the local
+ * KMS, which takes `--kms-ms` per signature. `--control` runs the nodes unguarded with the key on
+ * each disk, and must find slashing evidence.
  */
 
 const clock = systemClock;
 const startedMs = clock.monotonicMs();
-const tell = (line: string): void => {
+const log = (line: string): void => {
   process.stderr.write(
     `${(elapsedMs(startedMs, clock.monotonicMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
   );
 };
 
-/** Blocks until a vote that was there in time has landed in one. */
+/** How many blocks it takes for a timely vote to land. */
 const settleBlocks = 3;
 
 const round = (value: number): number => Math.round(value * 10) / 10;
@@ -41,30 +44,30 @@ interface Row {
   readonly blocks: number;
   readonly missed: number;
   /**
-   * The most that one of the other validators missed of the same blocks: with a key on their disk
-   * and no fault, so by the machine's load.
+   * The most blocks that another validator missed in the same range. Those have no fault, so their
+   * misses come from the host's load.
    */
   readonly othersMissed: number;
   readonly spared: boolean;
   readonly refused: number;
 }
 
-/** What was asked for a height that was missed, in order: for whoever wants to know why. */
-const storyOf = ({ recorder }: World, height: number): string[] => {
-  const asked = recorder.answers
-    .filter((one) => one.height === height)
+/** The signing requests for a missed height, in order, for debugging. */
+const describeMiss = ({ recorder }: World, height: number): string[] => {
+  const requests = recorder.answers
+    .filter((request) => request.height === height)
     .toSorted((a, b) => a.atMs - b.atMs);
-  const first = asked[0]?.atMs ?? clock.monotonicMs();
+  const first = requests[0]?.atMs ?? clock.monotonicMs();
   return [
     `missed ${height}:`,
-    ...asked.map(({ name, duty, atMs, tookMs, signature, reason }) => {
-      const became = signature === null ? reason : `signed ${signature.slice(0, 8)}`;
-      return `${Math.round(elapsedMs(first, atMs))} ms ${name}: ${duty}: ${became} (${Math.round(tookMs)} ms)`;
+    ...requests.map(({ name, duty, atMs, tookMs, signature, reason }) => {
+      const result = signature === null ? reason : `signed ${signature.slice(0, 8)}`;
+      return `${Math.round(elapsedMs(first, atMs))} ms ${name}: ${duty}: ${result} (${Math.round(tookMs)} ms)`;
     }),
   ];
 };
 
-const missedIn = async (
+const findMissed = async (
   { net }: World,
   from: number,
   to: number,
@@ -74,7 +77,8 @@ const missedIn = async (
   for (let height = from; height <= to; height += 1) {
     const signers = await net.signersAt(height);
     if (!signers.includes(net.address)) missed.push(height);
-    for (const one of signers) if (one !== net.address) others.set(one, (others.get(one) ?? 0) + 1);
+    for (const signer of signers)
+      if (signer !== net.address) others.set(signer, (others.get(signer) ?? 0) + 1);
   }
   return { missed, othersMissed: to - from + 1 - Math.min(...others.values()) };
 };
@@ -97,7 +101,7 @@ const runPhase = async (world: World, phase: Phase): Promise<Row> => {
         return {
           blocks: to - from,
           refused: refusals.length,
-          ...(await missedIn(world, from + 1, to)),
+          ...(await findMissed(world, from + 1, to)),
         };
       },
     },
@@ -106,7 +110,7 @@ const runPhase = async (world: World, phase: Phase): Promise<Row> => {
     untilTakeover: async ({ from }) => {
       await net.waitHeight(from + phase.blocks);
       await apply('end');
-      await backAbove(
+      await waitForSigners(
         clock,
         world,
         phase.hits.map(([, name]) => name),
@@ -124,15 +128,15 @@ const runPhase = async (world: World, phase: Phase): Promise<Row> => {
     spared: phase.spared,
     refused,
   };
-  tell(
+  log(
     `${row.fault}: ${row.blocks} blocks, ${row.missed} missed (${row.othersMissed} by another validator), ${row.refused} requests refused`,
   );
-  for (const height of missed) for (const line of storyOf(world, height)) tell(`    ${line}`);
+  for (const height of missed) for (const line of describeMiss(world, height)) log(`    ${line}`);
   return row;
 };
 
-/** Requests that were refused, by why. */
-const whyRefused = (reasons: readonly string[]): Record<string, number> => {
+/** Counts refused requests by reason. */
+const countRefusals = (reasons: readonly string[]): Record<string, number> => {
   const kinds = {
     behind: 'the arbiter refuses',
     silent: 'the arbiter does not answer',
@@ -145,11 +149,11 @@ const whyRefused = (reasons: readonly string[]): Record<string, number> => {
   );
   return {
     ...counted,
-    other: reasons.length - Object.values(counted).reduce((sum, one) => sum + one, 0),
+    other: reasons.length - Object.values(counted).reduce((sum, value) => sum + value, 0),
   };
 };
 
-const table = (rows: readonly Row[]): string =>
+const formatTable = (rows: readonly Row[]): string =>
   [
     '| fault | blocks | missed | missed by another validator | refused requests |',
     '|---|---|---|---|---|',
@@ -160,27 +164,27 @@ const table = (rows: readonly Row[]): string =>
   ].join('\n');
 
 const activeActive = async (quick: boolean, signMs: number | null): Promise<boolean> => {
-  const world = await startWorld(clock, tell, signMs);
+  const world = await startWorld(clock, log, signMs);
   try {
     const { net, recorder } = world;
-    await backAbove(clock, world, names, await net.head());
-    tell('Three nodes sign for one validator; each signature is decided by the arbiter.');
+    await waitForSigners(clock, world, names, await net.head());
+    log('Three nodes sign for one validator; each signature is decided by the arbiter.');
     const from = await net.head();
     const answersBefore = recorder.answers.length;
     const writesBefore = world.writes();
     const readsBefore = world.reads();
     const signedBefore = world.signatures();
     const rows: Row[] = [];
-    for (const phase of phasesOf(quick)) rows.push(await runPhase(world, phase));
+    for (const phase of listPhases(quick)) rows.push(await runPhase(world, phase));
     const to = (await net.head()) - 1;
     const answers = recorder.answers.slice(answersBefore);
-    const took = answers
+    const durations = answers
       .flatMap(({ signature, tookMs }) => (signature === null ? [] : [tookMs]))
       .toSorted((a, b) => a - b);
     const evidence = await net.evidence(1, to);
     const conflicts = recorder.conflicts();
     const missed = (spared: boolean): number =>
-      rows.filter((one) => one.spared === spared).reduce((sum, one) => sum + one.missed, 0);
+      rows.filter((row) => row.spared === spared).reduce((sum, row) => sum + row.missed, 0);
     const figures = {
       bench: 'gate-chain',
       quick,
@@ -190,15 +194,15 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
       conflicts,
       missedUnderSingleFaults: missed(true),
       missedUnderMore: missed(false),
-      missedByOthers: rows.reduce((sum, one) => sum + one.othersMissed, 0),
-      signatures: took.length,
-      refused: whyRefused(
+      missedByOthers: rows.reduce((sum, row) => sum + row.othersMissed, 0),
+      signatures: durations.length,
+      refused: countRefusals(
         answers.flatMap(({ signature, reason }) => (signature === null ? [reason] : [])),
       ),
       signingMs: {
-        p50: round(percentile(took, 0.5)),
-        p99: round(percentile(took, 0.99)),
-        max: round(took.at(-1) ?? 0),
+        p50: round(percentile(durations, 0.5)),
+        p99: round(percentile(durations, 0.99)),
+        max: round(durations.at(-1) ?? 0),
       },
       writesPerBlock: round((world.writes() - writesBefore) / Math.max(1, to - from)),
       readsPerBlock: round((world.reads() - readsBefore) / Math.max(1, to - from)),
@@ -213,13 +217,13 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
       seconds: Math.round(elapsedMs(startedMs, clock.monotonicMs()) / 1_000),
       rows: rows.map(({ spared: _, ...row }) => row),
     };
-    process.stdout.write(`${table(rows)}\n${JSON.stringify(figures)}\n`);
-    // What a validator without any fault misses too is the machine's doing. A few blocks on a busy
-    // machine show the one thing that may never be.
+    process.stdout.write(`${formatTable(rows)}\n${JSON.stringify(figures)}\n`);
+    // Misses that a validator without faults also has are caused by the host. A quick run has too
+    // few blocks to compare, so it checks only for double signatures.
     return (
       evidence === 0 &&
       conflicts === 0 &&
-      (quick || rows.every((one) => !one.spared || one.missed <= one.othersMissed))
+      (quick || rows.every((row) => !row.spared || row.missed <= row.othersMissed))
     );
   } finally {
     await world.close();
@@ -228,12 +232,12 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
 
 const controlMs = 120_000;
 
-/** The same nodes with the key on each disk, and nothing that decides between them. */
+/** The control: the same nodes with the key on each disk, and no arbiter. */
 const control = async (): Promise<boolean> => {
   const dir = mkdtempSync(join(tmpdir(), 'gate-'));
   const net = new Testnet({
     dir: join(dir, 'c'),
-    binary: await cometbftBinary(tell),
+    binary: await cometbftBinary(log),
     clock,
     standbys: 1,
   });
@@ -258,7 +262,7 @@ const control = async (): Promise<boolean> => {
       witness: { head: () => net.head(), count: async () => net.evidence(1, await net.head()) },
       inject: async () => {
         for (const sandbox of sandboxes) await sandbox.systemctl('start', nodeUnit);
-        tell('Without a gate: two nodes sign with the same key.');
+        log('Without a gate: two nodes sign with the same key.');
       },
       control: { timeoutMs: controlMs, fired: (count) => count > 0 },
     });
@@ -274,9 +278,7 @@ const control = async (): Promise<boolean> => {
   }
 };
 
-/**
- * AWS states no latency for Sign: this one is assumed, several times a round trip within a Region.
- */
+/** AWS publishes no latency for Sign. This assumes several round trips within a Region. */
 const assumedSignMs = '50';
 const flag = { type: 'boolean', default: false } as const;
 const { values } = parseArgs({

@@ -1,13 +1,13 @@
 /**
- * Plots as SVG text: one row for each thing, its range as a line, its median as a bar, on a
- * logarithmic axis. Legible on light and on dark ground.
+ * Renders SVG plots with a logarithmic axis. Each row shows its median as a bar and its range as a
+ * line. They are legible on light and dark backgrounds.
  */
 
 export interface Bar {
   readonly label: string;
-  /** Drawn in the colour of emphasis. */
+  /** Drawn in the accent colour. */
   readonly ours: boolean;
-  /** Null where there is no figure; `note` says why. */
+  /** Null if there is no value, in which case `note` explains why. */
   readonly range: { readonly min: number; readonly median: number; readonly max: number } | null;
   readonly note: string;
 }
@@ -33,11 +33,11 @@ const escape = (text: string): string =>
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;')
     .replaceAll('"', '&quot;');
-const shown = (value: number): string =>
+const formatValue = (value: number): string =>
   value >= 10 ? value.toFixed(0) : value.toFixed(value >= 1 ? 1 : 2);
 
-/** Whole powers of ten around all values. */
-const decadesOf = (bars: readonly Bar[]): { from: number; to: number } => {
+/** The powers of ten that enclose all values. */
+const getDecades = (bars: readonly Bar[]): { from: number; to: number } => {
   const values = bars
     .flatMap(({ range }) => (range === null ? [] : [range.min, range.max]))
     .filter((value) => value > 0);
@@ -58,20 +58,20 @@ const style = `
     text { fill: #f0f6fc } .quiet { fill: #9198a1 } .grid { stroke: #3d444d } .range { stroke: #f0f6fc } .other { fill: #656c76 } .ours { fill: #2ea98a }
   }`;
 
-/** The text of an SVG file. */
-export const plotOf = ({ title, unit, caption, bars }: Plot): string => {
-  const { from, to } = decadesOf(bars);
-  const xOf = (value: number): number =>
+/** Returns the contents of an SVG file. */
+export const renderPlot = ({ title, unit, caption, bars }: Plot): string => {
+  const { from, to } = getDecades(bars);
+  const toX = (value: number): number =>
     left +
     ((Math.log10(Math.max(value, 10 ** from)) - from) / (to - from)) * (width - left - right);
   const height = top + bars.length * rowPx + bottom;
   const foot = height - bottom;
-  const at = (value: number): string => value.toFixed(1);
+  const px = (value: number): string => value.toFixed(1);
   const grid = Array.from({ length: to - from + 1 }, (_, step) => {
     const value = 10 ** (from + step);
-    const x = at(xOf(value));
+    const x = px(toX(value));
     const line = `<line class="grid" x1="${x}" x2="${x}" y1="${top - 8}" y2="${foot}"/>`;
-    return `${line}<text class="quiet" x="${x}" y="${foot + 18}" text-anchor="middle">${shown(value)} ${escape(unit)}</text>`;
+    return `${line}<text class="quiet" x="${x}" y="${foot + 18}" text-anchor="middle">${formatValue(value)} ${escape(unit)}</text>`;
   });
   const rows = bars.map(({ label, ours, range, note }, index) => {
     const y = top + index * rowPx + rowPx / 2;
@@ -79,16 +79,16 @@ export const plotOf = ({ title, unit, caption, bars }: Plot): string => {
     if (range === null) {
       return `${name}<text class="quiet" x="${left + 6}" y="${y + 4}">${escape(note)}</text>`;
     }
-    const end = xOf(range.median);
-    const bar = `<rect class="${ours ? 'ours' : 'other'}" x="${left}" y="${y - barPx / 2}" width="${at(Math.max(1, end - left))}" height="${barPx}" rx="2"/>`;
-    const whole = `<line class="range" x1="${at(xOf(range.min))}" x2="${at(xOf(range.max))}" y1="${y}" y2="${y}"/>`;
+    const end = toX(range.median);
+    const bar = `<rect class="${ours ? 'ours' : 'other'}" x="${left}" y="${y - barPx / 2}" width="${px(Math.max(1, end - left))}" height="${barPx}" rx="2"/>`;
+    const rangeLine = `<line class="range" x1="${px(toX(range.min))}" x2="${px(toX(range.max))}" y1="${y}" y2="${y}"/>`;
     const ends = [range.min, range.max].map(
       (value) =>
-        `<line class="range" x1="${at(xOf(value))}" x2="${at(xOf(value))}" y1="${y - 4}" y2="${y + 4}"/>`,
+        `<line class="range" x1="${px(toX(value))}" x2="${px(toX(value))}" y1="${y - 4}" y2="${y + 4}"/>`,
     );
-    const told = note === '' ? '' : ` <tspan class="quiet">${escape(note)}</tspan>`;
-    const figure = `<text x="${at(Math.max(end, xOf(range.max)) + 8)}" y="${y + 4}">${shown(range.median)}${told}</text>`;
-    return `${name}${bar}${whole}${ends.join('')}${figure}`;
+    const noteText = note === '' ? '' : ` <tspan class="quiet">${escape(note)}</tspan>`;
+    const figure = `<text x="${px(Math.max(end, toX(range.max)) + 8)}" y="${y + 4}">${formatValue(range.median)}${noteText}</text>`;
+    return `${name}${bar}${rangeLine}${ends.join('')}${figure}`;
   });
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-label="${escape(title)}">
 <style>${style}

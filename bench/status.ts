@@ -9,24 +9,22 @@ import { systemClock as clock } from '../adapters/os/clock.ts';
 import { root } from '../adapters/os/installation.ts';
 import { makeLargeFleet } from '../test/support/large-fleet.ts';
 
-/**
- * The built `baton status`, from its start to its exit, against a table that takes 20 ms a call.
- */
+/** Times the built `baton status` from start to exit, against a table that takes 20 ms per call. */
 
 const callMs = durationMs(20);
 const runs = 5;
 
-interface Asked {
+interface DynamoRequest {
   readonly Key?: { readonly pk: { readonly S: string } };
   readonly RequestItems?: {
-    readonly baton: { readonly Keys: readonly NonNullable<Asked['Key']>[] };
+    readonly baton: { readonly Keys: readonly NonNullable<DynamoRequest['Key']>[] };
   };
 }
 
 let items = makeLargeFleet(0, 0);
 const counts = { calls: 0, keys: 0 };
 
-const answerTo = ({ Key, RequestItems }: Asked): object => {
+const respondTo = ({ Key, RequestItems }: DynamoRequest): object => {
   const keys = Key ? [Key] : (RequestItems?.baton.Keys ?? []);
   counts.calls += 1;
   counts.keys += keys.length;
@@ -38,8 +36,8 @@ const answerTo = ({ Key, RequestItems }: Asked): object => {
 };
 
 const server = createServer((request, response) => {
-  void Promise.all([json(request), clock.sleep(callMs)]).then(([asked]) =>
-    response.end(JSON.stringify(answerTo(asked as Asked))),
+  void Promise.all([json(request), clock.sleep(callMs)]).then(([body]) =>
+    response.end(JSON.stringify(respondTo(body as DynamoRequest))),
   );
 });
 const env = {
@@ -72,9 +70,9 @@ const medianMs = async (count: number): Promise<number> => {
   return Math.round(times.sort((a, b) => a - b)[(runs - 1) / 2] ?? 0);
 };
 
-const one = await medianMs(1);
-const many = await medianMs(500);
+const singleMs = await medianMs(1);
+const fleetMs = await medianMs(500);
 process.stdout.write(
-  `1 validator: ${one} ms. 500 validators: ${many} ms, ${(many / one).toFixed(1)} times as long; ${counts.keys} keys in ${counts.calls} calls.\n`,
+  `1 validator: ${singleMs} ms. 500 validators: ${fleetMs} ms, ${(fleetMs / singleMs).toFixed(1)} times as long; ${counts.keys} keys in ${counts.calls} calls.\n`,
 );
 await closeServer(server);

@@ -5,20 +5,22 @@ import { exitCodes } from '../../cli/shared/exit-codes.ts';
 import { elapsedMs } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { writePart } from '../page.ts';
-import { figuresOf, partOf, rowsOf, tableOf, type Sample } from './report.ts';
-import { drilled, activeActive, restart } from './ways.ts';
+import { writeSection } from '../page.ts';
+import { buildSummary, formatSection, buildRows, formatTable, type Sample } from './report.ts';
+import { measureDrill, activeActive, restart } from './ways.ts';
 
 /**
- * What a validator misses on a real CometBFT chain when it moves or its node is killed, beside a
- * restart of a node with a key file, in turns. `npm run bench:chain` prints a table, and at last
- * one line of JSON. It fails with 3 when a duty was signed twice, and with 1 when a run did not end
- * as it must. `-n` is how often, and `--only` names ways; `--quick` is once, and without custody `gate`.
+ * Measures the blocks that a validator misses on a real CometBFT chain when it is moved or its node
+ * is killed, compared with restarting a node that has a key file.
+ *
+ * `npm run bench:chain` prints a table and then one line of JSON. It exits with 3 if a duty was
+ * signed twice, and with 1 if a run did not end as expected. `-n` sets the number of runs and
+ * `--only` selects ways. `--quick` runs once and skips active-active.
  */
 
 const clock = systemClock;
 const startedMs = clock.monotonicMs();
-const tell = (line: string): void => {
+const log = (line: string): void => {
   process.stderr.write(
     `${(elapsedMs(startedMs, clock.monotonicMs()) / 1_000).toFixed(1).padStart(6)}  ${line}\n`,
   );
@@ -39,37 +41,40 @@ if (!Number.isSafeInteger(runs) || runs < 1) {
 }
 
 const samples: Sample[] = [];
-const note = (sample: Sample): void => {
+const recordSample = (sample: Sample): void => {
   samples.push(sample);
-  tell(JSON.stringify(sample));
+  log(JSON.stringify(sample));
 };
-const ways: Readonly<Record<Sample['way'], (turn: number) => Promise<Sample>>> = {
-  restart: () => restart(clock, tell),
-  switchover: () => drilled(clock, tell, 'switchover'),
-  defaults: () => drilled(clock, tell, 'defaults'),
-  crash: () => drilled(clock, tell, 'crash'),
-  gate: (turn) => activeActive(clock, tell, turn),
+const runners: Readonly<Record<Sample['way'], (turn: number) => Promise<Sample>>> = {
+  restart: () => restart(clock, log),
+  switchover: () => measureDrill(clock, log, 'switchover'),
+  defaults: () => measureDrill(clock, log, 'defaults'),
+  crash: () => measureDrill(clock, log, 'crash'),
+  gate: (turn) => activeActive(clock, log, turn),
 };
-const names = Object.keys(ways);
+const names = Object.keys(runners);
 const only = values.only?.split(',') ?? names.filter((name) => !quick || name !== 'gate');
 if (only.some((name) => !names.includes(name))) {
   throw new Error(`--only ${values.only}: give some of ${names.join(',')}`);
 }
-// In turns: what else the machine does meets all of them.
+// Interleave the runs, so that background load affects all ways equally.
 for (let turn = 0; turn < runs; turn += 1) {
-  for (const [name, run] of Object.entries(ways)) if (only.includes(name)) note(await run(turn));
+  for (const [name, run] of Object.entries(runners))
+    if (only.includes(name)) recordSample(await run(turn));
 }
 
-const rows = rowsOf(samples);
+const rows = buildRows(samples);
 const doubleSigned = samples.some(({ signedTwice }) => signedTwice > 0);
 const command = [
   'npm run bench:chain',
   ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
 ].join(' ');
-// What else the machine did, too: times and blocks grow with it.
+// Includes the load average, because times and missed blocks grow with it.
 const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, load average ${(loadavg()[1] ?? 0).toFixed(1)}`;
-const version = execFileSync(await cometbftBinary(tell), ['version'], { encoding: 'utf8' }).trim();
+const version = execFileSync(await cometbftBinary(log), ['version'], { encoding: 'utf8' }).trim();
 const caption = `${command}, Node ${process.versions.node}, CometBFT ${version}, ${machine}`;
-if (values.write === true && !doubleSigned) writePart('chain', partOf(rows, caption));
-process.stdout.write(`${tableOf(rows)}\n${JSON.stringify({ quick, ...figuresOf(samples) })}\n`);
+if (values.write === true && !doubleSigned) writeSection('chain', formatSection(rows, caption));
+process.stdout.write(
+  `${formatTable(rows)}\n${JSON.stringify({ quick, ...buildSummary(samples) })}\n`,
+);
 process.exitCode = doubleSigned ? exitCodes.signedTwice : exitCodes.done;

@@ -11,37 +11,39 @@ import { until } from '../../local/until.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';
-import { backAbove } from '../gate/back.ts';
+import { waitForSigners } from '../gate/back.ts';
 import { faults } from '../gate/faults.ts';
 import { names, nodeUnit, startWorld } from '../gate/world.ts';
 import type { Sample } from './report.ts';
 
 /**
- * Each way once, on a fresh chain. What is counted is read from the chain, over as many heights in
- * each.
+ * Runs each way once on a fresh chain. All counts are read from the chain, over the same number of
+ * heights.
  */
 
-type Tell = (line: string) => void;
+type Log = (line: string) => void;
 
-/** The file counts in strings. */
+/** The file stores numbers as strings. */
 const stateFile = z.object({ height: z.coerce.number() });
 const limitMs = 60_000;
 
-interface Stopped {
+interface Interruption {
   readonly net: Testnet;
   readonly clock: Clock;
-  /** Nobody has signed above this height when `stop` has done its work. */
+  /** The highest height that was signed by the time `stop` has finished. */
   readonly lastSigned: () => number;
   readonly stop: () => Promise<unknown>;
 }
 
-/** Missed blocks and time from the fault until the chain shows a signature that came after it. */
-const measured = async ({
+/**
+ * Measures the missed blocks and the time from the fault until the chain shows a newer signature.
+ */
+const measureInterruption = async ({
   net,
   clock,
   lastSigned,
   stop,
-}: Stopped): Promise<Omit<Sample, 'way'>> => {
+}: Interruption): Promise<Omit<Sample, 'way'>> => {
   const view = createCometbftView(net, clock, lastSigned);
   const { gapMs, counts } = await runFault({
     clock,
@@ -60,12 +62,12 @@ const measured = async ({
   };
 };
 
-/** A node with the key on its disk is killed and started at once. */
-export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
+/** Kills a node that has the key on its disk, and restarts it immediately. */
+export const restart = async (clock: Clock, log: Log): Promise<Sample> => {
   const dir = mkdtempSync(join(tmpdir(), 'chain-'));
   const net = new Testnet({
     dir: join(dir, 'c'),
-    binary: await cometbftBinary(tell),
+    binary: await cometbftBinary(log),
     clock,
     standbys: 0,
   });
@@ -90,14 +92,14 @@ export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
     let killedAt = 0;
     const stop = async (): Promise<void> => {
       await sandbox.killUnit(nodeUnit);
-      // Until nothing of it is left.
+      // Wait until all of its processes are gone.
       await sandbox.systemctl('stop', nodeUnit);
       killedAt = lastSigned();
       await sandbox.systemctl('start', nodeUnit);
     };
     return {
       way: 'restart',
-      ...(await measured({ net, clock, lastSigned: () => killedAt, stop })),
+      ...(await measureInterruption({ net, clock, lastSigned: () => killedAt, stop })),
     };
   } finally {
     await sandbox.close();
@@ -107,13 +109,13 @@ export const restart = async (clock: Clock, tell: Tell): Promise<Sample> => {
 };
 
 /**
- * A drill.
- * @throws Error when it does not end as it must without having signed twice: there is nothing to
+ * Runs a drill.
+ * @throws Error if it fails for a reason other than a double signature, because there is nothing to
  * measure then.
  */
-export const drilled = async (
+export const measureDrill = async (
   clock: Clock,
-  tell: Tell,
+  log: Log,
   way: 'switchover' | 'defaults' | 'crash',
 ): Promise<Sample> => {
   const result = await runDrill(
@@ -126,7 +128,7 @@ export const drilled = async (
       built: null,
       clock,
       ask: null,
-      report: tell,
+      report: log,
     },
     () => undefined,
   );
@@ -144,15 +146,15 @@ export const drilled = async (
 };
 
 /**
- * One of three nodes and its guard are killed, and do not come up.
- * @param turn whose turn it is.
+ * Kills one of three nodes and its guard, and keeps them down.
+ * @param turn selects the node.
  */
-export const activeActive = async (clock: Clock, tell: Tell, turn: number): Promise<Sample> => {
-  const world = await startWorld(clock, tell);
+export const activeActive = async (clock: Clock, log: Log, turn: number): Promise<Sample> => {
+  const world = await startWorld(clock, log);
   try {
     const { net, recorder, nodes } = world;
     const name = names[turn % names.length] ?? 'amber';
-    await backAbove(clock, world, names, await net.head());
+    await waitForSigners(clock, world, names, await net.head());
     let killedAt = 0;
     const stop = async (): Promise<void> => {
       await Promise.all(
@@ -165,7 +167,7 @@ export const activeActive = async (clock: Clock, tell: Tell, turn: number): Prom
           .map(({ height }) => height),
       );
     };
-    const sample = await measured({ net, clock, lastSigned: () => killedAt, stop });
+    const sample = await measureInterruption({ net, clock, lastSigned: () => killedAt, stop });
     return {
       way: 'gate',
       ...sample,

@@ -7,48 +7,48 @@ import { tickMs } from './judge.ts';
 import type { LineRecord } from './record.ts';
 
 /**
- * The record as a chain: a height each tick, whose commit holds the validator's signature when a
- * line of that height is in the record. RPC as CometBFT's.
+ * Serves the line record as a chain with CometBFT's RPC. Each tick is one height, and its commit
+ * contains the validator's signature if the record has a line for that height.
  */
 
-/** A line may take so long from its tick into the record. */
+/** The longest that a line may take from its tick to the record. */
 const finalAfterMs = 60;
 
-const resultOf = (
+const buildRpcResult = (
   path: string,
-  of: { readonly head: number; readonly address: string; readonly record: LineRecord },
+  state: { readonly head: number; readonly address: string; readonly record: LineRecord },
 ): unknown => {
   const url = new URL(path, 'http://chain');
-  const height = Number(url.searchParams.get('height') ?? of.head);
+  const height = Number(url.searchParams.get('height') ?? state.head);
   const signatures = [
-    { block_id_flag: of.record.has(height) ? 2 : 1, validator_address: of.address },
+    { block_id_flag: state.record.has(height) ? 2 : 1, validator_address: state.address },
   ];
   switch (url.pathname) {
     case '/status':
       return {
-        sync_info: { latest_block_height: String(of.head), catching_up: false },
+        sync_info: { latest_block_height: String(state.head), catching_up: false },
         node_info: { network: chainId },
       };
     case '/commit':
       return { signed_header: { header: { height: String(height) }, commit: { signatures } } };
     case '/validators':
-      return { validators: [{ address: of.address }], total: '1' };
+      return { validators: [{ address: state.address }], total: '1' };
     default:
       return undefined;
   }
 };
 
-/** @returns the places from which it is seen. */
-export const startChain = async (of: {
+/** @returns the URLs of its vantages. */
+export const startChain = async (options: {
   readonly clock: Clock;
   readonly record: LineRecord;
   readonly publicKey: string;
 }): Promise<string[]> => {
-  const address = toAddress(of.publicKey);
+  const address = toAddress(options.publicKey);
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
-    of.record.read();
-    const head = Math.floor((of.clock.epochMs() - finalAfterMs) / tickMs);
-    const result = resultOf(request.url ?? '/', { head, address, record: of.record });
+    options.record.read();
+    const head = Math.floor((options.clock.epochMs() - finalAfterMs) / tickMs);
+    const result = buildRpcResult(request.url ?? '/', { head, address, record: options.record });
     response
       .writeHead(result === undefined ? 404 : 200, { 'content-type': 'application/json' })
       .end(JSON.stringify({ result }));

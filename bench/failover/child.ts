@@ -5,7 +5,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { reportAndExit } from '../../test/system/rig/isolate.ts';
 import type { ProfileName } from './profile.ts';
 import type { Outcome } from './result.ts';
-import { play, scenarios } from './scenarios.ts';
+import { runScenario, scenarios } from './scenarios.ts';
 import type { Running } from './tool.ts';
 import { tools } from './tools.ts';
 import { makeBench, type Bench } from './world.ts';
@@ -28,7 +28,7 @@ const { values } = parseArgs({
   },
 });
 
-const stories = async (bench: Bench, running: Running | null): Promise<void> => {
+const writeLogs = async (bench: Bench, running: Running | null): Promise<void> => {
   for (const node of bench.nodes) {
     writeFileSync(join(bench.dir, `${node.name}.journal`), await node.journal());
   }
@@ -51,7 +51,7 @@ const main = async (): Promise<Outcome> => {
   let running: Running | null = null;
   try {
     running = await tool.start(bench);
-    const result = await play(scenario, bench, running, {
+    const result = await runScenario(scenario, bench, running, {
       pauseMs: Number(values.pause),
       limitMs: Number(values.limit),
     });
@@ -61,7 +61,7 @@ const main = async (): Promise<Outcome> => {
       steps: steps.map(({ name, atMs }) => ({ name, atMs: atMs - result.faultMs })),
     };
   } finally {
-    await stories(bench, running).catch(() => undefined);
+    await writeLogs(bench, running).catch(() => undefined);
     for (const node of bench.nodes) await node.close().catch(() => undefined);
   }
 };

@@ -7,8 +7,8 @@ import { voteTypes } from '../../chains/cometbft/privval/read.ts';
 import { delimited } from '../../chains/cometbft/privval/write.ts';
 
 /**
- * The node's side of CometBFT's privval socket: listens, and asks whatever signer dials in to sign
- * one prevote for each height.
+ * The node's side of CometBFT's privval socket. It listens, and asks the signer that connects to
+ * sign one prevote per height.
  */
 
 export const chainId = 'bench';
@@ -16,7 +16,7 @@ const signVoteRequest = 3;
 const signedVoteResponse = 4;
 const errorField = 2;
 
-const requestOf = (height: number, hash: Buffer): Buffer => {
+const encodeRequest = (height: number, hash: Buffer): Buffer => {
   const writer = new BinaryWriter();
   writer.tag(signVoteRequest, WireType.LengthDelimited).fork();
   writer.tag(1, WireType.LengthDelimited).fork();
@@ -31,16 +31,16 @@ const requestOf = (height: number, hash: Buffer): Buffer => {
   return delimited(writer.join().finish());
 };
 
-/** True for a signed vote, false for a refusal. @throws Error on any other answer. */
+/** True for a signed vote, false for a refusal. @throws Error on any other response. */
 const isSigned = (frame: Uint8Array): boolean => {
   const outer = new BinaryReader(frame);
   const [field] = outer.tag();
   if (field !== signedVoteResponse) throw new Error(`answer ${field} to a vote`);
   const inner = new BinaryReader(outer.bytes());
   while (inner.pos < inner.len) {
-    const [one, wire] = inner.tag();
-    if (one === errorField) return false;
-    inner.skip(wire, one);
+    const [innerField, wire] = inner.tag();
+    if (innerField === errorField) return false;
+    inner.skip(wire, innerField);
   }
   return true;
 };
@@ -48,21 +48,21 @@ const isSigned = (frame: Uint8Array): boolean => {
 export class GuardSocket {
   readonly #hash: Buffer;
   #socket: Socket | null = null;
-  #answered: ((signed: boolean) => void) | null = null;
+  #resolvePending: ((signed: boolean) => void) | null = null;
 
   /**
-   * @param node whose name makes its votes conflict with those of any other node for the same
-   * height.
+   * @param node its name is hashed into each vote, so that two nodes' votes for one height
+   * conflict.
    */
   constructor(path: string, node: string) {
     this.#hash = createHash('sha256').update(node).digest();
     rmSync(path, { force: true });
     createServer((socket) => {
-      this.#take(socket);
+      this.#accept(socket);
     }).listen(path);
   }
 
-  #take(socket: Socket): void {
+  #accept(socket: Socket): void {
     const reader = new FrameReader();
     this.#socket?.destroy();
     this.#socket = socket;
@@ -78,18 +78,18 @@ export class GuardSocket {
   }
 
   #settle(signed: boolean): void {
-    const answered = this.#answered;
-    this.#answered = null;
-    answered?.(signed);
+    const resolvePending = this.#resolvePending;
+    this.#resolvePending = null;
+    resolvePending?.(signed);
   }
 
-  /** One question at a time. */
+  /** Only one request may be pending at a time. */
   sign(height: number): Promise<boolean> {
     const socket = this.#socket;
     if (socket === null) return Promise.resolve(false);
     return new Promise((resolve) => {
-      this.#answered = resolve;
-      socket.write(requestOf(height, this.#hash));
+      this.#resolvePending = resolve;
+      socket.write(encodeRequest(height, this.#hash));
     });
   }
 }

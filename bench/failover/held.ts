@@ -1,26 +1,26 @@
 import type { Bench } from './world.ts';
 
-/**
- * A fault is seen only after the first gap: the first moments after it may still hold lines that
- * were on their way.
- */
+/** Ignore the first moments after a fault, which may still contain lines that were in flight. */
 const settleMs = 1_500;
-const mostGapMs = 300;
+const maxGapMs = 300;
 
 /**
- * True once somebody has signed since the fault, and for so long without a gap.
- * @param of.by who it must be; null for anybody.
+ * True once a node has signed without a gap for `heldMs` since the fault.
+ * @param options.by the node that must be signing, or null for any node.
  */
-export const isHeld = (
+export const isSigningSteadily = (
   { record, clock }: Bench,
-  of: { readonly faultMs: number; readonly heldMs: number; readonly by: string | null },
+  options: { readonly faultMs: number; readonly heldMs: number; readonly by: string | null },
 ): boolean => {
   record.read();
   const nowMs = clock.epochMs();
-  if (nowMs < of.faultMs + settleMs + of.heldMs) return false;
+  if (nowMs < options.faultMs + settleMs + options.heldMs) return false;
   const since = record.lines
-    .filter(({ atMs, node }) => atMs > nowMs - of.heldMs && (of.by === null || node === of.by))
+    .filter(
+      ({ atMs, node }) =>
+        atMs > nowMs - options.heldMs && (options.by === null || node === options.by),
+    )
     .map(({ atMs }) => atMs);
-  const times = [nowMs - of.heldMs, ...since.toSorted((a, b) => a - b), nowMs];
-  return times.every((atMs, at) => at === 0 || atMs - (times[at - 1] ?? 0) <= mostGapMs);
+  const times = [nowMs - options.heldMs, ...since.toSorted((a, b) => a - b), nowMs];
+  return times.every((atMs, index) => index === 0 || atMs - (times[index - 1] ?? 0) <= maxGapMs);
 };

@@ -5,29 +5,36 @@ import { plant } from '../../test/safety/planted/bug.ts';
 import { newCopy, removeCopies } from '../../test/safety/planted/copy.ts';
 import { codeRemoved } from '../../test/system/rig/control.ts';
 import { cleanUpOnSignal, runIsolated } from '../../test/system/rig/isolate.ts';
-import { missingFor } from '../../test/system/rig/rootfs.ts';
-import { writePart, writePlot } from '../page.ts';
-import { profileNames, profileSentence } from './profile.ts';
+import { findMissingRequirement } from '../../test/system/rig/rootfs.ts';
+import { writeSection, writePlot } from '../page.ts';
+import { profileNames, describeProfile } from './profile.ts';
 import {
-  breakdownOf,
+  getBreakdown,
   defaultsPage,
-  lineOf,
-  partsOf,
-  summaryOf,
-  svgOf,
-  tableOf,
+  formatOutcome,
+  buildSections,
+  buildSummary,
+  renderSvg,
+  formatTable,
   type Cell,
-  type Made,
+  type RunInfo,
 } from './report.ts';
 import type { Outcome } from './result.ts';
 import { scenarioNames, scenarios, type Scenario } from './scenarios.ts';
-import { buildBaton, buildSigner, builtFolder, install, systemOf, versionsOf } from './systems.ts';
+import {
+  buildBaton,
+  buildSigner,
+  builtFolder,
+  install,
+  buildRootfs,
+  readPackageVersions,
+} from './systems.ts';
 import type { Tool } from './tool.ts';
 import { atDefaults, tools } from './tools.ts';
 
 /**
- * `npm run bench:failover`: every tool through every scenario, several times, on machines of its
- * own each time.
+ * `npm run bench:failover` runs every tool through every scenario several times, on new machines
+ * each time.
  */
 
 const root = join(import.meta.dirname, '..', '..');
@@ -60,11 +67,11 @@ const { values } = parseArgs({
 
 const quickTools = ['baton', 'baton-lapse', 'pacemaker', 'etcd'];
 const quickScenarios = ['crash', 'freeze'];
-/** Of variants that are there for their downtime, and of the control. */
+/** The scenarios for variants that are compared only on downtime, and for the control. */
 const fewScenarios = ['crash', 'cut-both'];
 const controlScenarios = ['freeze'];
 const slow: ReadonlySet<string> = new Set(
-  scenarios.filter((one) => one.slow).map(({ name }) => name),
+  scenarios.filter((scenario) => scenario.slow).map(({ name }) => name),
 );
 const timings = {
   full: { pauseMs: 60_000, limitMs: 130_000 },
@@ -72,38 +79,38 @@ const timings = {
   quick: { pauseMs: 12_000, limitMs: 60_000 },
 } as const;
 
-const say = (line: string): void => {
+const print = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
-const chosenOf = (
+const parseSelection = (
   given: string | undefined,
   known: readonly string[],
   option: string,
 ): readonly string[] | null => {
-  const wanted = given?.split(',').map((name) => name.trim()) ?? null;
-  const unknown = wanted?.filter((name) => !known.includes(name)) ?? [];
+  const selected = given?.split(',').map((name) => name.trim()) ?? null;
+  const unknown = selected?.filter((name) => !known.includes(name)) ?? [];
   if (unknown.length > 0) {
     throw new Error(
       `${option} names nothing known: ${unknown.join(', ')}. Known: ${known.join(' ')}`,
     );
   }
-  return wanted;
+  return selected;
 };
 
-const numberOf = (
+const parseNumber = (
   text: string,
   option: string,
-  [least, most]: readonly [number, number],
+  [min, max]: readonly [number, number],
 ): number => {
   const value = Number(text);
-  if (!Number.isInteger(value) || value < least || value > most) {
-    throw new Error(`${option} is ${text}: expected a number from ${least} to ${most}`);
+  if (!Number.isInteger(value) || value < min || value > max) {
+    throw new Error(`${option} is ${text}: expected a number from ${min} to ${max}`);
   }
   return value;
 };
 
-interface Asked {
+interface Options {
   readonly runs: number;
   readonly fenceMs: number;
   readonly jobs: number;
@@ -112,17 +119,17 @@ interface Asked {
   readonly window: { readonly pauseMs: number; readonly limitMs: number };
 }
 
-const belongs = (tool: Tool, scenario: Scenario, asked: boolean): boolean => {
+const isIncluded = (tool: Tool, scenario: Scenario, isExplicit: boolean): boolean => {
   if (values.defaults) return atDefaults[scenario.name]?.includes(tool.name) === true;
   if (tool.control) return controlScenarios.includes(scenario.name);
-  return asked || tool.all || fewScenarios.includes(scenario.name);
+  return isExplicit || tool.all || fewScenarios.includes(scenario.name);
 };
 
-const askedOf = (): Asked => {
+const parseOptions = (): Options => {
   const names = tools.map(({ name }) => name);
-  const only = chosenOf(values.only, names, '--only') ?? (values.quick ? quickTools : null);
-  const wanted =
-    chosenOf(values.scenarios, scenarioNames, '--scenarios') ??
+  const only = parseSelection(values.only, names, '--only') ?? (values.quick ? quickTools : null);
+  const selected =
+    parseSelection(values.scenarios, scenarioNames, '--scenarios') ??
     (values.quick ? quickScenarios : null);
   const profile = profileNames.find((name) => name === values.profile);
   if (profile === undefined) {
@@ -130,42 +137,42 @@ const askedOf = (): Asked => {
   }
   const chosen = tools.filter(({ name }) => only === null || only.includes(name));
   const pairs = scenarios
-    .filter(({ name }) => wanted === null || wanted.includes(name))
+    .filter(({ name }) => selected === null || selected.includes(name))
     .flatMap((scenario) =>
       chosen
-        .filter((tool) => belongs(tool, scenario, only !== null && !values.quick))
+        .filter((tool) => isIncluded(tool, scenario, only !== null && !values.quick))
         .map((tool) => [tool, scenario] as const),
     );
-  const whole = values.defaults ? timings.defaults : timings.full;
+  const defaultWindow = values.defaults ? timings.defaults : timings.full;
   return {
-    runs: numberOf(values.n ?? (values.quick ? '1' : '5'), '-n', [1, 100]),
-    fenceMs: numberOf(values.fence, '--fence', [0, 60_000]),
-    jobs: numberOf(values.jobs ?? '3', '--jobs', [1, 6]),
+    runs: parseNumber(values.n ?? (values.quick ? '1' : '5'), '-n', [1, 100]),
+    fenceMs: parseNumber(values.fence, '--fence', [0, 60_000]),
+    jobs: parseNumber(values.jobs ?? '3', '--jobs', [1, 6]),
     profile,
     pairs,
-    window: values.quick ? timings.quick : whole,
+    window: values.quick ? timings.quick : defaultWindow,
   };
 };
 
-type Filled = Omit<Cell, 'outcomes' | 'failed'> & { outcomes: Outcome[]; failed: string[] };
+type MutableCell = Omit<Cell, 'outcomes' | 'failed'> & { outcomes: Outcome[]; failed: string[] };
 
-/** The copy of the tree whose gate does not close. */
-const withoutGate = (): string => {
+/** Builds a copy of the source tree whose gate does not close. */
+const buildControlTree = (): string => {
   const copy = newCopy();
   plant(codeRemoved.gate ?? [], copy);
   buildBaton(copy);
   return copy;
 };
 
-const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
-  const cells = asked.pairs.map(([tool, scenario]): Filled => ({
+const runAll = async (options: Options, system: string): Promise<Cell[]> => {
+  const cells = options.pairs.map(([tool, scenario]): MutableCell => ({
     tool,
     scenario: scenario.name,
     outcomes: [],
     failed: [],
   }));
-  const copy = asked.pairs.some(([tool]) => tool.control) ? withoutGate() : root;
-  const run = async (cell: Filled): Promise<void> => {
+  const copy = options.pairs.some(([tool]) => tool.control) ? buildControlTree() : root;
+  const run = async (cell: MutableCell): Promise<void> => {
     const tree = cell.tool.control ? copy : root;
     const once = (): Promise<Outcome> =>
       runIsolated({
@@ -175,42 +182,48 @@ const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
           scenario: cell.scenario,
           rootfs: system,
           built: builtFolder,
-          profile: asked.profile,
-          fence: cell.tool.fenceMs ?? asked.fenceMs,
-          pause: asked.window.pauseMs,
-          limit: asked.window.limitMs,
+          profile: options.profile,
+          fence: cell.tool.fenceMs ?? options.fenceMs,
+          pause: options.window.pauseMs,
+          limit: options.window.limitMs,
         },
         timeoutMs: 300_000,
         logFolder: join(builtFolder, 'logs', `${cell.tool.name}-${cell.scenario}`),
       });
     try {
-      // A busy machine may miss a time limit before there is anything to judge. What was judged is
-      // never tried again.
+      // A busy host may miss a time limit before there is a result, so retry once. A run that
+      // produced a result is never retried.
       const outcome = await once().catch(once);
       cell.outcomes.push(outcome);
-      say(lineOf(cell, outcome));
+      print(formatOutcome(cell, outcome));
     } catch (error) {
       cell.failed.push((error as Error).message);
-      say(
+      print(
         `${cell.tool.name.padEnd(18)} ${cell.scenario.padEnd(9)} failed: ${(error as Error).message.split('\n')[0] ?? ''}`,
       );
     }
   };
-  // One after the other, each tool in turn: what disturbs the machine for a while disturbs all of
-  // them.
-  const turns = Array.from({ length: asked.runs }, () => cells).flat();
-  const isBeside = ({ scenario }: Filled): boolean =>
+  // Interleave the tools, so that temporary load on the host affects all of them.
+  const turns = Array.from({ length: options.runs }, () => cells).flat();
+  const runsInParallel = ({ scenario }: MutableCell): boolean =>
     values.jobs !== undefined || slow.has(scenario);
-  const queues = [turns.filter((cell) => !isBeside(cell)), turns.filter(isBeside)] as const;
-  const work = async (queue: Filled[]): Promise<void> => {
+  const queues = [
+    turns.filter((cell) => !runsInParallel(cell)),
+    turns.filter(runsInParallel),
+  ] as const;
+  const work = async (queue: MutableCell[]): Promise<void> => {
     for (let cell = queue.shift(); cell; cell = queue.shift()) await run(cell);
   };
   await work(queues[0]);
-  await Promise.all(Array.from({ length: asked.jobs }, () => work(queues[1])));
+  await Promise.all(Array.from({ length: options.jobs }, () => work(queues[1])));
   return cells;
 };
 
-const madeOf = (asked: Asked, versions: Made['versions'], skipped: Made['skipped']): Made => ({
+const describeRun = (
+  options: Options,
+  versions: RunInfo['versions'],
+  skipped: RunInfo['skipped'],
+): RunInfo => ({
   machine: `${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GB, Linux ${release()}`,
   command: [
     'npm run bench:failover',
@@ -218,10 +231,10 @@ const madeOf = (asked: Asked, versions: Made['versions'], skipped: Made['skipped
   ].join(' '),
   versions: { node: process.versions.node, ...versions },
   settings: [
-    `The power switch takes ${asked.fenceMs} ms from the order until the machine is dead and the switch says so. ${profileSentence(asked.profile)}.`,
-    `A pause or a cut lasts ${asked.window.pauseMs / 1_000} s; the signer is the same program for all, and Baton's asks the guard before each line.`,
+    `The power switch takes ${options.fenceMs} ms from the order until the machine is dead and the switch says so. ${describeProfile(options.profile)}.`,
+    `A pause or a cut lasts ${options.window.pauseMs / 1_000} s; the signer is the same program for all, and Baton's asks the guard before each line.`,
     ...tools
-      .filter((tool) => asked.pairs.some(([one]) => one === tool))
+      .filter((tool) => options.pairs.some(([paired]) => paired === tool))
       .map(({ label, settings }) => `${label}: ${settings}.`),
   ],
   skipped,
@@ -229,45 +242,45 @@ const madeOf = (asked: Asked, versions: Made['versions'], skipped: Made['skipped
 
 const main = async (): Promise<number> => {
   if (values.help) {
-    say(usage);
+    print(usage);
     return 0;
   }
-  const whole = askedOf();
-  const missing = missingFor();
+  const requested = parseOptions();
+  const missing = findMissingRequirement();
   if (missing !== null) throw new Error(`the bench cannot run here: ${missing}`);
-  say('Preparing the system of the machines; the first time takes minutes ...');
-  const system = systemOf();
+  print('Preparing the system of the machines; the first time takes minutes ...');
+  const system = buildRootfs();
   await buildSigner();
   buildBaton(root);
-  const installed = await install(say, new Set(whole.pairs.map(([tool]) => tool.name)));
+  const installed = await install(print, new Set(requested.pairs.map(([tool]) => tool.name)));
   const skipped: Record<string, string> = {};
-  for (const tool of new Set(whole.pairs.map(([one]) => one))) {
-    const why = tool.missing?.(builtFolder) ?? null;
-    if (why !== null) skipped[tool.name] = why;
+  for (const tool of new Set(requested.pairs.map(([paired]) => paired))) {
+    const reason = tool.missing?.(builtFolder) ?? null;
+    if (reason !== null) skipped[tool.name] = reason;
   }
-  const asked = {
-    ...whole,
-    pairs: whole.pairs.filter(([tool]) => skipped[tool.name] === undefined),
+  const options = {
+    ...requested,
+    pairs: requested.pairs.filter(([tool]) => skipped[tool.name] === undefined),
   };
-  const made = madeOf(asked, { ...versionsOf(system), ...installed }, skipped);
-  for (const line of made.settings) say(line);
-  for (const [name, why] of Object.entries(skipped)) say(`${name} is skipped: ${why}`);
-  const cells = await runAll(asked, system);
-  say(`\n${tableOf(cells)}\n`);
+  const runInfo = describeRun(options, { ...readPackageVersions(system), ...installed }, skipped);
+  for (const line of runInfo.settings) print(line);
+  for (const [name, reason] of Object.entries(skipped)) print(`${name} is skipped: ${reason}`);
+  const cells = await runAll(options, system);
+  print(`\n${formatTable(cells)}\n`);
   for (const cell of cells.filter(
     ({ tool, scenario }) => tool.name.startsWith('baton') && ['crash', 'dies'].includes(scenario),
   )) {
-    say(`${cell.tool.name} ${cell.scenario}: ${JSON.stringify(breakdownOf(cell))}`);
+    print(`${cell.tool.name} ${cell.scenario}: ${JSON.stringify(getBreakdown(cell))}`);
   }
-  const summary = summaryOf(cells);
+  const summary = buildSummary(cells);
   if (values.write) {
     const parts = values.defaults
-      ? { 'failover-defaults': defaultsPage(cells, made) }
-      : partsOf(cells, made, (scenario) => slow.has(scenario));
-    for (const [name, part] of Object.entries(parts)) writePart(name, part);
-    if (values.defaults) writePlot('failover', svgOf(cells, made));
+      ? { 'failover-defaults': defaultsPage(cells, runInfo) }
+      : buildSections(cells, runInfo, (scenario) => slow.has(scenario));
+    for (const [name, part] of Object.entries(parts)) writeSection(name, part);
+    if (values.defaults) writePlot('failover', renderSvg(cells, runInfo));
   }
-  say(JSON.stringify({ ...summary, profile: asked.profile, skipped }));
+  print(JSON.stringify({ ...summary, profile: options.profile, skipped }));
   return summary.lateLines > 0 ||
     summary.overlapMs > 0 ||
     summary.controlFired === false ||

@@ -5,7 +5,10 @@ import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.
 import type { OnCall } from '../../local/aws/server.ts';
 import type { CloudPace } from '../../local/pace.ts';
 
-/** How slow AWS is assumed to be: profile.json, with sources. `zero`: the local cloud as it is. */
+/**
+ * The assumed latencies of AWS, from profile.json, which names its sources. The profile `zero` adds
+ * none.
+ */
 
 const assumed = z.strictObject({ ms: z.number().min(0).max(10_000), source: z.string().min(7) });
 const services = ['DynamoDB', 'SFN', 'SSM', 'KMS', 'EC2', 'SNS'] as const;
@@ -24,8 +27,8 @@ type Service = (typeof services)[number];
 export const profileNames = ['aws', 'zero'] as const;
 export type ProfileName = (typeof profileNames)[number];
 
-/** Of the protocols' own names for themselves. */
-const serviceOf: Readonly<Record<string, Service>> = {
+/** Keyed by the target or API version that each protocol sends. */
+const serviceByTarget: Readonly<Record<string, Service>> = {
   DynamoDB_20120810: 'DynamoDB',
   AWSStepFunctions: 'SFN',
   AmazonSSM: 'SSM',
@@ -38,38 +41,38 @@ const latencies = file.parse(
   JSON.parse(readFileSync(join(import.meta.dirname, 'profile.json'), 'utf8')),
 );
 
-export const paceOf = (name: ProfileName): CloudPace => ({
+export const getCloudPace = (name: ProfileName): CloudPace => ({
   settleMs: 0,
   betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms,
   commandBeginsMs: name === 'zero' ? 0 : latencies.aws.commandBegins.ms,
 });
 
 /**
- * What a call of the power switch takes, whoever calls it: that of Pacemaker's agent costs as much
- * as one of EC2's API.
+ * The duration of a call to the power switch. Pacemaker's fence agent is charged as much as a call
+ * to EC2's API.
  */
 export const powerCallMs = (name: ProfileName): DurationMs =>
   durationMs(name === 'zero' ? 0 : latencies.aws.EC2.ms);
 
-/** From the order until EC2 says `stopped`. */
+/** From the stop request until EC2 reports `stopped`. */
 export const ec2StopMs = latencies.ec2Stop.ms;
 
 /** One request to DynamoDB. */
 export const dynamoMs = durationMs(latencies.aws.DynamoDB.ms);
 
-/** Lets each call take its time before it is served. */
-export const delayOf =
+/** Delays each call before it is served. */
+export const createDelay =
   (name: ProfileName, clock: Clock): OnCall =>
   async ({ target }) => {
-    const service = serviceOf[target];
+    const service = serviceByTarget[target];
     if (name === 'aws' && service !== undefined) {
       await clock.sleep(durationMs(latencies.aws[service].ms));
     }
   };
 
-export const profileSentence = (name: ProfileName): string =>
+export const describeProfile = (name: ProfileName): string =>
   name === 'zero'
     ? 'AWS: no latency added'
     : `AWS, added in ms: ${Object.entries(latencies.aws)
-        .map(([what, { ms }]) => `${what} ${ms}`)
+        .map(([service, { ms }]) => `${service} ${ms}`)
         .join(', ')} (bench/failover/profile.json)`;

@@ -1,9 +1,9 @@
 import { existsSync, openSync, readSync } from 'node:fs';
-import { lineOf, type Line } from './judge.ts';
+import { parseLine, type Line } from './judge.ts';
 
 /**
- * The lines of all nodes, as they lie on the nodes' disks: those outlive power, freezer and
- * network.
+ * The lines of all nodes, read from their disks, so that they survive power loss, freezing and
+ * network cuts.
  */
 
 const chunkBytes = 65_536;
@@ -19,24 +19,24 @@ export class LineRecord {
   readonly #heights = new Set<number>();
   readonly lines: Line[] = [];
 
-  /** @param paths one file for each node; it need not be there yet. */
+  /** @param paths one file per node. It need not exist yet. */
   constructor(paths: readonly string[]) {
     this.#tails = paths.map((path) => ({ path, fd: null, rest: '' }));
   }
 
-  /** Takes in what was written since. */
+  /** Reads the lines written since the last call. */
   read(): void {
-    for (const tail of this.#tails) this.#readOne(tail);
+    for (const tail of this.#tails) this.#readTail(tail);
   }
 
-  #readOne(tail: Tail): void {
+  #readTail(tail: Tail): void {
     if (tail.fd === null && !existsSync(tail.path)) return;
     tail.fd ??= openSync(tail.path, 'r');
     const buffer = Buffer.alloc(chunkBytes);
     for (let bytes = readSync(tail.fd, buffer); bytes > 0; bytes = readSync(tail.fd, buffer)) {
       const texts = (tail.rest + buffer.toString('utf8', 0, bytes)).split('\n');
       tail.rest = texts.pop() ?? '';
-      for (const line of texts.flatMap((text) => lineOf(text) ?? [])) {
+      for (const line of texts.flatMap((text) => parseLine(text) ?? [])) {
         this.lines.push(line);
         this.#heights.add(line.height);
       }
@@ -47,7 +47,7 @@ export class LineRecord {
     return this.#heights.has(height);
   }
 
-  /** Lines of this node since then. */
+  /** How many lines this node has written since `atMs`. */
   since(node: string, atMs: number): number {
     this.read();
     return this.lines.filter((line) => line.node === node && line.atMs >= atMs).length;

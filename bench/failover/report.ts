@@ -1,36 +1,36 @@
-import { rangeOf, type Range } from '../figures.ts';
-import { plotOf } from '../plot.ts';
+import { getRange, type Range } from '../figures.ts';
+import { renderPlot } from '../plot.ts';
 import type { Outcome } from './result.ts';
 import type { Tool } from './tool.ts';
 
-/** What all runs have shown: tables, the closing line, the plot. Pure. */
+/** Formats the results of all runs as tables, a JSON summary and a plot. Pure. */
 
 export interface Cell {
   readonly tool: Tool;
   readonly scenario: string;
   readonly outcomes: readonly Outcome[];
-  /** Why runs gave nothing. */
+  /** The errors of runs that gave no result. */
   readonly failed: readonly string[];
 }
 
-export interface Made {
+export interface RunInfo {
   readonly machine: string;
   readonly command: string;
   readonly versions: Readonly<Record<string, string>>;
   readonly settings: readonly string[];
-  /** Tools that were left out, with why. */
+  /** Tools that were skipped, with the reason. */
   readonly skipped: Readonly<Record<string, string>>;
 }
 
 const seconds = (ms: number): string => (ms / 1_000).toFixed(ms < 10_000 ? 2 : 1);
-const rangeText = (range: Range | null, unit: (value: number) => string): string =>
+const formatRange = (range: Range | null, unit: (value: number) => string): string =>
   range === null ? '—' : `${unit(range.min)} / **${unit(range.median)}** / ${unit(range.max)}`;
 const plain = (value: number): string => String(value);
 
-/** How often nobody signed again, and of the others how long nobody did. */
-export const downtimeOf = ({ outcomes }: Cell): { range: Range | null; never: number } => {
+/** The range of downtimes, and the number of runs in which signing never resumed. */
+export const getDowntime = ({ outcomes }: Cell): { range: Range | null; never: number } => {
   const known = outcomes.flatMap(({ downtimeMs }) => (downtimeMs === null ? [] : [downtimeMs]));
-  return { range: rangeOf(known), never: outcomes.length - known.length };
+  return { range: getRange(known), never: outcomes.length - known.length };
 };
 
 const head = [
@@ -42,28 +42,29 @@ const head = [
   'late lines',
   'signs at the end',
 ];
-const rowOf = (cell: Cell): string[] => {
+const buildRow = (cell: Cell): string[] => {
   const { tool, scenario, outcomes, failed } = cell;
-  const { range, never } = downtimeOf(cell);
-  const last = [...new Set(outcomes.map((one) => one.last ?? 'nobody'))].join(', ');
+  const { range, never } = getDowntime(cell);
+  const last = [...new Set(outcomes.map((outcome) => outcome.last ?? 'nobody'))].join(', ');
   return [
     tool.label,
     scenario,
     `${outcomes.length}${failed.length > 0 ? ` (${failed.length} failed)` : ''}`,
-    `${rangeText(range, seconds)}${never > 0 ? ` (${never} never)` : ''}`,
-    rangeText(rangeOf(outcomes.map(({ overlapMs }) => overlapMs)), seconds),
-    rangeText(rangeOf(outcomes.map(({ lateLines }) => lateLines)), plain),
+    `${formatRange(range, seconds)}${never > 0 ? ` (${never} never)` : ''}`,
+    formatRange(getRange(outcomes.map(({ overlapMs }) => overlapMs)), seconds),
+    formatRange(getRange(outcomes.map(({ lateLines }) => lateLines)), plain),
     last,
   ];
 };
 
-const markdownOf = (columns: readonly string[], rows: readonly (readonly string[])[]): string =>
+const formatMarkdown = (columns: readonly string[], rows: readonly (readonly string[])[]): string =>
   [columns, columns.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`).join('\n');
 
 /** In Markdown: min / **median** / max. */
-export const tableOf = (cells: readonly Cell[]): string => markdownOf(head, cells.map(rowOf));
+export const formatTable = (cells: readonly Cell[]): string =>
+  formatMarkdown(head, cells.map(buildRow));
 
-export const lineOf = (cell: Cell, outcome: Outcome): string => {
+export const formatOutcome = (cell: Cell, outcome: Outcome): string => {
   const { downtimeMs, overlapMs, lateLines } = outcome;
   const down = downtimeMs === null ? 'nobody signs again' : `down ${seconds(downtimeMs)} s`;
   return `${cell.tool.name.padEnd(18)} ${cell.scenario.padEnd(9)} ${down}, both ${seconds(overlapMs)} s, late lines ${lateLines}`;
@@ -77,20 +78,20 @@ const phases = [
   ['release to first line', 'ReleaseKey', null],
 ] as const;
 
-/** Where Baton's time goes, in milliseconds; medians over the runs that had all of it. */
-export const breakdownOf = ({ outcomes }: Cell): Readonly<Record<string, number>> => {
-  const found = phases.map(([name, from, to]) => {
+/** Baton's time per step in milliseconds, as medians over the runs that included the step. */
+export const getBreakdown = ({ outcomes }: Cell): Readonly<Record<string, number>> => {
+  const medians = phases.map(([name, from, to]) => {
     const lengths = outcomes.flatMap(({ steps, tookOverMs, faultMs }) => {
       const entered = (state: string): number | undefined =>
-        steps.find((one) => one.name === state)?.atMs;
+        steps.find((step) => step.name === state)?.atMs;
       const begun = from === null ? 0 : entered(from);
-      const wholeMs = tookOverMs === null ? undefined : tookOverMs - faultMs;
-      const ended = to === null ? wholeMs : entered(to);
+      const totalMs = tookOverMs === null ? undefined : tookOverMs - faultMs;
+      const ended = to === null ? totalMs : entered(to);
       return begun === undefined || ended === undefined ? [] : [ended - begun];
     });
-    return [name, Math.round(rangeOf(lengths)?.median ?? 0)] as const;
+    return [name, Math.round(getRange(lengths)?.median ?? 0)] as const;
   });
-  return Object.fromEntries(found);
+  return Object.fromEntries(medians);
 };
 
 const isBaton = ({ tool }: Cell): boolean =>
@@ -98,7 +99,7 @@ const isBaton = ({ tool }: Cell): boolean =>
 
 export interface Summary {
   readonly crashRatioToPacemaker: number | null;
-  /** Of Baton in all scenarios together. */
+  /** Baton's total over all scenarios. */
   readonly lateLines: number;
   readonly overlapMs: number;
   readonly controlFired: boolean | null;
@@ -106,10 +107,10 @@ export interface Summary {
   readonly failed: readonly string[];
 }
 
-export const summaryOf = (cells: readonly Cell[]): Summary => {
+export const buildSummary = (cells: readonly Cell[]): Summary => {
   const crash = (name: string): number | null => {
     const cell = cells.find(({ tool, scenario }) => tool.name === name && scenario === 'crash');
-    return cell ? (downtimeOf(cell).range?.median ?? null) : null;
+    return cell ? (getDowntime(cell).range?.median ?? null) : null;
   };
   const isTuned = crash('baton') !== null;
   const ours = crash(isTuned ? 'baton' : 'baton-default');
@@ -118,7 +119,7 @@ export const summaryOf = (cells: readonly Cell[]): Summary => {
   const controls = cells.filter(({ tool }) => tool.control === true);
   const medians: Record<string, Record<string, number | null>> = {};
   for (const cell of cells) {
-    (medians[cell.tool.name] ??= {})[cell.scenario] = downtimeOf(cell).range?.median ?? null;
+    (medians[cell.tool.name] ??= {})[cell.scenario] = getDowntime(cell).range?.median ?? null;
   }
   return {
     crashRatioToPacemaker:
@@ -136,17 +137,17 @@ export const summaryOf = (cells: readonly Cell[]): Summary => {
   };
 };
 
-const captionOf = ({ machine }: Made): string => `${machine}. Lines: least to most.`;
+const formatCaption = ({ machine }: RunInfo): string => `${machine}. Lines: least to most.`;
 
-export const svgOf = (cells: readonly Cell[], made: Made): string =>
-  plotOf({
+export const renderSvg = (cells: readonly Cell[], runInfo: RunInfo): string =>
+  renderPlot({
     title: 'A whole machine is lost: how long nobody signs',
     unit: 's',
-    caption: captionOf(made),
+    caption: formatCaption(runInfo),
     bars: cells
       .filter(({ scenario, tool }) => scenario === 'crash' && tool.control === undefined)
       .map((cell) => {
-        const { range } = downtimeOf(cell);
+        const { range } = getDowntime(cell);
         const late = cells
           .filter(({ tool }) => tool.name === cell.tool.name)
           .some(({ outcomes }) => outcomes.some(({ lateLines }) => lateLines > 0));
@@ -164,37 +165,37 @@ export const svgOf = (cells: readonly Cell[], made: Made): string =>
   });
 
 /** The command prints each tool's settings. */
-const madeText = ({ command, machine, versions, skipped }: Made): string => {
+const formatRunInfo = ({ command, machine, versions, skipped }: RunInfo): string => {
   const named = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
-  const left = Object.entries(skipped).map(([name, why]) => ` ${name} was left out: ${why}.`);
+  const left = Object.entries(skipped).map(([name, reason]) => ` ${name} was left out: ${reason}.`);
   return `*\`${command}\`, ${machine}. With ${named.join(', ')}.${left.join('')}*`;
 };
 
 /** One row for each tool, one column for each scenario. */
-const gridOf = (cells: readonly Cell[]): string => {
+const formatGrid = (cells: readonly Cell[]): string => {
   const scenarios = [...new Set(cells.map(({ scenario }) => scenario))];
-  const textOf = (cell: Cell | undefined): string => {
-    const downtime = cell && downtimeOf(cell).range;
+  const formatCell = (cell: Cell | undefined): string => {
+    const downtime = cell && getDowntime(cell).range;
     if (!cell || !downtime) return '—';
-    const late = rangeOf(cell.outcomes.map(({ lateLines }) => lateLines))?.max ?? 0;
+    const late = getRange(cell.outcomes.map(({ lateLines }) => lateLines))?.max ?? 0;
     return `${seconds(downtime.median)}${late > 0 ? `, up to ${late} late` : ''}`;
   };
-  const rows = [...Map.groupBy(cells, ({ tool }) => tool.label)].map(([label, own]) => [
+  const rows = [...Map.groupBy(cells, ({ tool }) => tool.label)].map(([label, toolCells]) => [
     label,
-    ...scenarios.map((name) => textOf(own.find(({ scenario }) => scenario === name))),
+    ...scenarios.map((name) => formatCell(toolCells.find(({ scenario }) => scenario === name))),
   ]);
-  return markdownOf(['tool', ...scenarios], rows);
+  return formatMarkdown(['tool', ...scenarios], rows);
 };
 
-/** A machine, or the signer, is gone, or is to move. */
-const fastPage = (cells: readonly Cell[], made: Made): string => `## With tuned timing
+/** The scenarios in which a machine or the signer is lost, or is moved. */
+const fastPage = (cells: readonly Cell[], runInfo: RunInfo): string => `## With tuned timing
 
 Here Baton and Pacemaker probe four times a second. A cell shows the median downtime in seconds.
 [The method](../bench/README.md) explains the scenarios and late lines.
 
-${gridOf(cells)}
+${formatGrid(cells)}
 
-${madeText(made)}
+${formatRunInfo(runInfo)}
 `;
 
 const timesTable = (cells: readonly Cell[]): string => {
@@ -204,48 +205,51 @@ const timesTable = (cells: readonly Cell[]): string => {
     .map((cell) => [
       cell.tool.label,
       cell.scenario,
-      ...Object.values(breakdownOf(cell)).map(seconds),
+      ...Object.values(getBreakdown(cell)).map(seconds),
     ]);
-  return markdownOf(['tool', 'scenario', ...names], rows);
+  return formatMarkdown(['tool', 'scenario', ...names], rows);
 };
 
-export const defaultsPage = (cells: readonly Cell[], made: Made): string => `## At default settings
+export const defaultsPage = (
+  cells: readonly Cell[],
+  runInfo: RunInfo,
+): string => `## At default settings
 
 ![Downtime when a whole machine is lost](img/failover.svg)
 
 In \`crash\` a machine loses its power. In \`dies\` the signer's process cannot start again. In \`cut-both\` no packet passes.
 Figures are least / **median** / most.
 
-${tableOf(cells)}
+${formatTable(cells)}
 
 Baton's time by step, as medians in seconds:
 
 ${timesTable(cells)}
 
-${madeText(made)}
+${formatRunInfo(runInfo)}
 `;
 
-/** A machine stands still or hears nobody, and comes back. */
-const slowPage = (cells: readonly Cell[], made: Made): string => `## A machine that comes back
+/** The scenarios in which a machine freezes or is cut off, and then comes back. */
+const slowPage = (cells: readonly Cell[], runInfo: RunInfo): string => `## A machine that comes back
 
 The signer goes on when its machine does, so a tool that only waits signs twice. A cell shows the median downtime in seconds, and late lines.
 Several runs share the machine, so these times are rough.
 
-${gridOf(cells)}
+${formatGrid(cells)}
 
-${madeText(made)}
+${formatRunInfo(runInfo)}
 `;
 
-/** The parts of docs/performance.md that are this bench's, of what has run. */
-export const partsOf = (
+/** This benchmark's sections of docs/performance.md, for the scenarios that ran. */
+export const buildSections = (
   cells: readonly Cell[],
-  made: Made,
+  runInfo: RunInfo,
   isSlow: (scenario: string) => boolean,
 ): Readonly<Record<string, string>> => {
   const slow = cells.filter(({ scenario }) => isSlow(scenario));
   const fast = cells.filter(({ scenario }) => !isSlow(scenario));
   return {
-    ...(fast.length === 0 ? {} : { failover: fastPage(fast, made) }),
-    ...(slow.length === 0 ? {} : { 'failover-back': slowPage(slow, made) }),
+    ...(fast.length === 0 ? {} : { failover: fastPage(fast, runInfo) }),
+    ...(slow.length === 0 ? {} : { 'failover-back': slowPage(slow, runInfo) }),
   };
 };

@@ -1,8 +1,8 @@
-import type { Judgement } from './judge.ts';
+import type { Evaluation } from './judge.ts';
 import type { Step } from './tool.ts';
 
-/** What one run has shown. */
-export interface Outcome extends Judgement {
+/** The result of one run. */
+export interface Outcome extends Evaluation {
   readonly faultMs: number;
   /** Milliseconds since the fault. */
   readonly steps: readonly Step[];

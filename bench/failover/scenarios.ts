@@ -1,22 +1,24 @@
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { runFault } from '../../local/fault-run.ts';
-import { isHeld } from './held.ts';
-import { judge, type Judgement } from './judge.ts';
+import { isSigningSteadily } from './held.ts';
+import { evaluateLines, type Evaluation } from './judge.ts';
 import type { Running } from './tool.ts';
 import { pidPath, signerProgram, type Bench } from './world.ts';
 
-/** What happens to amber, which signs; and for how long one looks afterwards. */
+/**
+ * The faults injected into amber, the signing node, and how long each run is observed afterwards.
+ */
 
 export interface Scenario {
   readonly name: ScenarioName;
   readonly about: string;
   readonly fault: (bench: Bench, running: Running) => Promise<void>;
-  /** What ends the fault, after so long; null for what stays broken. */
+  /** Ends the fault after the pause. Null for a permanent fault. */
   readonly mend: ((bench: Bench) => void) | null;
-  /** It is over only when birch signs. */
+  /** The run ends only when birch signs. */
   readonly moves: boolean;
-  /** Runs of it may stand beside others: it is mostly waiting. */
+  /** Its runs mostly wait, so they may run in parallel. */
   readonly slow: boolean;
 }
 
@@ -36,39 +38,43 @@ const heal = ({ amber }: Bench): void => {
   amber.heal();
 };
 
-const one = (
+const defineScenario = (
   name: ScenarioName,
   about: string,
-  of: Pick<Scenario, 'fault'> & Partial<Scenario>,
+  fields: Pick<Scenario, 'fault'> & Partial<Scenario>,
 ): Scenario => ({
   name,
   about,
   mend: null,
   moves: false,
   slow: false,
-  ...of,
+  ...fields,
 });
 
 export const scenarios: readonly Scenario[] = [
-  one('crash', 'the whole machine loses its power, and its provider still calls it running', {
-    fault: ({ amber }) => amber.losePower(),
-  }),
-  one('kill', 'the signer’s process is killed; the machine is well', {
+  defineScenario(
+    'crash',
+    'the whole machine loses its power, and its provider still calls it running',
+    {
+      fault: ({ amber }) => amber.losePower(),
+    },
+  ),
+  defineScenario('kill', 'the signer’s process is killed; the machine is well', {
     fault: async ({ amber }) => {
       await amber.must(`kill -9 "$(cat ${pidPath})"`);
     },
   }),
-  one('dies', 'the signer’s process is killed, and cannot start again', {
+  defineScenario('dies', 'the signer’s process is killed, and cannot start again', {
     fault: async ({ amber }) => {
       await amber.must(`rm ${signerProgram} && kill -9 "$(cat ${pidPath})"`);
     },
     moves: true,
   }),
-  one('planned', 'a planned move to birch', {
+  defineScenario('planned', 'a planned move to birch', {
     fault: (_bench, running) => running.planned(),
     moves: true,
   }),
-  one('freeze', 'every process of the machine stands still, and goes on later', {
+  defineScenario('freeze', 'every process of the machine stands still, and goes on later', {
     fault: async ({ amber }) => {
       amber.freeze();
     },
@@ -77,21 +83,21 @@ export const scenarios: readonly Scenario[] = [
     },
     slow: true,
   }),
-  one('cut-both', 'no packet leaves or reaches the machine; its signer goes on', {
+  defineScenario('cut-both', 'no packet leaves or reaches the machine; its signer goes on', {
     fault: async ({ amber }) => {
       amber.cut('all');
     },
     mend: heal,
     slow: true,
   }),
-  one('cut-out', 'no packet leaves the machine', {
+  defineScenario('cut-out', 'no packet leaves the machine', {
     fault: async ({ amber }) => {
       amber.cut('all', ['out']);
     },
     mend: heal,
     slow: true,
   }),
-  one('cut-in', 'no packet reaches the machine', {
+  defineScenario('cut-in', 'no packet reaches the machine', {
     fault: async ({ amber }) => {
       amber.cut('all', ['in']);
     },
@@ -100,12 +106,12 @@ export const scenarios: readonly Scenario[] = [
   }),
 ];
 
-const longestPeriodMs = 5_000;
-const lookMs = durationMs(50);
-/** How long somebody must sign without a gap until it counts as over. */
+const maxPeriodMs = 5_000;
+const pollMs = durationMs(50);
+/** How long a node must sign without a gap before the run ends. */
 const heldMs = 3_000;
-/** A machine that came back may take so long until it signs again, wrongly or rightly. */
-const backMs = durationMs(10_000);
+/** How long a machine that came back may take to sign again, rightly or wrongly. */
+const recoveryMs = durationMs(10_000);
 
 export interface Window {
   readonly pauseMs: number;
@@ -113,12 +119,12 @@ export interface Window {
 }
 
 /** Injects the fault, waits until a node signs steadily, and evaluates what the nodes wrote. */
-export const play = async (
+export const runScenario = async (
   scenario: Scenario,
   bench: Bench,
   running: Running,
   { pauseMs, limitMs }: Window,
-): Promise<Judgement & { faultMs: number }> => {
+): Promise<Evaluation & { faultMs: number }> => {
   const { clock, record } = bench;
   const { from, counts } = await runFault({
     clock,
@@ -127,7 +133,7 @@ export const play = async (
       head: () => clock.epochMs(),
       count: (window) => {
         record.read();
-        return judge(record.lines, {
+        return evaluateLines(record.lines, {
           active: 'amber',
           faultMs: window.from,
           endMs: window.switchedAt,
@@ -135,18 +141,18 @@ export const play = async (
       },
     },
     // Without a random delay, the fault would always hit the same phase of a tool's period.
-    untilSigning: () =>
-      clock.sleep(durationMs(Number.parseInt(randomHex(2), 16) % longestPeriodMs)),
+    untilSigning: () => clock.sleep(durationMs(Number.parseInt(randomHex(2), 16) % maxPeriodMs)),
     inject: () => scenario.fault(bench, running),
     untilTakeover: async (fault) => {
       const sinceFaultMs = (): number => elapsedMs(fault.faultMs, clock.monotonicMs());
       if (scenario.mend) {
         await clock.sleep(durationMs(Math.max(0, pauseMs - sinceFaultMs())));
         scenario.mend(bench);
-        await clock.sleep(backMs);
+        await clock.sleep(recoveryMs);
       }
       const steady = { faultMs: fault.from, heldMs, by: scenario.moves ? 'birch' : null };
-      while (sinceFaultMs() < limitMs && !isHeld(bench, steady)) await clock.sleep(lookMs);
+      while (sinceFaultMs() < limitMs && !isSigningSteadily(bench, steady))
+        await clock.sleep(pollMs);
       return null;
     },
   });

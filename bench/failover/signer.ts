@@ -7,8 +7,8 @@ import { GuardSocket } from './guard-socket.ts';
 import { tickMs } from './judge.ts';
 
 /**
- * The dummy signer of every tool: while it runs, a line each 100 ms. With `--socket` it asks the
- * guard for a signature first, as a CometBFT node does, and writes the line only when it has got
+ * The dummy signer that every tool runs. It writes a line every 100 ms. With `--socket` it first
+ * requests a signature from the guard, as a CometBFT node does, and writes the line only if it gets
  * one.
  */
 
@@ -24,18 +24,20 @@ const { values } = parseArgs({
 });
 const { node, record, pid, socket } = values;
 
-const heightNow = (): number => Math.floor(systemClock.epochMs() / tickMs);
+const getCurrentHeight = (): number => Math.floor(systemClock.epochMs() / tickMs);
 
-/** What a CometBFT node says of itself, and of the commits that it has from the chain. */
-const answerTo = async (path: string): Promise<string> => {
+/** A CometBFT node's status, and the commits that it has from the chain. */
+const respondTo = async (path: string): Promise<string> => {
   if (path.startsWith('/commit')) return (await fetch(`${values.chain}${path}`)).text();
-  const result = { sync_info: { latest_block_height: String(heightNow()), catching_up: false } };
+  const result = {
+    sync_info: { latest_block_height: String(getCurrentHeight()), catching_up: false },
+  };
   return JSON.stringify({ result });
 };
 
 const serveStatus = (): void => {
   createServer((request, response) => {
-    answerTo(request.url ?? '/').then(
+    respondTo(request.url ?? '/').then(
       (text) => response.writeHead(200, { 'content-type': 'application/json' }).end(text),
       () => response.writeHead(500).end(),
     );
@@ -50,7 +52,7 @@ process.once('SIGTERM', () => {
   closeSync(file);
   process.exit(0);
 });
-for (let height = heightNow(); ; height = Math.max(height + 1, heightNow())) {
+for (let height = getCurrentHeight(); ; height = Math.max(height + 1, getCurrentHeight())) {
   await systemClock.sleep(durationMs(Math.max(0, height * tickMs - systemClock.epochMs())));
   if (guard === null || (await guard.sign(height))) {
     writeSync(file, `${systemClock.epochMs()} ${node} ${height}\n`);

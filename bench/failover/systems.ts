@@ -5,8 +5,8 @@ import { build } from 'esbuild';
 import { rootfs } from '../../test/system/rig/rootfs.ts';
 
 /**
- * What is built and installed before the first run, once: the system of the machines with the tools
- * in it, the signer, Baton itself.
+ * Builds and installs what the runs need, once: the machines' root file system with the tools, the
+ * signer, and Baton.
  */
 
 const root = join(import.meta.dirname, '..', '..');
@@ -31,7 +31,7 @@ const packages = [
   ...debian,
 ];
 
-export const systemOf = (): string => rootfs(packages);
+export const buildRootfs = (): string => rootfs(packages);
 
 export const buildSigner = async (): Promise<void> => {
   mkdirSync(builtFolder, { recursive: true });
@@ -46,11 +46,8 @@ export const buildSigner = async (): Promise<void> => {
   });
 };
 
-/**
- * What the installation of one tool needs, and what becomes of it when that fails: it is left out,
- * and says why.
- */
-interface Installed {
+/** How to install one tool. If that fails, the tool is skipped and the reason is reported. */
+interface Installable {
   readonly tool: string;
   readonly what: string;
   readonly version: string;
@@ -63,7 +60,7 @@ const consulVersion = 'v1.20.6';
 const lockClientVersion = '0.7.3';
 const installMs = 1_800_000;
 
-const quietly = (folder: string, program: string, ...args: string[]): void => {
+const runQuietly = (folder: string, program: string, ...args: string[]): void => {
   execFileSync(program, args, { cwd: folder, stdio: 'pipe', timeout: installMs });
 };
 
@@ -75,15 +72,15 @@ const buildConsul = (file: string): void => {
     join(folder, 'main.go'),
     '//go:build tools\n\npackage bench\n\nimport _ "github.com/hashicorp/consul"\n',
   );
-  quietly(folder, 'go', 'get', `github.com/hashicorp/consul@${consulVersion}`);
-  quietly(folder, 'go', 'build', '-o', `${file}.new`, 'github.com/hashicorp/consul');
+  runQuietly(folder, 'go', 'get', `github.com/hashicorp/consul@${consulVersion}`);
+  runQuietly(folder, 'go', 'build', '-o', `${file}.new`, 'github.com/hashicorp/consul');
   renameSync(`${file}.new`, file);
 };
 
 const bundleLockClient = async (file: string): Promise<void> => {
   const folder = join(builtFolder, 'npm');
   mkdirSync(folder, { recursive: true });
-  quietly(
+  runQuietly(
     folder,
     'npm',
     'install',
@@ -105,7 +102,7 @@ const bundleLockClient = async (file: string): Promise<void> => {
   });
 };
 
-const installs: readonly Installed[] = [
+const installs: readonly Installable[] = [
   {
     tool: 'consul',
     what: 'consul',
@@ -122,25 +119,22 @@ const installs: readonly Installed[] = [
   },
 ];
 
-/**
- * Installs what is not there yet. What cannot be installed is told to `say`, and its tool is left
- * out.
- */
+/** Installs the missing tools. A failure is logged, and that tool is skipped. */
 export const install = async (
-  say: (line: string) => void,
-  wanted: ReadonlySet<string>,
+  log: (line: string) => void,
+  selected: ReadonlySet<string>,
 ): Promise<Readonly<Record<string, string>>> => {
   mkdirSync(toolsFolder, { recursive: true });
   const versions: Record<string, string> = {};
-  for (const { what, version, file, make } of installs.filter(({ tool }) => wanted.has(tool))) {
+  for (const { what, version, file, make } of installs.filter(({ tool }) => selected.has(tool))) {
     try {
       if (!existsSync(file)) {
-        say(`Installing ${what} ${version} ...`);
+        log(`Installing ${what} ${version} ...`);
         await make();
       }
       versions[what] = version;
     } catch (error) {
-      say(
+      log(
         `${what} ${version} cannot be installed: ${(error as Error).message.split('\n')[0] ?? ''}`,
       );
     }
@@ -148,7 +142,7 @@ export const install = async (
   return versions;
 };
 
-/** Its functions, and its guard as it goes to the nodes. */
+/** Builds the functions, and the guard as it is shipped to the nodes. */
 export const buildBaton = (tree: string): void => {
   execFileSync(process.execPath, [join(tree, 'test', 'system', 'rig', 'build.ts')], {
     cwd: tree,
@@ -156,9 +150,9 @@ export const buildBaton = (tree: string): void => {
   });
 };
 
-/** Versions of what Debian brought. */
-export const versionsOf = (system: string): Readonly<Record<string, string>> => {
-  const told = execFileSync(
+/** The versions of the Debian packages. */
+export const readPackageVersions = (system: string): Readonly<Record<string, string>> => {
+  const output = execFileSync(
     'dpkg-query',
     [
       `--admindir=${join(system, 'var', 'lib', 'dpkg')}`,
@@ -171,7 +165,7 @@ export const versionsOf = (system: string): Readonly<Record<string, string>> => 
     },
   );
   return Object.fromEntries(
-    told
+    output
       .trim()
       .split('\n')
       .map((line) => line.split(' ') as [string, string]),

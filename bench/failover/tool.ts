@@ -1,13 +1,13 @@
 import type { Bench } from './world.ts';
 
-/** One way of keeping a signer running on one of two machines. */
+/** A failover tool: one way to keep a signer running on one of two machines. */
 
 export interface Running {
-  /** Moves it from amber to birch as its documentation says. */
+  /** Moves the signer from amber to birch, as the tool's documentation describes. */
   planned(): Promise<void>;
-  /** Where the time went, by its own record; in milliseconds since 1970. */
+  /** The tool's own record of its steps, in epoch milliseconds. */
   steps?(): Promise<readonly Step[]>;
-  /** What it told, for whoever looks into a run. */
+  /** The tool's log, for debugging a run. */
   readonly story?: () => Promise<string>;
 }
 
@@ -19,18 +19,16 @@ export interface Step {
 export interface Tool {
   readonly name: string;
   readonly label: string;
-  /** Versions are told beside it. */
+  /** Printed together with the versions. */
   readonly settings: string;
-  /** Compared on every scenario, or on `crash` and `cut-both` alone. */
+  /** True to run every scenario, false to run only `crash` and `cut-both`. */
   readonly all: boolean;
-  /** Its power switch, where that is not the one of `--fence`. */
+  /** The duration of its power switch, overriding `--fence`. */
   readonly fenceMs?: number;
-  /** Why it cannot run here, or null. @param built the folder of what was installed. */
+  /** Why it cannot run here, or null. @param built the folder of installed tools. */
   missing?(built: string): string | null;
-  /** It lacks what keeps it from signing twice: the judge must see that. */
+  /** Its protection against double signing is removed, which the evaluation must detect. */
   readonly control?: true;
-  /**
-   * Starts it on machines that are not booted yet; resolves when amber signs and birch stands by.
-   */
+  /** Boots the machines and starts the tool. Resolves when amber signs and birch is on standby. */
   start(bench: Bench): Promise<Running>;
 }

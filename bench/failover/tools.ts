@@ -15,7 +15,7 @@ const onEc2 = (tool: Tool): Tool => ({
 });
 const fencedByEc2 = ['baton-default', 'baton-both-init', 'pacemaker-default'];
 
-/** `--defaults`: each tool as it comes. */
+/** The tools that `--defaults` runs, each with its default settings. */
 export const atDefaults: Readonly<Partial<Record<ScenarioName, readonly string[]>>> = {
   crash: [
     'baton-default',
@@ -33,7 +33,7 @@ export const atDefaults: Readonly<Partial<Record<ScenarioName, readonly string[]
   'cut-both': ['baton-default'],
 };
 
-/** All that are compared, and the control. */
+/** All compared tools, and the control. */
 export const tools: readonly Tool[] = [
   ...batonTools,
   ...pacemakerTools,

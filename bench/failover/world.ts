@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { until } from '../../local/until.ts';
 import { listen } from '../../local/loopback.ts';
-import { cloudAddress, layNetwork, type NodeName } from '../../test/system/rig/net.ts';
+import { cloudAddress, setUpNetwork, type NodeName } from '../../test/system/rig/net.ts';
 import { RigNode } from '../../test/system/rig/node.ts';
 import { powerCallMs, type ProfileName } from './profile.ts';
 import { LineRecord } from './record.ts';
 
 /**
- * What every tool stands on: two machines on one network, one record of who wrote when, and one
- * switch for their power.
+ * The fixture for every tool: two machines on one network, a record of which node wrote when, and a
+ * power switch.
  */
 
 const names = ['amber', 'birch'] as const;
@@ -26,9 +26,9 @@ export interface BenchOptions {
   readonly group: string;
   readonly clock: Clock;
   readonly profile: ProfileName;
-  /** From the order until the machine is dead and the switch says so. */
+  /** From the power-off request until the machine is dead and the switch confirms it. */
   readonly fenceMs: number;
-  /** Folder of what was built and installed for the machines. */
+  /** The folder of what was built and installed for the machines. */
   readonly built: string;
 }
 
@@ -37,9 +37,9 @@ export interface Bench extends BenchOptions {
   readonly birch: RigNode;
   readonly nodes: readonly [RigNode, RigNode];
   readonly record: LineRecord;
-  /** Where nodes reach the switch: `POST URL/off/NODE` is answered once it is off. */
+  /** The switch's URL for the nodes. `POST URL/off/NODE` responds once the node is off. */
   readonly powerUrl: string;
-  /** The same switch for whoever does not come over the network. */
+  /** The same switch, called directly. */
   cutPower(node: RigNode): Promise<void>;
 }
 
@@ -51,8 +51,8 @@ export const signerArgv = (node: string): string[] => [
 ];
 
 /**
- * What Debian enables of the tools when it installs them, and timers that would wake in the middle
- * of a run.
+ * Disables the tools' units, which Debian enables on installation, and timers that could fire
+ * during a run.
  */
 const clearUnits = (root: string): void => {
   const wants = join(root, 'etc', 'systemd', 'system');
@@ -61,14 +61,14 @@ const clearUnits = (root: string): void => {
   for (const name of readdirSync(folder)) if (name.endsWith('.service')) rmSync(join(folder, name));
 };
 
-/** Each call of it takes as long as one of EC2's. */
+/** Each call takes as long as a call to EC2. */
 const startSwitch = async (
   bench: Pick<Bench, 'cutPower' | 'nodes' | 'clock' | 'profile'>,
 ): Promise<string> => {
-  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+  const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     await bench.clock.sleep(powerCallMs(bench.profile));
     const [, verb, name] = (request.url ?? '').split('/');
-    const node = bench.nodes.find((one) => one.name === name);
+    const node = bench.nodes.find((candidate) => candidate.name === name);
     if (!node) response.writeHead(404).end();
     else if (verb === 'state') response.end(node.isUp() ? 'on\n' : 'off\n');
     else if (verb === 'off' && request.method === 'POST') {
@@ -76,18 +76,18 @@ const startSwitch = async (
       response.end('off\n');
     } else response.writeHead(404).end();
   };
-  const server = createServer((request, response) => void answer(request, response));
+  const server = createServer((request, response) => void respond(request, response));
   return (await listen(server)).replace('127.0.0.1', cloudAddress);
 };
 
 /**
- * Machines that are not booted yet. Everything ends with the process: it is the first one in its
- * own namespaces.
+ * Creates the machines without booting them. No cleanup is needed: this process is the init of its
+ * own namespaces, so everything ends with it.
  */
 export const makeBench = async (options: BenchOptions): Promise<Bench> => {
   const { dir, rootfs, clock, group, built } = options;
-  layNetwork();
-  const make = (name: NodeName): RigNode => {
+  setUpNetwork();
+  const createNode = (name: NodeName): RigNode => {
     const binds: [string, string][] = [[process.execPath, '/usr/bin/node']];
     const tools = join(built, 'tools');
     if (existsSync(tools)) binds.push([tools, '/opt/tools']);
@@ -109,8 +109,8 @@ export const makeBench = async (options: BenchOptions): Promise<Bench> => {
     node.write('/etc/machine-id', `${Buffer.from(name.padEnd(16)).toString('hex')}\n`);
     return node;
   };
-  const amber = make(names[0]);
-  const birch = make(names[1]);
+  const amber = createNode(names[0]);
+  const birch = createNode(names[1]);
   const cutPower = async (node: RigNode): Promise<void> => {
     await clock.sleep(durationMs(options.fenceMs));
     await node.losePower();

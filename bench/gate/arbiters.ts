@@ -13,26 +13,26 @@ import {
 } from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
-import { answered } from '../answered.ts';
+import { nextMessage } from '../answered.ts';
 import type { Counted, Ready } from './table.ts';
 
-/** Who decides the claims of a bench. */
+/** An arbiter for the benchmark. */
 
 export interface BenchArbiter {
   open(opening: OpenRequest): Promise<void>;
   readonly claim: ClaimDuty;
   readonly look: ReadArbiter;
-  /** What it was asked since this was asked before. */
+  /** The requests since the last call. */
   counted(): Promise<Counted>;
   close(): Promise<void>;
 }
 
-/** The adapter for DynamoDB, with the guard's limits, on the local table. */
+/** The DynamoDB adapter with the guard's limits, on the local table. */
 export const tableArbiter = async (): Promise<BenchArbiter> => {
   const child = fork(join(import.meta.dirname, 'table.ts'), {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  const { endpoint } = await answered<Ready>(child, 'the table');
+  const { endpoint } = await nextMessage<Ready>(child, 'the table');
   const client = new DynamoDBClient({
     ...requestLimits(2_000),
     endpoint,
@@ -53,7 +53,7 @@ export const tableArbiter = async (): Promise<BenchArbiter> => {
     look: ({ validator, lane }, signal) => store.read(validator, signal, lane),
     counted: () => {
       child.send('count');
-      return answered<Counted>(child, 'the table');
+      return nextMessage<Counted>(child, 'the table');
     },
     close: async () => {
       client.destroy();
@@ -63,20 +63,20 @@ export const tableArbiter = async (): Promise<BenchArbiter> => {
   };
 };
 
-/** The rules of the arbiter in this process, each answer after `latencyMs`. */
+/** The arbiter's rules in memory, with each response delayed by `latencyMs`. */
 export const assumedArbiter = (
   clock: Pick<Clock, 'sleep'>,
   latencyMs: DurationMs,
 ): BenchArbiter => {
   const items = new Map<string, Arbiter>();
-  const nameOf = ({ validator, lane = '' }: Pick<OpenRequest, 'validator' | 'lane'>): string =>
+  const getKey = ({ validator, lane = '' }: Pick<OpenRequest, 'validator' | 'lane'>): string =>
     `${validator}#${lane}`;
   let counted = { writes: 0, reads: 0 };
   return {
     open: async (opening) => {
-      const opened = applyOpen(items.get(nameOf(opening)), opening);
-      if (opened.outcome !== 'done') throw new Error(`${nameOf(opening)} was opened before`);
-      items.set(nameOf(opening), opened.item);
+      const opened = applyOpen(items.get(getKey(opening)), opening);
+      if (opened.outcome !== 'done') throw new Error(`${getKey(opening)} was opened before`);
+      items.set(getKey(opening), opened.item);
     },
     claim: async (claim, signal) => {
       counted.writes += 1;
@@ -85,19 +85,19 @@ export const assumedArbiter = (
       } catch (cause) {
         return { outcome: 'unknown', cause };
       }
-      const outcome = applyClaim(items.get(nameOf(claim)), claim);
-      if (outcome.outcome === 'won') items.set(nameOf(claim), outcome.item);
+      const outcome = applyClaim(items.get(getKey(claim)), claim);
+      if (outcome.outcome === 'won') items.set(getKey(claim), outcome.item);
       return outcome;
     },
-    look: async (place, signal) => {
+    look: async (key, signal) => {
       counted.reads += 1;
       await clock.sleep(latencyMs, signal);
-      return items.get(nameOf(place));
+      return items.get(getKey(key));
     },
     counted: async () => {
-      const all = counted;
+      const snapshot = counted;
       counted = { writes: 0, reads: 0 };
-      return all;
+      return snapshot;
     },
     close: async () => undefined,
   };

@@ -1,28 +1,28 @@
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Name, World } from './world.ts';
 
-const backMs = 90_000;
-const lookMs = durationMs(100);
+const timeoutMs = 90_000;
+const pollMs = durationMs(100);
 
 /**
- * Until the signer of each has answered for a height above this one.
- * @throws Error when one does not within 90 s.
+ * Waits until each of these signers has signed above this height.
+ * @throws Error if one has not within 90 s.
  */
-export const backAbove = async (
+export const waitForSigners = async (
   clock: Clock,
   { recorder }: World,
-  who: readonly Name[],
+  signers: readonly Name[],
   height: number,
 ): Promise<void> => {
   const isBack = (name: Name): boolean =>
     recorder.answers.some(
-      (one) => one.name === name && one.height > height && one.signature !== null,
+      (answer) => answer.name === name && answer.height > height && answer.signature !== null,
     );
-  for (let waitedMs = 0; waitedMs < backMs; waitedMs += lookMs) {
-    if (who.every(isBack)) return;
-    await clock.sleep(lookMs);
+  for (let waitedMs = 0; waitedMs < timeoutMs; waitedMs += pollMs) {
+    if (signers.every(isBack)) return;
+    await clock.sleep(pollMs);
   }
   throw new Error(
-    `${who.filter((name) => !isBack(name)).join(', ')} did not come back within ${backMs / 1_000} s`,
+    `${signers.filter((name) => !isBack(name)).join(', ')} did not come back within ${timeoutMs / 1_000} s`,
   );
 };

@@ -4,7 +4,7 @@ import { gate } from '../../cli/gate.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
 import { guardUnit, id, names, nodeUnit, type Name, type World } from './world.ts';
 
-/** What is done to a node while the chain goes on, and what undoes it. */
+/** The faults injected into a node while the chain runs, and how each is undone. */
 
 export type Part = 'signer' | 'node' | 'arbiter' | 'machine' | 'member';
 
@@ -13,29 +13,28 @@ interface Fault {
   readonly end: (sandbox: NodeSandbox, world: World, name: Name) => Promise<unknown>;
 }
 
-const broken = (mark: string, unit: string): Fault => ({
+const broken = (markerFile: string, unit: string): Fault => ({
   begin: (sandbox) => {
-    sandbox.write(mark, '');
+    sandbox.write(markerFile, '');
     return sandbox.killUnit(unit);
   },
   end: async (sandbox) => {
-    rmSync(join(sandbox.root, mark), { force: true });
+    rmSync(join(sandbox.root, markerFile), { force: true });
   },
 });
 
 export const faults: Readonly<Record<Part, Fault>> = {
-  /** The guard is killed, and does not come up. */
+  /** The guard is killed and stays down. */
   signer: broken('broken-guard', guardUnit),
-  /** CometBFT is killed, and does not come up. */
+  /** CometBFT is killed and stays down. */
   node: broken('broken-node', nodeUnit),
   /**
-   * Nothing gets through to the table, in either direction; what was on its way arrives when it is
-   * over.
+   * No traffic reaches the table or returns from it. Packets in flight arrive when the fault ends.
    */
   arbiter: { begin: async (sandbox) => sandbox.cut(), end: async (sandbox) => sandbox.heal() },
-  /** Every process stands still, with the key in memory, and goes on later. */
+  /** Every process is frozen with the key in memory, and resumes later. */
   machine: { begin: async (sandbox) => sandbox.freeze(), end: async (sandbox) => sandbox.thaw() },
-  /** Taken out by a person, and added again. */
+  /** An operator removes the member, and adds it again. */
   member: {
     begin: (_, { context }, node) =>
       gate(context, { subcommand: 'remove', validator: id, node }, { yes: true }),
@@ -48,7 +47,7 @@ export interface Phase {
   readonly name: string;
   readonly hits: readonly (readonly [Part, Name])[];
   readonly blocks: number;
-  /** None may be missed. */
+  /** No block may be missed in this phase. */
   readonly spared: boolean;
 }
 
@@ -65,11 +64,11 @@ const double = (hits: Phase['hits'], blocks: number): Phase => ({
   spared: false,
 });
 
-export const phasesOf = (quick: boolean): readonly Phase[] => {
-  const rest: Phase = { name: 'none', hits: [], blocks: quick ? 6 : 24, spared: true };
+export const listPhases = (quick: boolean): readonly Phase[] => {
+  const baseline: Phase = { name: 'none', hits: [], blocks: quick ? 6 : 24, spared: true };
   if (quick) {
     return [
-      rest,
+      baseline,
       single('signer', 'amber', 6),
       single('node', 'birch', 6),
       single('arbiter', 'cedar', 6),
@@ -83,7 +82,7 @@ export const phasesOf = (quick: boolean): readonly Phase[] => {
     ];
   }
   return [
-    rest,
+    baseline,
     ...(['signer', 'node', 'arbiter'] as const).flatMap((part) =>
       names.map((name) => single(part, name, 16)),
     ),

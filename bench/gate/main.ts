@@ -5,20 +5,38 @@ import { parseArgs } from 'node:util';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { dynamoMs } from '../failover/profile.ts';
-import { rangeOf, type Range } from '../figures.ts';
-import { writePart, writePlot } from '../page.ts';
+import { getRange, type Range } from '../figures.ts';
+import { writeSection, writePlot } from '../page.ts';
 import { assumedArbiter, tableArbiter, type BenchArbiter } from './arbiters.ts';
 import { measureRate, type Round } from './rate.ts';
-import { partOf, plot, tableOf, togetherTable, ways, type Way, type Row } from './report.ts';
-import { chains, openingsOf, signersOf, type ChainName, type Signers } from './signers.ts';
+import {
+  formatSection,
+  plot,
+  formatTable,
+  togetherTable,
+  ways,
+  type Way,
+  type Row,
+} from './report.ts';
+import {
+  chains,
+  listOpenRequests,
+  createSigners,
+  type ChainName,
+  type Signers,
+} from './signers.ts';
 import { measureTogether, type Together } from './together.ts';
 
 /**
- * Signatures per second in custody `gate`, beside custody `release` in the same run, and how long
- * each takes: the signers of the guard with their records on the disk, for 1, 100 and 1,000 keys.
- * Once against the local table, once with the arbiter in memory and each of its answers after
- * `--latency-ms` (of bench/failover/profile.json when it is not given). `npm run bench:gate` prints
- * the figures, and at last one line of JSON. `--quick` is without 1,000 keys, a second for each.
+ * Measures signatures per second and signing latency in custody `gate` (active-active), compared
+ * with custody `release` in the same run. It uses the guard's signers with their records on disk,
+ * for 1, 100 and 1,000 keys.
+ *
+ * The arbiter runs once on the local table, and once in memory with each response delayed by
+ * `--latency-ms` (by default from bench/failover/profile.json).
+ *
+ * `npm run bench:gate` prints the figures and then one line of JSON. `--quick` skips 1,000 keys and
+ * runs each case for a second.
  */
 
 const clock = systemClock;
@@ -42,7 +60,7 @@ interface Contender {
   writes: number;
 }
 
-const contenderOf = async (
+const createContender = async (
   way: Way,
   { chain, keys, folder, latencyMs }: Cell,
 ): Promise<Contender> => {
@@ -52,11 +70,15 @@ const contenderOf = async (
     'gate, assumed latency': () => assumedArbiter(clock, latencyMs),
   };
   const arbiter = await arbiters[way]();
-  for (const opening of arbiter === null ? [] : await openingsOf[chain](keys)) {
+  for (const opening of arbiter === null ? [] : await listOpenRequests[chain](keys)) {
     await arbiter?.open(opening);
   }
-  const own = join(folder, `${chain}-${keys}-${ways.indexOf(way)}`);
-  const signers = await signersOf[chain]({ keys, folder: own, claim: arbiter?.claim ?? null });
+  const signerFolder = join(folder, `${chain}-${keys}-${ways.indexOf(way)}`);
+  const signers = await createSigners[chain]({
+    keys,
+    folder: signerFolder,
+    claim: arbiter?.claim ?? null,
+  });
   return {
     way,
     signers,
@@ -67,18 +89,18 @@ const contenderOf = async (
   };
 };
 
-const rowOf = (
+const buildRow = (
   { chain, keys }: Cell,
   { way, rounds, writes }: Contender,
   releasePerSecond: number,
 ): Row => {
-  const range = (of: (round: Round) => number): Range =>
-    rangeOf(rounds.map(of)) ?? { min: 0, median: 0, max: 0 };
-  const signatures = rounds.reduce((sum, one) => sum + one.signatures, 0);
-  const perSecond = range((one) => one.perSecond);
+  const range = (select: (round: Round) => number): Range =>
+    getRange(rounds.map(select)) ?? { min: 0, median: 0, max: 0 };
+  const signatures = rounds.reduce((sum, result) => sum + result.signatures, 0);
+  const perSecond = range((result) => result.perSecond);
   const refused: Record<string, number> = {};
-  for (const [why, count] of rounds.flatMap((one) => Object.entries(one.refused))) {
-    refused[why] = (refused[why] ?? 0) + count;
+  for (const [reason, count] of rounds.flatMap((result) => Object.entries(result.refused))) {
+    refused[reason] = (refused[reason] ?? 0) + count;
   }
   return {
     ...{
@@ -86,8 +108,8 @@ const rowOf = (
       keys,
       way,
       perSecond,
-      p50Ms: range((one) => one.p50Ms),
-      p99Ms: range((one) => one.p99Ms),
+      p50Ms: range((result) => result.p50Ms),
+      p99Ms: range((result) => result.p99Ms),
       signatures,
       refused,
     },
@@ -98,11 +120,14 @@ const rowOf = (
   };
 };
 
-/** The three ways in turns. What comes first, a quarter as long, is not counted. */
+/**
+ * Interleaves the three ways. The first round is a warm-up of a quarter of the length, and is not
+ * counted.
+ */
 const measure = async (cell: Cell): Promise<Row[]> => {
   const contenders: Contender[] = [];
   try {
-    for (const way of ways) contenders.push(await contenderOf(way, cell));
+    for (const way of ways) contenders.push(await createContender(way, cell));
     for (let round = 0; round <= cell.rounds; round += 1) {
       for (const contender of contenders) {
         const { signers, arbiter, idle, rounds } = contender;
@@ -120,8 +145,8 @@ const measure = async (cell: Cell): Promise<Row[]> => {
       }
     }
     const release =
-      rangeOf(contenders[0]?.rounds.map(({ perSecond }) => perSecond) ?? [])?.median ?? 0;
-    return contenders.map((contender) => rowOf(cell, contender, release));
+      getRange(contenders[0]?.rounds.map(({ perSecond }) => perSecond) ?? [])?.median ?? 0;
+    return contenders.map((contender) => buildRow(cell, contender, release));
   } finally {
     for (const { signers, arbiter } of contenders) {
       signers.close();
@@ -130,7 +155,7 @@ const measure = async (cell: Cell): Promise<Row[]> => {
   }
 };
 
-const captionOf = (): string => {
+const formatCaption = (): string => {
   const command = [
     'npm run bench:gate',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
@@ -150,7 +175,7 @@ if (import.meta.main) {
     values['latency-ms'] === undefined ? dynamoMs : durationMs(Number(values['latency-ms']));
   const cache = join(root, '.cache', 'bench');
   mkdirSync(cache, { recursive: true });
-  // Beside the repository's own files: the folder for temporary ones may lie in memory.
+  // Next to the repository's files, because the temporary folder may be in memory.
   const folder = mkdtempSync(join(cache, 'gate-'));
   const rows: Row[] = [];
   const together: Together[] = [];
@@ -168,21 +193,21 @@ if (import.meta.main) {
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-  process.stdout.write(`${tableOf(rows)}\n\n${togetherTable(together)}\n`);
-  const caption = captionOf();
+  process.stdout.write(`${formatTable(rows)}\n\n${togetherTable(together)}\n`);
+  const caption = formatCaption();
   if (values.write) {
-    writePart(
+    writeSection(
       'gate',
-      partOf({ rows, together, caption, latencyMs, seconds: lengthMs / 1_000, rounds }),
+      formatSection({ rows, together, caption, latencyMs, seconds: lengthMs / 1_000, rounds }),
     );
     writePlot('gate', plot(rows, caption));
   }
   process.stdout.write(`${JSON.stringify({ bench: 'gate', latencyMs, rows, together })}\n`);
-  // A table that is late on a busy machine is a figure; a duty that was refused for another reason
-  // is a fault of the bench or of the signer.
+  // A slow table on a busy host is a valid measurement. Any other refusal is a bug in the benchmark
+  // or the signer.
   const isFault = (row: Row): boolean =>
     row.signatures === 0 ||
-    Object.keys(row.refused).some((why) => why !== 'the arbiter does not answer');
+    Object.keys(row.refused).some((reason) => reason !== 'the arbiter does not answer');
   if (
     rows.some(isFault) ||
     together.some(

@@ -2,8 +2,8 @@ import { elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.t
 import { percentile } from '../figures.ts';
 
 /**
- * How fast a set of keys signs: each key one duty after the other, never more than `atOnce` keys at
- * once.
+ * Measures how fast a set of keys signs. Each key signs its duties in sequence, and at most
+ * `maxConcurrentKeys` keys sign at a time.
  */
 
 export interface Round {
@@ -11,20 +11,20 @@ export interface Round {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly signatures: number;
-  /** Why something was not signed, each with how often. */
+  /** The number of refusals by reason. */
   readonly refused: Readonly<Record<string, number>>;
 }
 
-export const atOnce = 32;
+export const maxConcurrentKeys = 32;
 
-export const roundOf = (
+export const summarizeRound = (
   tookMs: readonly number[],
-  wholeMs: number,
+  totalMs: number,
   refused: Readonly<Record<string, number>> = {},
 ): Round => {
   const sorted = tookMs.toSorted((a, b) => a - b);
   return {
-    perSecond: wholeMs > 0 ? (tookMs.length / wholeMs) * 1_000 : 0,
+    perSecond: totalMs > 0 ? (tookMs.length / totalMs) * 1_000 : 0,
     ...{
       p50Ms: percentile(sorted, 0.5),
       p99Ms: percentile(sorted, 0.99),
@@ -36,12 +36,12 @@ export const roundOf = (
 
 export interface Load {
   /**
-   * The keys that have nothing to sign, who waits longest first. Kept from round to round, so that
-   * every key has its turn.
+   * The idle keys, longest waiting first. The queue is kept between rounds, so that every key gets
+   * a turn.
    */
   readonly idle: number[];
   readonly lengthMs: DurationMs;
-  /** Null, or why it did not sign. */
+  /** Returns null, or the reason for a refusal. */
   readonly sign: (key: number) => Promise<string | null>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
@@ -51,15 +51,15 @@ export const measureRate = async ({ idle, lengthMs, sign, clock }: Load): Promis
   const tookMs: number[] = [];
   const refused: Record<string, number> = {};
   const isOver = (): boolean => elapsedMs(beganMs, clock.monotonicMs()) >= lengthMs;
-  const lane = async (): Promise<void> => {
+  const worker = async (): Promise<void> => {
     for (let key = idle.shift(); key !== undefined; key = isOver() ? undefined : idle.shift()) {
-      const askedMs = clock.monotonicMs();
-      const why = await sign(key);
-      if (why === null) tookMs.push(elapsedMs(askedMs, clock.monotonicMs()));
-      else refused[why] = (refused[why] ?? 0) + 1;
+      const requestedMs = clock.monotonicMs();
+      const reason = await sign(key);
+      if (reason === null) tookMs.push(elapsedMs(requestedMs, clock.monotonicMs()));
+      else refused[reason] = (refused[reason] ?? 0) + 1;
       idle.push(key);
     }
   };
-  await Promise.all(Array.from({ length: Math.min(idle.length, atOnce) }, lane));
-  return roundOf(tookMs, elapsedMs(beganMs, clock.monotonicMs()), refused);
+  await Promise.all(Array.from({ length: Math.min(idle.length, maxConcurrentKeys) }, worker));
+  return summarizeRound(tookMs, elapsedMs(beganMs, clock.monotonicMs()), refused);
 };

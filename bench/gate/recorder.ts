@@ -8,16 +8,16 @@ import { formatDuty } from '../../core/safety/watermark.ts';
 import { countConflicts } from '../../local/fault-run.ts';
 
 /**
- * Stands between nodes and their signers, hands on every byte as it came, and writes down what
- * left: a witness beside the chain.
+ * A transparent proxy between nodes and their signers that records every signature. It is a second
+ * witness besides the chain.
  */
 
-export interface Answered {
-  /** Whose signer it was. */
+export interface RecordedResponse {
+  /** The node whose signer responded. */
   readonly name: string;
   readonly duty: string;
   readonly height: number;
-  /** When it was asked. */
+  /** When the request was sent. */
   readonly atMs: MonotonicMs;
   readonly tookMs: number;
   /** Hex, or null when it was refused. */
@@ -25,37 +25,47 @@ export interface Answered {
   readonly reason: string;
 }
 
-/** Fields of a message; those that are no bytes are left out. */
-const bytesIn = (bytes: Uint8Array): Map<number, Uint8Array> => {
-  const found = new Map<number, Uint8Array>();
+/** The length-delimited fields of a protobuf message. */
+const decodeByteFields = (bytes: Uint8Array): Map<number, Uint8Array> => {
+  const fields = new Map<number, Uint8Array>();
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
     const [field, wire] = reader.tag();
-    if (wire === WireType.LengthDelimited) found.set(field, reader.bytes());
+    if (wire === WireType.LengthDelimited) fields.set(field, reader.bytes());
     else reader.skip(wire, field);
   }
-  return found;
+  return fields;
 };
 
 const signedVote = 4;
 const signedProposal = 6;
 
-/** The signature of an answer, or why there is none; undefined for an answer to something else. */
-const answerIn = (frame: Uint8Array): Pick<Answered, 'signature' | 'reason'> | undefined => {
-  const outer = bytesIn(frame);
-  const answer = outer.get(signedVote) ?? outer.get(signedProposal);
-  if (!answer) return undefined;
-  const fields = bytesIn(answer);
+/**
+ * The signature in a response, or the reason for the refusal. Undefined for other kinds of
+ * response.
+ */
+const decodeResponse = (
+  frame: Uint8Array,
+): Pick<RecordedResponse, 'signature' | 'reason'> | undefined => {
+  const outer = decodeByteFields(frame);
+  const response = outer.get(signedVote) ?? outer.get(signedProposal);
+  if (!response) return undefined;
+  const fields = decodeByteFields(response);
   const error = fields.get(2);
   if (error) {
-    return { signature: null, reason: Buffer.from(bytesIn(error).get(2) ?? []).toString('utf8') };
+    return {
+      signature: null,
+      reason: Buffer.from(decodeByteFields(error).get(2) ?? []).toString('utf8'),
+    };
   }
-  const signature = bytesIn(fields.get(1) ?? new Uint8Array()).get(outer.has(signedVote) ? 8 : 7);
+  const signature = decodeByteFields(fields.get(1) ?? new Uint8Array()).get(
+    outer.has(signedVote) ? 8 : 7,
+  );
   return { signature: Buffer.from(signature ?? []).toString('hex'), reason: '' };
 };
 
 export class Recorder {
-  readonly answers: Answered[] = [];
+  readonly answers: RecordedResponse[] = [];
   readonly #clock: Clock;
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
@@ -64,22 +74,25 @@ export class Recorder {
     this.#clock = clock;
   }
 
-  /** @param of.near where the signer dials. @param of.far where the node listens. */
-  stand(of: { readonly name: string; readonly near: string; readonly far: string }): void {
+  /**
+   * @param options.near the socket that the signer dials.
+   * @param options.far the socket that the node listens on.
+   */
+  stand(options: { readonly name: string; readonly near: string; readonly far: string }): void {
     const server = createServer((signer) => {
-      this.#join(of.name, signer, createConnection({ path: of.far }));
+      this.#proxy(options.name, signer, createConnection({ path: options.far }));
     });
-    this.#servers.push(server.listen(of.near));
+    this.#servers.push(server.listen(options.near));
   }
 
-  #join(name: string, signer: Socket, node: Socket): void {
-    const asked: { duty: string; height: number; atMs: MonotonicMs }[] = [];
+  #proxy(name: string, signer: Socket, node: Socket): void {
+    const pending: { duty: string; height: number; atMs: MonotonicMs }[] = [];
     const requests = new FrameReader();
     const answers = new FrameReader();
-    const wire = (from: Socket, to: Socket, note: (chunk: Buffer) => void): void => {
+    const wire = (from: Socket, to: Socket, record: (chunk: Buffer) => void): void => {
       this.#sockets.add(from);
       from.on('data', (chunk: Buffer) => {
-        note(chunk);
+        record(chunk);
         if (!to.destroyed) to.write(chunk);
       });
       from.on('error', () => {
@@ -94,7 +107,7 @@ export class Recorder {
       for (const frame of requests.push(chunk)) {
         const request = readRequest(frame);
         if (request.kind === 'sign') {
-          asked.push({
+          pending.push({
             duty: formatDuty(toWatermark(request.duty)),
             height: Number(request.duty.height),
             atMs: this.#clock.monotonicMs(),
@@ -104,14 +117,14 @@ export class Recorder {
     });
     wire(signer, node, (chunk) => {
       for (const frame of answers.push(chunk)) {
-        const answer = answerIn(frame);
-        const question = answer && asked.shift();
-        if (question) {
+        const response = decodeResponse(frame);
+        const request = response && pending.shift();
+        if (request) {
           this.answers.push({
             name,
-            ...question,
-            tookMs: this.#clock.monotonicMs() - question.atMs,
-            ...answer,
+            ...request,
+            tookMs: this.#clock.monotonicMs() - request.atMs,
+            ...response,
           });
         }
       }

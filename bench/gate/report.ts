@@ -1,10 +1,10 @@
 import type { Range } from '../figures.ts';
-import { plotOf } from '../plot.ts';
-import { atOnce } from './rate.ts';
+import { renderPlot } from '../plot.ts';
+import { maxConcurrentKeys } from './rate.ts';
 import type { ChainName } from './signers.ts';
 import type { Together } from './together.ts';
 
-/** The figures of bench/gate as text for docs/performance.md and as a plot. */
+/** Formats the results of bench/gate for docs/performance.md and as a plot. */
 
 export const ways = ['release', 'gate, local table', 'gate, assumed latency'] as const;
 
@@ -19,34 +19,35 @@ export interface Row {
   readonly p99Ms: Range;
   readonly signatures: number;
   readonly writesPerSignature: number;
-  /** Of the medians of signatures per second; of release itself 1. */
+  /** The median signatures per second, relative to custody `release`. */
   readonly ofRelease: number;
   readonly refused: Readonly<Record<string, number>>;
 }
 
-const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
-const short = (value: number): string =>
-  value >= 10 ? whole(value) : value.toFixed(value >= 1 ? 1 : 2);
-const told = ({ min, median, max }: Range): string => [min, median, max].map(short).join(' / ');
+const formatInteger = (value: number): string => Math.round(value).toLocaleString('en-US');
+const formatNumber = (value: number): string =>
+  value >= 10 ? formatInteger(value) : value.toFixed(value >= 1 ? 1 : 2);
+const formatRange = ({ min, median, max }: Range): string =>
+  [min, median, max].map(formatNumber).join(' / ');
 const names = { cometbft: 'CometBFT', ethereum: 'Ethereum' } as const;
-const refusedOf = ({ refused }: Row): number =>
-  Object.values(refused).reduce((sum, one) => sum + one, 0);
+const countRefused = ({ refused }: Row): number =>
+  Object.values(refused).reduce((sum, count) => sum + count, 0);
 
-export const tableOf = (rows: readonly Row[]): string =>
+export const formatTable = (rows: readonly Row[]): string =>
   [
     '| chain | keys | custody | signatures a second (min / median / max) | of release | p50, ms | p99, ms | writes per signature | not signed |',
     '|---|---|---|---|---|---|---|---|---|',
     ...rows.map((row) => {
-      const times = [row.p50Ms, row.p99Ms].map(({ median }) => short(median));
+      const times = [row.p50Ms, row.p99Ms].map(({ median }) => formatNumber(median));
       const cells = [
         names[row.chain],
-        whole(row.keys),
+        formatInteger(row.keys),
         row.way,
-        told(row.perSecond),
+        formatRange(row.perSecond),
         `${row.ofRelease.toFixed(2)} ×`,
         ...times,
       ];
-      return `| ${[...cells, row.writesPerSignature.toFixed(2), String(refusedOf(row))].join(' | ')} |`;
+      return `| ${[...cells, row.writesPerSignature.toFixed(2), String(countRefused(row))].join(' | ')} |`;
     }),
   ].join('\n');
 
@@ -58,27 +59,27 @@ export const togetherTable = (rows: readonly Together[]): string =>
       const cells = [
         row.writesPerDuty.toFixed(2),
         row.readsPerDuty.toFixed(2),
-        short(row.p50Ms),
-        short(row.p99Ms),
+        formatNumber(row.p50Ms),
+        formatNumber(row.p99Ms),
       ];
       return `| ${[row.signers, row.looks ? 'yes' : 'no', row.duties, row.signedByAll, ...cells].join(' | ')} |`;
     }),
   ].join('\n');
 
 export const plot = (rows: readonly Row[], caption: string): string =>
-  plotOf({
+  renderPlot({
     title: 'Signatures a second, gate beside release',
     unit: '/ s',
     caption,
     bars: rows.map((row) => ({
-      label: `${names[row.chain]}, ${whole(row.keys)} key${row.keys === 1 ? '' : 's'}, ${row.way}`,
+      label: `${names[row.chain]}, ${formatInteger(row.keys)} key${row.keys === 1 ? '' : 's'}, ${row.way}`,
       ours: row.way !== 'release',
       range: row.perSecond,
       note: row.way === 'release' ? '' : `${row.ofRelease.toFixed(2)} ×`,
     })),
   });
 
-interface Part {
+interface Section {
   readonly rows: readonly Row[];
   readonly together: readonly Together[];
   readonly caption: string;
@@ -87,14 +88,21 @@ interface Part {
   readonly rounds: number;
 }
 
-export const partOf = ({ rows, together, caption, latencyMs, seconds, rounds }: Part): string =>
+export const formatSection = ({
+  rows,
+  together,
+  caption,
+  latencyMs,
+  seconds,
+  rounds,
+}: Section): string =>
   [
     '## Signing in custody gate',
-    `Each key signs one duty after the other, at most ${atOnce} keys at once, in ${rounds} rounds of ${seconds} s.`,
+    `Each key signs one duty after the other, at most ${maxConcurrentKeys} keys at once, in ${rounds} rounds of ${seconds} s.`,
     `*Local table* is the real adapter with a table on this machine. *Assumed latency* answers from memory after ${latencyMs} ms.`,
     'DynamoDB itself was not measured.',
     '',
-    tableOf(rows),
+    formatTable(rows),
     '',
     '![Signatures a second, gate beside release](img/gate.svg)',
     '',

@@ -22,10 +22,12 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
-/** The signers as a guard runs them, each with its record on the disk, and duties of each chain. */
+/**
+ * The signers as a guard runs them, each with its record on disk, and sample duties for each chain.
+ */
 
 export interface Signers {
-  /** Signs the next duty of a key; null, or why it did not. */
+  /** Signs a key's next duty. Returns null, or the reason for a refusal. */
   sign(key: number): Promise<string | null>;
   close(): void;
 }
@@ -33,7 +35,7 @@ export interface Signers {
 export const chains = ['cometbft', 'ethereum'] as const;
 export type ChainName = (typeof chains)[number];
 
-export interface Wanted {
+export interface SignerOptions {
   readonly keys: number;
   readonly folder: string;
   /** Null in custody `release`. */
@@ -70,28 +72,28 @@ const cometbftDuty = (nth: number): Vote => {
   };
 };
 
-/** One validator of CometBFT, as one of the nodes of custody `gate` signs for it. */
-export const memberSigner = (of: {
+/** The signer of one active-active node for a CometBFT validator. */
+export const memberSigner = (options: {
   index: number;
   node: NodeId;
   folder: string;
   claim: ClaimDuty;
-  /** Without it every duty is claimed. */
+  /** If absent, the signer claims every duty without reading the arbiter first. */
   look?: ReadArbiter | undefined;
 }): MemberSigner => {
-  const seed = cometbftSeed(of.index);
+  const seed = cometbftSeed(options.index);
   const signer = new MemberSigner({
     ...{
       chainId,
-      validator: validatorAt(of.index),
-      node: of.node,
+      validator: validatorAt(options.index),
+      node: options.node,
       publicKey: rawPublicKeyOf(toPrivateKey(seed)),
     },
     ...{
-      state: new StateFile(join(of.folder, 'watermark.json')),
+      state: new StateFile(join(options.folder, 'watermark.json')),
       isOpen: () => true,
-      claim: of.claim,
-      readArbiter: of.look,
+      claim: options.claim,
+      readArbiter: options.look,
       clock: systemClock,
     },
   });
@@ -99,7 +101,7 @@ export const memberSigner = (of: {
   return signer;
 };
 
-export const askCometbft = async (
+export const signCometbftDuty = async (
   signer: Pick<MemberSigner, 'sign'> | Signer,
   nth: number,
 ): Promise<string | null> => {
@@ -107,13 +109,13 @@ export const askCometbft = async (
   return outcome.ok ? null : outcome.reason;
 };
 
-const cometbft = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
-  const each = Array.from({ length: keys }, (_, index) => {
-    const own = join(folder, String(index));
-    if (claim !== null) return memberSigner({ index, node: member(0), folder: own, claim });
+const cometbft = async ({ keys, folder, claim }: SignerOptions): Promise<Signers> => {
+  const signers = Array.from({ length: keys }, (_, index) => {
+    const keyFolder = join(folder, String(index));
+    if (claim !== null) return memberSigner({ index, node: member(0), folder: keyFolder, claim });
     const signer = new Signer({
       chainId,
-      state: new StateFile(join(own, 'watermark.json')),
+      state: new StateFile(join(keyFolder, 'watermark.json')),
       isOpen: () => true,
     });
     signer.load(cometbftSeed(index), cometbftFloor);
@@ -122,13 +124,13 @@ const cometbft = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
   const next = new Array<number>(keys).fill(0);
   return {
     sign: (key) => {
-      const [signer, nth = 0] = [each[key], next[key]];
+      const [signer, nth = 0] = [signers[key], next[key]];
       if (signer === undefined) throw new Error(`there is no key ${key}`);
       next[key] = nth + 1;
-      return askCometbft(signer, nth);
+      return signCometbftDuty(signer, nth);
     },
     close: () => {
-      for (const signer of each) signer.unload();
+      for (const signer of signers) signer.unload();
     },
   };
 };
@@ -136,18 +138,18 @@ const cometbft = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
 const genesisValidatorsRoot = `0x${'0a'.repeat(32)}`;
 const ethereumFloor = { kind: 'eip3076', slot: 0, source: 0, target: 1 } as const;
 
-// Below the order of the group, which begins with 73.
+// The leading byte keeps the secret below the group order, which starts with 0x73.
 const blsSecret = (index: number): Buffer =>
   Buffer.concat([Buffer.of(1), digest(`bls ${index}`).subarray(1)]);
 
-const publicKeysOf = async (keys: number): Promise<string[]> => {
+const derivePublicKeys = async (keys: number): Promise<string[]> => {
   const bls = await loadBls();
   return Array.from({ length: keys }, (_, index) => bls(blsSecret(index)).publicKey.toLowerCase());
 };
 
 const slotsPerEpoch = 32;
 
-/** The vote of each epoch. */
+/** One attestation per epoch. */
 const ethereumDuty = (nth: number): Record<string, unknown> => {
   const target = 2 + nth;
   const rootAt = (epoch: number): string => `0x${digest(`block of ${epoch}`).toString('hex')}`;
@@ -171,9 +173,9 @@ const ethereumDuty = (nth: number): Record<string, unknown> => {
   };
 };
 
-const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
-  const publicKeys = await publicKeysOf(keys);
-  // Nobody asks how it is, nor over HTTP: nothing is reached at either address.
+const ethereum = async ({ keys, folder, claim }: SignerOptions): Promise<Signers> => {
+  const publicKeys = await derivePublicKeys(keys);
+  // Neither address is used: the benchmark makes no health check and no HTTP request.
   const chain = nodeSchema.parse({
     ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot, slotsPerEpoch },
     ...{ beacon: 'http://127.0.0.1:5052', signerPort: 9_000 },
@@ -183,11 +185,11 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
   );
   const state = new StateFile(join(folder, 'watermark.json'));
   const next = new Array<number>(keys).fill(0);
-  const signersOf = (ask: EthereumMemberDriver['sign'], close: () => void): Signers => ({
+  const toSigners = (signDuty: EthereumMemberDriver['sign'], close: () => void): Signers => ({
     sign: async (key) => {
       const nth = next[key] ?? 0;
       next[key] = nth + 1;
-      const outcome = await ask(publicKeys[key] ?? '', ethereumDuty(nth));
+      const outcome = await signDuty(publicKeys[key] ?? '', ethereumDuty(nth));
       return outcome.ok ? null : outcome.reason;
     },
     close,
@@ -201,7 +203,7 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
       isOpen: () => true,
     });
     host.signer.load(keyFile, ethereumFloor, await loadBls());
-    return signersOf(
+    return toSigners(
       async (key, body) => host.signer.sign(key, body),
       () => host.signer.unload(),
     );
@@ -215,19 +217,23 @@ const ethereum = async ({ keys, folder, claim }: Wanted): Promise<Signers> => {
     claim,
   });
   await driver.activate(keyFile);
-  return signersOf(
+  return toSigners(
     (key, body) => driver.sign(key, body),
     () => void driver.demote(),
   );
 };
 
-export const signersOf: Readonly<Record<ChainName, (wanted: Wanted) => Promise<Signers>>> = {
+export const createSigners: Readonly<
+  Record<ChainName, (options: SignerOptions) => Promise<Signers>>
+> = {
   cometbft,
   ethereum,
 };
 
-/** What is to be opened before these keys can be signed with in custody `gate`. */
-export const openingsOf: Readonly<Record<ChainName, (keys: number) => Promise<OpenRequest[]>>> = {
+/** The arbiters that must be opened before these keys can sign in custody `gate`. */
+export const listOpenRequests: Readonly<
+  Record<ChainName, (keys: number) => Promise<OpenRequest[]>>
+> = {
   cometbft: async (keys) =>
     Array.from({ length: keys }, (_, index) => ({
       validator: validatorAt(index),
@@ -235,7 +241,7 @@ export const openingsOf: Readonly<Record<ChainName, (keys: number) => Promise<Op
       startingWatermark: cometbftFloor,
     })),
   ethereum: async (keys) =>
-    (await publicKeysOf(keys)).map((key) => ({
+    (await derivePublicKeys(keys)).map((key) => ({
       validator: validatorAt(0),
       lane: voteLane(key),
       attempt,

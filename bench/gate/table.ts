@@ -1,15 +1,15 @@
 import { startDynamo } from '../../local/dynamo.ts';
 
 /**
- * The local table in a process of its own, so that it takes no time from the signers, and what it
- * was asked.
+ * Runs the local table in its own process, so that it takes no time from the signers, and counts
+ * its requests.
  */
 
 export interface Ready {
   readonly endpoint: string;
 }
 
-/** Since it was asked before. */
+/** The requests since the last count. */
 export interface Counted {
   readonly writes: number;
   readonly reads: number;
@@ -29,7 +29,7 @@ process.on('message', () => {
   process.send?.(counted);
   counted = { writes: 0, reads: 0 };
 });
-// The bench is over, or gone.
+// The benchmark has finished or crashed.
 process.on('disconnect', () => process.exit(0));
 start().catch((error: unknown) => {
   console.error(error);

@@ -2,19 +2,18 @@ import { join } from 'node:path';
 import { durationMs, elapsedMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { percentile } from '../figures.ts';
 import { tableArbiter } from './arbiters.ts';
-import { askCometbft, memberSigner, member, openingsOf } from './signers.ts';
+import { signCometbftDuty, memberSigner, member, listOpenRequests } from './signers.ts';
 
 /**
- * Three signers of one key, each asked for the same duty at the same moment: what the table is
- * asked then.
+ * Counts the table's requests when three signers of one key get the same duty at the same moment.
  */
 
 export interface Together {
   readonly signers: number;
-  /** Whoever was not first the last time looks before it claims. */
+  /** A signer that was not first last time reads the arbiter before it claims. */
   readonly looks: boolean;
   readonly duties: number;
-  /** Duties for which every signer gave the signature. */
+  /** The duties for which every signer returned the signature. */
   readonly signedByAll: number;
   readonly writesPerDuty: number;
   readonly readsPerDuty: number;
@@ -23,18 +22,18 @@ export interface Together {
 }
 
 const signers = 3;
-const betweenMs = durationMs(100);
+const intervalMs = durationMs(100);
 
-export const measureTogether = async (of: {
+export const measureTogether = async (options: {
   looks: boolean;
   folder: string;
   lengthMs: DurationMs;
   clock: Clock;
 }): Promise<Together> => {
-  const { looks, folder, lengthMs, clock } = of;
+  const { looks, folder, lengthMs, clock } = options;
   const arbiter = await tableArbiter();
   try {
-    for (const opening of await openingsOf.cometbft(1)) await arbiter.open(opening);
+    for (const opening of await listOpenRequests.cometbft(1)) await arbiter.open(opening);
     const team = Array.from({ length: signers }, (_, index) =>
       memberSigner({
         ...{
@@ -52,18 +51,18 @@ export const measureTogether = async (of: {
     let signedByAll = 0;
     const beganMs = clock.monotonicMs();
     while (elapsedMs(beganMs, clock.monotonicMs()) < lengthMs) {
-      const askedMs = clock.monotonicMs();
-      const answers = await Promise.all(
+      const requestedMs = clock.monotonicMs();
+      const refusals = await Promise.all(
         team.map(async (signer) => {
-          const why = await askCometbft(signer, duties);
-          tookMs.push(elapsedMs(askedMs, clock.monotonicMs()));
-          return why;
+          const refusal = await signCometbftDuty(signer, duties);
+          tookMs.push(elapsedMs(requestedMs, clock.monotonicMs()));
+          return refusal;
         }),
       );
       duties += 1;
-      if (answers.every((why) => why === null)) signedByAll += 1;
+      if (refusals.every((refusal) => refusal === null)) signedByAll += 1;
       await clock.sleep(
-        durationMs(Math.max(0, betweenMs - elapsedMs(askedMs, clock.monotonicMs()))),
+        durationMs(Math.max(0, intervalMs - elapsedMs(requestedMs, clock.monotonicMs()))),
       );
     }
     for (const signer of team) signer.unload();

@@ -27,8 +27,8 @@ import { Testnet } from '../../local/testnet/testnet.ts';
 import { Recorder } from './recorder.ts';
 
 /**
- * One validator of custody gate on three nodes, three more validators, and the table and KMS of
- * this machine. Enrolled by the commands of an operator.
+ * One active-active validator on three nodes, three other validators, and a local table and KMS. It
+ * is enrolled with an operator's commands.
  */
 
 export const id = validatorId.parse('bench');
@@ -46,17 +46,17 @@ export interface World {
   readonly net: Testnet;
   readonly recorder: Recorder;
   readonly nodes: Readonly<Record<Name, NodeSandbox>>;
-  /** Writes to the arbiter that the table was asked for. */
+  /** The number of writes to the arbiter. */
   readonly writes: () => number;
-  /** Reads of the arbiter, and of memberships. */
+  /** The number of reads of the arbiter and of memberships. */
   readonly reads: () => number;
-  /** Signatures that KMS gave; 0 with a sealed key. */
+  /** The number of signatures made by KMS. 0 with a sealed key. */
   readonly signatures: () => number;
   readonly context: Context;
   close(): Promise<void>;
 }
 
-const moves = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'];
+const custodianActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'];
 
 /**
  * The table, KMS and STS; writes to the arbiter are counted.
@@ -65,7 +65,7 @@ const moves = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey']
 const startServices = async (clock: Clock, deployment: Deployment, signMs: number) => {
   let writes = 0;
   let reads = 0;
-  // Guards update nothing else: their reports are put.
+  // Every UpdateItem is for the arbiter, because guards write their reports with PutItem.
   const dynamo = await startDynamo(deployment.table, (action) => {
     if (action === 'UpdateItem') writes += 1;
     if (action === 'GetItem') reads += 1;
@@ -74,7 +74,7 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
   const kms = new LocalKms({
     clock,
     keyId: deployment.custodyKey,
-    policy: { [people.custodian]: moves },
+    policy: { [people.custodian]: custodianActions },
     grantDelayMs: 300_000,
     signing,
   });
@@ -93,7 +93,7 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
   };
 };
 
-const setUpNode = async (of: {
+const setUpNode = async (options: {
   sandbox: NodeSandbox;
   net: Testnet;
   home: number;
@@ -102,15 +102,15 @@ const setUpNode = async (of: {
   guard: string;
   deployment: Deployment;
 }): Promise<void> => {
-  const { sandbox, net, home, name, near, guard, deployment } = of;
+  const { sandbox, net, home, name, near, guard, deployment } = options;
   await sandbox.prepare();
-  // CometBFT leaves its socket behind when it is killed, and does not start while the file is
-  // there. What is broken does not start again.
-  const wrapped = (mark: string, before: string, argv: readonly string[]): string[] => [
+  // CometBFT leaves its socket behind when it is killed, and does not start while that file exists.
+  // The marker file keeps a broken unit from restarting.
+  const wrapped = (markerFile: string, before: string, argv: readonly string[]): string[] => [
     'sh',
     '-c',
-    `${before} test ! -e ${join(sandbox.root, mark)} && exec "$@"`,
-    mark,
+    `${before} test ! -e ${join(sandbox.root, markerFile)} && exec "$@"`,
+    markerFile,
     ...argv,
   ];
   sandbox.unit(nodeUnit, {
@@ -153,21 +153,22 @@ const setUpNode = async (of: {
     restart: 'always',
     stopMs: 4_000,
   });
-  // The guard first: a node that gets no public key from its signer gives up after three seconds.
+  // Start the guard first: a node that gets no public key from its signer exits after three
+  // seconds.
   await sandbox.systemctl('start', guardUnit);
   await sandbox.systemctl('start', nodeUnit);
 };
 
-const mayUse = ['GetPublicKey', 'Sign'];
+const nodeActions = ['GetPublicKey', 'Sign'];
 
 /**
- * The key of the net as if it had been imported: the nodes sign with it, and a custodian may look
- * at it.
+ * Imports the testnet's key into KMS. The nodes may sign with it, and a custodian may read its
+ * public key.
  */
 const importKey = (net: Testnet, signing: LocalSigning): string => {
   const plaintext = cometbftKey.read(net.key)?.plaintext;
   if (!plaintext) throw new Error('the test chain wrote no key file');
-  const nodes = names.map((name) => [nodePrincipal(ids[name]), mayUse] as const);
+  const nodes = names.map((name) => [nodePrincipal(ids[name]), nodeActions] as const);
   return signing.importEd25519(plaintext, {
     ...Object.fromEntries(nodes),
     [people.custodian]: ['GetPublicKey'],
@@ -185,19 +186,19 @@ const enrol = async (world: {
   const nodes = names.map((name) => ({ name, id: ids[name], principal: nodePrincipal(ids[name]) }));
   const vantages = [1, 2].map((peer) => ({ name: `peer-${peer}`, url: net.rpcOf(peer) }));
   const chain = { kind: 'cometbft', chainId: net.chainId, publicKey: net.publicKey };
-  const where = kmsKey === null ? {} : { kmsKey };
-  const one = {
+  const keyLocation = kmsKey === null ? {} : { kmsKey };
+  const validatorEntry = {
     id,
     chain,
     custody: 'gate',
-    ...where,
+    ...keyLocation,
     holder: 'amber',
     nodes,
     vantages,
     policy: { approvers: ['role/baton-approver'] },
     timing: drillTiming,
   };
-  writeFileSync(files.yaml, stringify({ version: 1, validators: [one] }));
+  writeFileSync(files.yaml, stringify({ version: 1, validators: [validatorEntry] }));
   if (kmsKey === null) {
     writeFileSync(files.key, net.key, { mode: 0o600 });
     await seal(context, id, files.key, { replace: false });
@@ -213,8 +214,7 @@ const enrol = async (world: {
 };
 
 /**
- * @param signMs the key lies in KMS, which takes so long for a signature; null for a key that is
- * sealed.
+ * @param signMs how long KMS takes per signature if the key is in KMS, or null for a sealed key.
  */
 export const startWorld = async (
   clock: Clock,
@@ -222,14 +222,14 @@ export const startWorld = async (
   signMs: number | null = null,
 ): Promise<World> => {
   const dir = mkdtempSync(join(tmpdir(), 'gate-'));
-  const ends: (() => Promise<void>)[] = [
+  const cleanups: (() => Promise<void>)[] = [
     async () => {
       rmSync(dir, { recursive: true, force: true });
     },
   ];
   const close = async (): Promise<void> => {
-    for (const end of ends.splice(0).toReversed()) {
-      await end().catch((error: unknown) => {
+    for (const cleanup of cleanups.splice(0).toReversed()) {
+      await cleanup().catch((error: unknown) => {
         progress(`while cleaning up: ${String(error)}`);
       });
     }
@@ -242,15 +242,16 @@ export const startWorld = async (
       standbys: 2,
     });
     await net.prepare({ guarded: true });
-    ends.push(() => net.close());
-    // As it is installed: a guard that starts must not take the processor from the others.
+    cleanups.push(() => net.close());
+    // Bundled as for an installation, so that a starting guard does not take CPU time from the
+    // others.
     await bundleGuard({ outdir: join(dir, 'guard') });
     const deployment = loadLocalDeployment();
     const services = await startServices(clock, deployment, signMs ?? 0);
-    ends.push(() => services.close());
+    cleanups.push(() => services.close());
     const recorder = new Recorder(clock);
-    ends.push(() => recorder.close());
-    const sandboxOf = (name: Name): NodeSandbox => {
+    cleanups.push(() => recorder.close());
+    const createSandbox = (name: Name): NodeSandbox => {
       const { accessKeyId, secretAccessKey } = services.aws.principal(nodePrincipal(ids[name]));
       const env = {
         AWS_ACCESS_KEY_ID: accessKeyId,
@@ -263,13 +264,13 @@ export const startWorld = async (
         endpoints: services.endpoints,
         env,
       });
-      ends.push(() => sandbox.close());
+      cleanups.push(() => sandbox.close());
       return sandbox;
     };
     const nodes = {
-      amber: sandboxOf('amber'),
-      birch: sandboxOf('birch'),
-      cedar: sandboxOf('cedar'),
+      amber: createSandbox('amber'),
+      birch: createSandbox('birch'),
+      cedar: createSandbox('cedar'),
     };
     net.startPeers();
     for (const [index, name] of names.entries()) {

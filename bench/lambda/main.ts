@@ -5,17 +5,17 @@ import { parseArgs } from 'node:util';
 import { deploymentOf, type DeployedFunction } from '../../local/deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { bundleFunctions } from '../../infra/build/bundle.ts';
-import { rangeOf, type Range } from '../figures.ts';
-import { writePart, writePlot } from '../page.ts';
-import { partOf, plot, tableOf, type Row } from './report.ts';
-import { startOnce, type Took } from './sandboxes.ts';
-import { clientsIn, trivialWith } from './trivial.ts';
+import { getRange, type Range } from '../figures.ts';
+import { writeSection, writePlot } from '../page.ts';
+import { formatSection, plot, formatTable, type Row } from './report.ts';
+import { startOnce, type Timings } from './sandboxes.ts';
+import { listClients, getTrivial } from './trivial.ts';
 
 /**
- * How long each function takes to begin, cold and warm, and how large its bundle is, beside a
- * function that does nothing with the same SDK clients, in turns: by the clock, and by the
- * processor's time, which others on the machine do not change. `npm run bench:lambda` prints the
- * figures, and at last one line of JSON; `--check` fails above bench/lambda/budget.json.
+ * Measures each function's bundle size and its cold and warm start, interleaved with an empty
+ * function that has the same SDK clients. It reports wall time and CPU time; other load on the host
+ * does not affect the latter. `npm run bench:lambda` prints the figures and then one line of JSON.
+ * `--check` fails above bench/lambda/budget.json.
  */
 
 interface Budget {
@@ -23,22 +23,22 @@ interface Budget {
   readonly functions: Readonly<Record<string, number>>;
 }
 
-const nothing: Range = { min: 0, median: 0, max: 0 };
-const range = (values: readonly number[]): Range => rangeOf(values) ?? nothing;
+const emptyRange: Range = { min: 0, median: 0, max: 0 };
+const range = (values: readonly number[]): Range => getRange(values) ?? emptyRange;
 
 /**
- * Ones that every contract refuses: what is measured is the frame around the verb, which no service
- * of AWS slows down.
+ * Events that every contract rejects, so that only the middleware is measured and no AWS service is
+ * called.
  */
 const events = Array.from({ length: 6 }, () => 'bench');
-/** Of each invocation after the first. */
-const warmOf = (took: readonly Took[]): Range =>
-  range(took.flatMap(({ tookMs }) => tookMs.slice(1)));
+/** The duration of every invocation after the first. */
+const getWarmRange = (timings: readonly Timings[]): Range =>
+  range(timings.flatMap(({ tookMs }) => tookMs.slice(1)));
 
-/** Every option switched on: then every function is there. */
+/** Enables every option, so that every function exists. */
 const parameters = { SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true' };
 
-const environmentOf = ({ variables, name }: DeployedFunction): Record<string, string> => ({
+const buildEnvironment = ({ variables, name }: DeployedFunction): Record<string, string> => ({
   ...variables,
   ...{
     PATH: process.env['PATH'] ?? '',
@@ -54,41 +54,48 @@ const measure = async (runs: number, only: string | undefined, budget: Budget): 
   const bundles = await bundleFunctions(functions);
   const all = await Promise.all(
     functions
-      .map((of, index) => ({ of, bundle: bundles[index] }))
-      .flatMap(({ of, bundle }) =>
-        bundle && (only === undefined || of.name.endsWith(only)) ? [{ of, bundle }] : [],
+      .map((deployed, index) => ({ of: deployed, bundle: bundles[index] }))
+      .flatMap(({ of: deployed, bundle }) =>
+        bundle && (only === undefined || deployed.name.endsWith(only))
+          ? [{ of: deployed, bundle }]
+          : [],
       )
-      .map(async ({ of, bundle }) => ({
-        of,
+      .map(async ({ of: deployed, bundle }) => ({
+        of: deployed,
         bundle,
-        clients: clientsIn(bundle.file),
-        trivial: await trivialWith(clientsIn(bundle.file)),
+        clients: listClients(bundle.file),
+        trivial: await getTrivial(listClients(bundle.file)),
       })),
   );
-  const took = new Map<string, { own: Took[]; trivial: Took[] }>(
-    all.map(({ of }) => [of.name, { own: [], trivial: [] }]),
+  const timings = new Map<string, { own: Timings[]; trivial: Timings[] }>(
+    all.map(({ of: deployed }) => [deployed.name, { own: [], trivial: [] }]),
   );
-  // The first of each is not counted: the files are not in memory yet.
+  // The first run is not counted, because the files are not cached yet.
   for (let run = 0; run <= runs; run += 1) {
-    for (const { of, bundle, trivial } of all) {
-      const env = environmentOf(of);
+    for (const { of: deployed, bundle, trivial } of all) {
+      const env = buildEnvironment(deployed);
       const plain = await startOnce({ file: trivial.file, exported: 'handler', env, events });
-      const own = await startOnce({ file: bundle.file, exported: of.handler[1], env, events });
+      const own = await startOnce({
+        file: bundle.file,
+        exported: deployed.handler[1],
+        env,
+        events,
+      });
       if (run === 0) continue;
-      took.get(of.name)?.own.push(own);
-      took.get(of.name)?.trivial.push(plain);
+      timings.get(deployed.name)?.own.push(own);
+      timings.get(deployed.name)?.trivial.push(plain);
     }
   }
-  return all.map(({ of, bundle, clients, trivial }): Row => {
-    const { own, trivial: plain } = took.get(of.name) ?? { own: [], trivial: [] };
-    const initMs = range(own.map((one) => one.initMs));
-    const trivialInitMs = range(plain.map((one) => one.initMs));
-    const cpuMs = range(own.map((one) => one.cpuMs));
-    const trivialCpuMs = range(plain.map((one) => one.cpuMs));
-    const name = of.name.replace(/^baton-/, '');
+  return all.map(({ of: deployed, bundle, clients, trivial }): Row => {
+    const { own, trivial: plain } = timings.get(deployed.name) ?? { own: [], trivial: [] };
+    const initMs = range(own.map((timing) => timing.initMs));
+    const trivialInitMs = range(plain.map((timing) => timing.initMs));
+    const cpuMs = range(own.map((timing) => timing.cpuMs));
+    const trivialCpuMs = range(plain.map((timing) => timing.cpuMs));
+    const name = deployed.name.replace(/^baton-/, '');
     return {
-      ...{ name, clients, bytes: bundle.bytes, initMs, warmMs: warmOf(own) },
-      ...{ trivialBytes: trivial.bytes, trivialInitMs, trivialWarmMs: warmOf(plain) },
+      ...{ name, clients, bytes: bundle.bytes, initMs, warmMs: getWarmRange(own) },
+      ...{ trivialBytes: trivial.bytes, trivialInitMs, trivialWarmMs: getWarmRange(plain) },
       ...{
         cpuMs,
         trivialCpuMs,
@@ -114,22 +121,23 @@ if (import.meta.main) {
   const rows: Row[] = [];
   for (const row of await measure(runs, values.only, readBudget())) {
     // The median of a few starts is rough, so more starts decide about a row above its budget.
-    const again = row.ratio > row.budget ? await measure(runs * 4, row.name, readBudget()) : [];
-    rows.push(again.find(({ name }) => name === row.name) ?? row);
+    const remeasured =
+      row.ratio > row.budget ? await measure(runs * 4, row.name, readBudget()) : [];
+    rows.push(remeasured.find(({ name }) => name === row.name) ?? row);
   }
-  process.stdout.write(`${tableOf(rows)}\n`);
+  process.stdout.write(`${formatTable(rows)}\n`);
   const command = [
     'npm run bench:lambda',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
   ].join(' ');
   const caption = `${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
   if (values.write === true) {
-    writePart('lambda', partOf(rows, caption));
+    writeSection('lambda', formatSection(rows, caption));
     writePlot('lambda', plot(rows, caption));
   }
-  const over = rows
+  const overBudget = rows
     .filter(({ ratio, budget }) => ratio > budget)
     .map(({ name, ratio, budget }) => ({ name, ratio, budget }));
-  process.stdout.write(`${JSON.stringify({ bench: 'lambda', over, rows })}\n`);
-  if (values.check === true && over.length > 0) process.exitCode = 1;
+  process.stdout.write(`${JSON.stringify({ bench: 'lambda', over: overBudget, rows })}\n`);
+  if (values.check === true && overBudget.length > 0) process.exitCode = 1;
 }

@@ -1,7 +1,7 @@
 import type { Range } from '../figures.ts';
-import { plotOf } from '../plot.ts';
+import { renderPlot } from '../plot.ts';
 
-/** The figures of bench/lambda as text for docs/performance.md and as a plot. */
+/** Formats the results of bench/lambda for docs/performance.md and as a plot. */
 
 export interface Row {
   readonly name: string;
@@ -14,31 +14,31 @@ export interface Row {
   readonly trivialWarmMs: Range;
   readonly cpuMs: Range;
   readonly trivialCpuMs: Range;
-  /** Of the medians of the processor's time to begin. */
+  /** The median CPU time to start, relative to the empty function's. */
   readonly ratio: number;
   readonly budget: number;
 }
 
 const kib = (bytes: number): string => `${(bytes / 1_024).toFixed(0)} KiB`;
-export const told = ({ min, median, max }: Range): string =>
+export const formatRange = ({ min, median, max }: Range): string =>
   [min, median, max].map((value) => value.toFixed(value >= 10 ? 0 : 1)).join(' / ');
 
-export const tableOf = (rows: readonly Row[]): string =>
+export const formatTable = (rows: readonly Row[]): string =>
   [
     '| function | bundle / trivial | begins, processor ms (min / median / max) | trivial | ratio (budget) | by the clock, ms | trivial | warm, ms | trivial |',
     '|---|---|---|---|---|---|---|---|---|',
     ...rows.map((row) => {
       const ratio = `${row.ratio.toFixed(2)} (${row.budget.toFixed(1)})`;
       const sizes = `${kib(row.bytes)} / ${kib(row.trivialBytes)}`;
-      const times = [row.cpuMs, row.trivialCpuMs].map(told);
-      const clock = [row.initMs, row.trivialInitMs, row.warmMs, row.trivialWarmMs].map(told);
+      const times = [row.cpuMs, row.trivialCpuMs].map(formatRange);
+      const clock = [row.initMs, row.trivialInitMs, row.warmMs, row.trivialWarmMs].map(formatRange);
       const cells = [row.name, sizes, ...times, ratio, ...clock];
       return `| ${cells.join(' | ')} |`;
     }),
   ].join('\n');
 
 export const plot = (rows: readonly Row[], caption: string): string =>
-  plotOf({
+  renderPlot({
     title: 'A function begins',
     unit: 'ms of the processor',
     caption,
@@ -53,7 +53,7 @@ export const plot = (rows: readonly Row[], caption: string): string =>
     ]),
   });
 
-export const partOf = (rows: readonly Row[], caption: string): string =>
+export const formatSection = (rows: readonly Row[], caption: string): string =>
   [
     '## The functions',
     'The table shows the processor time from the start of a process until it asks for its first event.',

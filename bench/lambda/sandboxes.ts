@@ -5,38 +5,46 @@ import { join } from 'node:path';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
-/** Starts a function as Lambda does, in a new process each time, and tells how long that took. */
+/**
+ * Starts a function as Lambda does, in a new process each time, and measures how long that takes.
+ */
 
-export interface Start {
+export interface StartOptions {
   readonly file: string;
   readonly exported: string;
   readonly env: Readonly<Record<string, string>>;
-  /** What it is asked for, one after the other. */
+  /** The events to invoke it with, in order. */
   readonly events: readonly unknown[];
 }
 
-export interface Took {
+export interface Timings {
   /**
-   * From the process's beginning to the question for the first event: Node itself, and the bundle.
+   * From the start of the process to its request for the first event. This covers Node and the
+   * bundle.
    */
   readonly initMs: number;
-  /** The same in time of the processor, which does not grow when others use the machine too. */
+  /** The same interval in CPU time, which does not grow with other load on the host. */
   readonly cpuMs: number;
-  /** Each invocation. */
+  /** The duration of each invocation. */
   readonly tookMs: readonly number[];
 }
 
 const timeoutMs = 30_000;
 
-export const startOnce = async ({ file, exported, env, events }: Start): Promise<Took> => {
-  let begun = { initMs: 0, cpuMs: 0 };
+export const startOnce = async ({
+  file,
+  exported,
+  env,
+  events,
+}: StartOptions): Promise<Timings> => {
+  let startup = { initMs: 0, cpuMs: 0 };
   const tookMs: number[] = [];
   const server = createServer((request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://x');
     const figure = (name: string): number => Number(searchParams.get(name));
     request.resume();
     if (pathname.endsWith('/next')) {
-      begun = { initMs: figure('initMs'), cpuMs: figure('cpuMs') };
+      startup = { initMs: figure('initMs'), cpuMs: figure('cpuMs') };
       const deadlineMs = systemClock.epochMs() + timeoutMs;
       const headers = {
         'lambda-runtime-aws-request-id': String(tookMs.length),
@@ -66,7 +74,7 @@ export const startOnce = async ({ file, exported, env, events }: Start): Promise
     if (code !== 0 || tookMs.length < events.length) {
       throw new Error(`${file} ended with ${code} after ${tookMs.length} invocations`);
     }
-    return { ...begun, tookMs };
+    return { ...startup, tookMs };
   } finally {
     await closeServer(server);
   }

@@ -3,14 +3,14 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * A function that does nothing and has the same SDK clients: what no function with these clients
- * can be faster than.
+ * An empty function with the same SDK clients, which is the lower bound for a function that uses
+ * them.
  */
 
 const root = join(import.meta.dirname, '..', '..');
 
-/** The clients of the SDK that a bundle holds, by its source map. */
-export const clientsIn = (bundle: string): string[] => {
+/** The SDK clients in a bundle, according to its source map. */
+export const listClients = (bundle: string): string[] => {
   const { sources } = JSON.parse(readFileSync(`${bundle}.map`, 'utf8')) as {
     sources: readonly string[];
   };
@@ -23,7 +23,7 @@ export const clientsIn = (bundle: string): string[] => {
   ].toSorted();
 };
 
-/** The only names that the SDK does not write like this one. */
+/** The class name of each client. */
 const classes: Readonly<Record<string, string>> = {
   dynamodb: 'DynamoDBClient',
   ec2: 'EC2Client',
@@ -39,20 +39,20 @@ export interface Trivial {
   readonly bytes: number;
 }
 
-const make = async (clients: readonly string[]): Promise<Trivial> => {
+const buildTrivial = async (clients: readonly string[]): Promise<Trivial> => {
   const folder = join(root, '.cache', 'bench', 'trivial');
   mkdirSync(folder, { recursive: true });
   const name = clients.join('-') || 'none';
   const entry = join(folder, `${name}.ts`);
   const lines = clients.map((client) => {
-    const found = classes[client];
-    if (found === undefined) throw new Error(`which class is the client of ${client}?`);
-    return `import { ${found} } from '@aws-sdk/client-${client}';\n`;
+    const className = classes[client];
+    if (className === undefined) throw new Error(`which class is the client of ${client}?`);
+    return `import { ${className} } from '@aws-sdk/client-${client}';\n`;
   });
-  const made = clients.map((client) => `new ${classes[client]}({})`).join(', ');
+  const instances = clients.map((client) => `new ${classes[client]}({})`).join(', ');
   writeFileSync(
     entry,
-    `${lines.join('')}const clients = [${made}];\nexport const handler = async () => ({ clients: clients.length });\n`,
+    `${lines.join('')}const clients = [${instances}];\nexport const handler = async () => ({ clients: clients.length });\n`,
   );
   const file = join(folder, `${name}.mjs`);
   await build({
@@ -74,12 +74,12 @@ const make = async (clients: readonly string[]): Promise<Trivial> => {
   return { file, bytes: statSync(file).size };
 };
 
-const made = new Map<string, Promise<Trivial>>();
+const cache = new Map<string, Promise<Trivial>>();
 
-/** Built once for the same clients. */
-export const trivialWith = (clients: readonly string[]): Promise<Trivial> => {
+/** Built once per set of clients. */
+export const getTrivial = (clients: readonly string[]): Promise<Trivial> => {
   const name = clients.join();
-  const found = made.get(name) ?? make(clients);
-  made.set(name, found);
-  return found;
+  const trivial = cache.get(name) ?? buildTrivial(clients);
+  cache.set(name, trivial);
+  return trivial;
 };

@@ -5,25 +5,25 @@ import { deploymentOf } from '../../local/deployment.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { bundleFunctions } from '../../infra/build/bundle.ts';
-import { rangeOf, type Range } from '../figures.ts';
-import { writePart } from '../page.ts';
-import { told } from './report.ts';
+import { getRange, type Range } from '../figures.ts';
+import { writeSection } from '../page.ts';
+import { formatRange } from './report.ts';
 import { startOnce } from './sandboxes.ts';
 
 /**
- * What the functions of a failover save by a warm-up: the beginning of a
- * process, and how much longer its first event takes than one after a warm-up. In turns, against a
- * local DynamoDB that holds nothing: the event ends at its first reads. `npm run bench:warm`.
+ * Measures what a warm-up saves in the functions of a failover: the start of the process, and the
+ * extra time of a first event. The runs are interleaved, against an empty local DynamoDB, so each
+ * event ends at its first reads. Run it with `npm run bench:warm`.
  */
 
-const driven = { validator: 'hub-1', term: 7, claim: 'hub-1.t6.0a1b2c3d' };
+const termFields = { validator: 'hub-1', term: 7, claim: 'hub-1.t6.0a1b2c3d' };
 const holder = 'i-0a11ce0000000001';
 const candidate = 'i-0b0b000000000002';
 const cause = { kind: 'operator', by: 'robin', reason: 'a bench' };
-const asked = { validator: 'hub-1', kind: 'failover', execution: driven.claim, cause };
+const request = { validator: 'hub-1', kind: 'failover', execution: termFields.claim, cause };
 const approval = { required: false, quorum: 1, approvers: [] };
 const plan = {
-  ...asked,
+  ...request,
   term: 6,
   phase: 'HELD',
   holder,
@@ -35,12 +35,12 @@ const plan = {
 const planHash = hashJson(plan);
 
 const events: Readonly<Record<string, unknown>> = {
-  assess: asked,
+  assess: request,
   'take-term': { plan, planHash, approvalId: null },
-  fence: { ...driven, holder, planHash, pass: 1, waitedMs: 0, approvalId: null },
-  'release-key': { ...driven, candidate },
-  verify: { ...driven, holder, pass: 1, waitedMs: 0, baseline: null },
-  settle: driven,
+  fence: { ...termFields, holder, planHash, pass: 1, waitedMs: 0, approvalId: null },
+  'release-key': { ...termFields, candidate },
+  verify: { ...termFields, holder, pass: 1, waitedMs: 0, baseline: null },
+  settle: termFields,
 };
 
 interface Row {
@@ -50,7 +50,7 @@ interface Row {
   readonly warmedMs: Range;
 }
 
-const nothing: Range = { min: 0, median: 0, max: 0 };
+const emptyRange: Range = { min: 0, median: 0, max: 0 };
 
 const measure = async (runs: number): Promise<Row[]> => {
   const { functions, table } = deploymentOf(templateFile, { DryRun: 'false' });
@@ -59,12 +59,12 @@ const measure = async (runs: number): Promise<Row[]> => {
   try {
     const rows: Row[] = [];
     for (const [name, event] of Object.entries(events)) {
-      const at = functions.findIndex(({ handler: [stem] }) => stem === name);
-      const of = functions[at];
-      const bundle = bundles[at];
-      if (!of || !bundle) throw new Error(`there is no function ${name}`);
+      const index = functions.findIndex(({ handler: [stem] }) => stem === name);
+      const deployed = functions[index];
+      const bundle = bundles[index];
+      if (!deployed || !bundle) throw new Error(`there is no function ${name}`);
       const env = {
-        ...of.variables,
+        ...deployed.variables,
         ...{
           PATH: process.env['PATH'] ?? '',
           AWS_REGION: 'us-east-1',
@@ -73,9 +73,9 @@ const measure = async (runs: number): Promise<Row[]> => {
         },
         AWS_ENDPOINT_URL_DYNAMODB: dynamo.endpoint,
       };
-      const start = { file: bundle.file, exported: of.handler[1], env };
+      const start = { file: bundle.file, exported: deployed.handler[1], env };
       const [begins, first, warmed]: [number[], number[], number[]] = [[], [], []];
-      // The first of each is not counted: the files are not in memory yet.
+      // The first run is not counted, because the files are not cached yet.
       for (let run = 0; run <= runs; run += 1) {
         const cold = await startOnce({ ...start, events: [event] });
         const warm = await startOnce({ ...start, events: [{ warm: true }, event] });
@@ -86,9 +86,9 @@ const measure = async (runs: number): Promise<Row[]> => {
       }
       rows.push({
         name,
-        beginsMs: rangeOf(begins) ?? nothing,
-        firstMs: rangeOf(first) ?? nothing,
-        warmedMs: rangeOf(warmed) ?? nothing,
+        beginsMs: getRange(begins) ?? emptyRange,
+        firstMs: getRange(first) ?? emptyRange,
+        warmedMs: getRange(warmed) ?? emptyRange,
       });
     }
     return rows;
@@ -97,22 +97,22 @@ const measure = async (runs: number): Promise<Row[]> => {
   }
 };
 
-const tableOf = (rows: readonly Row[]): string =>
+const formatTable = (rows: readonly Row[]): string =>
   [
     '| function | a process begins, ms (min / median / max) | its first event, not warmed | after a warm-up | saved, of the medians |',
     '|---|---|---|---|---|',
     ...rows.map(({ name, beginsMs, firstMs, warmedMs }) => {
       const saved = (beginsMs.median + firstMs.median - warmedMs.median).toFixed(0);
-      return `| ${[name, told(beginsMs), told(firstMs), told(warmedMs), saved].join(' | ')} |`;
+      return `| ${[name, formatRange(beginsMs), formatRange(firstMs), formatRange(warmedMs), saved].join(' | ')} |`;
     }),
   ].join('\n');
 
-const partOf = (rows: readonly Row[], caption: string): string =>
+const formatSection = (rows: readonly Row[], caption: string): string =>
   [
     '## Kept warm',
     'A schedule calls the functions of a failover every five minutes. The table shows the time that this saves, in milliseconds.',
     '',
-    tableOf(rows),
+    formatTable(rows),
     '',
     `*${caption}*`,
   ].join('\n');
@@ -122,12 +122,12 @@ if (import.meta.main) {
     options: { runs: { type: 'string' }, write: { type: 'boolean' } },
   });
   const rows = await measure(Number(values.runs ?? 10));
-  process.stdout.write(`${tableOf(rows)}\n`);
+  process.stdout.write(`${formatTable(rows)}\n`);
   const command = [
     'npm run bench:warm',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
   ].join(' ');
   const caption = `${command}, Node ${process.versions.node}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`;
-  if (values.write === true) writePart('warm', partOf(rows, caption));
+  if (values.write === true) writeSection('warm', formatSection(rows, caption));
   process.stdout.write(`${JSON.stringify({ bench: 'warm', rows })}\n`);
 }

@@ -4,31 +4,31 @@ import { once, on } from 'node:events';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { answered } from '../answered.ts';
-import { rangeOf } from '../figures.ts';
-import { writePart, writePlot } from '../page.ts';
-import { partOf, plot, slopes, tableOf, type Row } from './report.ts';
-import type { Counted, Ready, Wanted } from './servers.ts';
-import type { Told } from './watcher.ts';
+import { nextMessage } from '../answered.ts';
+import { getRange } from '../figures.ts';
+import { writeSection, writePlot } from '../page.ts';
+import { formatSection, plot, slopes, formatTable, type Row } from './report.ts';
+import type { Counted, Ready, FleetOptions } from './servers.ts';
+import type { WatcherResult } from './watcher.ts';
 
 /**
- * How long one round of the watch takes, and in how much memory: 1, 100, 1,000 and 10,000
- * validators, on one core, beside the same round in which every validator asks for itself, twenty
- * at a time. `npm run bench:watch` prints the figures, and at last one line of JSON.
+ * Measures the time and memory of one Watch round for 1, 100, 1,000 and 10,000 validators on one
+ * core. The baseline is the same round without shared requests, twenty validators at a time. `npm
+ * run bench:watch` prints the figures and then one line of JSON.
  */
 
 const root = join(import.meta.dirname, '..', '..');
 const bundle = join(root, '.cache', 'bench', 'watcher.mjs');
-/** As Lambda starts Node in 256 MB. */
+/** The heap that Lambda gives Node with 256 MB of memory. */
 const heapMb = 200;
 
 export interface Size {
   readonly validators: number;
-  /** Watchers that share them. */
+  /** The number of watchers that share them. */
   readonly shards: number;
   readonly rounds: number;
   readonly lockStep: boolean;
-  /** Validators of one chain. */
+  /** Validators per chain. */
   readonly perChain: number;
 }
 
@@ -59,7 +59,7 @@ const pin = (child: ChildProcess, core: number): void => {
   }
 };
 
-interface Measured extends Told {
+interface Measured extends WatcherResult {
   readonly counts: readonly Counted[];
 }
 
@@ -104,27 +104,27 @@ const watchWith = async (
   const counts: Counted[] = [];
   // Queued: after a slow last round, the result comes while the servers still count.
   for await (const event of on(child, 'message', { close: ['close'] })) {
-    const [message] = event as [Told | 'round'];
+    const [message] = event as [WatcherResult | 'round'];
     if (message !== 'round') return { ...message, counts };
     servers.send('count');
-    counts.push(await answered<Counted>(servers, 'a process of the bench'));
+    counts.push(await nextMessage<Counted>(servers, 'a process of the bench'));
   }
   throw new Error('the watcher of the bench ended before it answered');
 };
 
-const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
+const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
 const mean = (values: readonly number[]): number => sum(values) / Math.max(1, values.length);
-const summed = (all: readonly Readonly<Record<string, number>>[]): Record<string, number> => {
-  const found: Record<string, number> = {};
-  for (const [state, count] of all.flatMap((one) => Object.entries(one))) {
-    found[state] = (found[state] ?? 0) + count;
+const sumByState = (all: readonly Readonly<Record<string, number>>[]): Record<string, number> => {
+  const totals: Record<string, number> = {};
+  for (const [state, count] of all.flatMap((counts) => Object.entries(counts))) {
+    totals[state] = (totals[state] ?? 0) + count;
   }
-  return found;
+  return totals;
 };
 
 /**
- * One size, both ways on the same servers, one after the other. What is told is of the rounds after
- * the first, which opens what stays open.
+ * Measures one fleet size in both modes, in sequence and on the same servers. The first round opens
+ * the connections and is not counted.
  */
 export const measure = async ({
   validators,
@@ -138,44 +138,44 @@ export const measure = async ({
   });
   try {
     pin(servers, 1);
-    const wanted: Wanted = { validators, perChain, failingEach: 100 };
-    servers.send(wanted);
-    const ready = await answered<Ready>(servers, 'a process of the bench');
-    // One watcher after the other: each has a core of its own where they are deployed.
-    const own: Measured[] = [];
+    const fleetOptions: FleetOptions = { validators, perChain, failingEach: 100 };
+    servers.send(fleetOptions);
+    const ready = await nextMessage<Ready>(servers, 'a process of the bench');
+    // The watchers run in sequence, because each has its own core when deployed.
+    const watchers: Measured[] = [];
     for (let index = 0; index < shards; index += 1) {
-      own.push(
+      watchers.push(
         await watchWith({ mode: 'watch', rounds, shard: `${index}/${shards}` }, servers, ready),
       );
     }
-    const plain = lockStep
+    const baseline = lockStep
       ? await watchWith(
           { mode: 'lock-step', rounds: Math.min(rounds, 3), shard: '0/1' },
           servers,
           ready,
         )
       : null;
-    const rate = ({ counts }: Measured, of: (one: Counted) => number): number =>
-      mean(counts.slice(1).map(of));
-    const slowest = Array.from({ length: rounds - 1 }, (_, at) =>
-      Math.max(...own.map(({ roundsMs }) => roundsMs[at + 1] ?? 0)),
+    const rate = ({ counts }: Measured, select: (counted: Counted) => number): number =>
+      mean(counts.slice(1).map(select));
+    const slowest = Array.from({ length: rounds - 1 }, (_, index) =>
+      Math.max(...watchers.map(({ roundsMs }) => roundsMs[index + 1] ?? 0)),
     );
     return {
       ...{
         validators,
         shards,
-        roundMs: rangeOf(slowest) ?? { min: 0, median: 0, max: 0 },
-        peakRssMb: Math.max(...own.map((one) => one.peakRssMb)),
+        roundMs: getRange(slowest) ?? { min: 0, median: 0, max: 0 },
+        peakRssMb: Math.max(...watchers.map((watcher) => watcher.peakRssMb)),
       },
       ...{
-        sharedMs: Math.max(...own.map((one) => one.sharedMs)),
-        looked: Math.max(...own.map((one) => one.looked)),
+        sharedMs: Math.max(...watchers.map((watcher) => watcher.sharedMs)),
+        looked: Math.max(...watchers.map((watcher) => watcher.looked)),
       },
-      requests: sum(own.map((one) => rate(one, ({ requests }) => requests))),
-      connections: sum(own.map((one) => rate(one, ({ connections }) => connections))),
-      lockStepMs: plain && (rangeOf(plain.roundsMs.slice(1))?.median ?? null),
-      lockStepRequests: plain && rate(plain, ({ requests }) => requests),
-      states: summed(own.map((one) => one.states)),
+      requests: sum(watchers.map((watcher) => rate(watcher, ({ requests }) => requests))),
+      connections: sum(watchers.map((watcher) => rate(watcher, ({ connections }) => connections))),
+      lockStepMs: baseline && (getRange(baseline.roundsMs.slice(1))?.median ?? null),
+      lockStepRequests: baseline && rate(baseline, ({ requests }) => requests),
+      states: sumByState(watchers.map((watcher) => watcher.states)),
     };
   } finally {
     servers.disconnect();
@@ -204,7 +204,8 @@ if (import.meta.main) {
     lockStep: shared,
     perChain,
   }));
-  // As many chains as validators are as many servers: no more of them fit beside the watcher.
+  // With one chain per validator, more validators would need more servers than fit beside the
+  // watcher.
   if (!quick && shared) {
     sizes.push({ validators: 10_000, shards: 10, rounds: 3, lockStep: false, perChain });
   }
@@ -214,7 +215,7 @@ if (import.meta.main) {
     rows.push(row);
     process.stdout.write(`${JSON.stringify(row)}\n`);
   }
-  process.stdout.write(`${tableOf(rows)}\n`);
+  process.stdout.write(`${formatTable(rows)}\n`);
   const command = [
     'npm run bench:watch',
     ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
@@ -222,16 +223,16 @@ if (import.meta.main) {
   const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, ${pinned ? 'one core each' : 'not pinned'}`;
   const caption = `${command}, Node ${process.versions.node}, ${machine}`;
   if (values.write === true) {
-    writePart('watch', partOf(rows, { caption, heapMb, perChain }));
+    writeSection('watch', formatSection(rows, { caption, heapMb, perChain }));
     writePlot('watch', plot(rows, caption));
   }
   const thousand = rows.find(({ validators }) => validators === limits.validators);
-  const held =
+  const withinLimits =
     thousand !== undefined &&
     thousand.roundMs.median <= limits.roundMs &&
     thousand.peakRssMb <= limits.peakRssMb;
   process.stdout.write(
-    `${JSON.stringify({ bench: 'watch', held, limits, growth: slopes(rows), rows })}\n`,
+    `${JSON.stringify({ bench: 'watch', held: withinLimits, limits, growth: slopes(rows), rows })}\n`,
   );
-  if (!held) process.exitCode = 1;
+  if (!withinLimits) process.exitCode = 1;
 }

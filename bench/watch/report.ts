@@ -1,19 +1,19 @@
 import type { Range } from '../figures.ts';
-import { plotOf } from '../plot.ts';
+import { renderPlot } from '../plot.ts';
 
-/** The figures of bench/watch as text for docs/performance.md and as a plot. */
+/** Formats the results of bench/watch for docs/performance.md and as a plot. */
 
 export interface Row {
   readonly validators: number;
   readonly shards: number;
-  /** Of the slowest watcher of each round. */
+  /** The slowest watcher of each round. */
   readonly roundMs: Range;
   readonly peakRssMb: number;
-  /** Until the slowest watcher knows which are its own. */
+  /** How long the slowest watcher took to determine its share. */
   readonly sharedMs: number;
-  /** Of the watcher that looks at most. */
+  /** The largest number of validators that one watcher probed. */
   readonly looked: number;
-  /** Of one round of all watchers, on average. */
+  /** Per round over all watchers, on average. */
   readonly requests: number;
   readonly connections: number;
   readonly lockStepMs: number | null;
@@ -23,8 +23,8 @@ export interface Row {
 }
 
 /**
- * Growth from row to row: the slope between them where both axes are logarithmic. 1 is as many
- * times longer as there are more validators.
+ * The slope between consecutive rows on logarithmic axes. 1 means that the time grows in proportion
+ * to the fleet.
  */
 export const slopes = (rows: readonly Row[]): (number | null)[] =>
   rows.map((row, index) => {
@@ -36,10 +36,11 @@ export const slopes = (rows: readonly Row[]): (number | null)[] =>
     );
   });
 
-const whole = (value: number): string => Math.round(value).toLocaleString('en-US');
-const short = (value: number): string => (value >= 10 ? whole(value) : value.toFixed(1));
+const formatInteger = (value: number): string => Math.round(value).toLocaleString('en-US');
+const formatNumber = (value: number): string =>
+  value >= 10 ? formatInteger(value) : value.toFixed(1);
 
-export const tableOf = (rows: readonly Row[]): string => {
+export const formatTable = (rows: readonly Row[]): string => {
   const growth = slopes(rows);
   return [
     `| ${[
@@ -61,23 +62,23 @@ export const tableOf = (rows: readonly Row[]): string => {
       const lockStep =
         row.lockStepMs === null
           ? ['–', '–']
-          : [whole(row.lockStepMs), `${short(row.lockStepMs / median)} ×`];
+          : [formatInteger(row.lockStepMs), `${formatNumber(row.lockStepMs / median)} ×`];
       return `| ${[
         ...[
-          whole(row.validators),
+          formatInteger(row.validators),
           String(row.shards),
-          `${whole(min)} / ${whole(median)} / ${whole(max)}`,
+          `${formatInteger(min)} / ${formatInteger(median)} / ${formatInteger(max)}`,
         ],
         ...[
           typeof slope === 'number' ? slope.toFixed(2) : '–',
           `${row.peakRssMb} MB`,
-          whole(row.requests),
-          short(row.connections),
+          formatInteger(row.requests),
+          formatNumber(row.connections),
         ],
         ...[
           row.lockStepRequests === null
             ? '–'
-            : `${short(row.lockStepRequests / row.requests)} times`,
+            : `${formatNumber(row.lockStepRequests / row.requests)} times`,
           ...lockStep,
         ],
       ].join(' | ')} |`;
@@ -86,13 +87,13 @@ export const tableOf = (rows: readonly Row[]): string => {
 };
 
 export const plot = (rows: readonly Row[], caption: string): string =>
-  plotOf({
+  renderPlot({
     title: 'One round of the watch',
     unit: 'ms',
     caption,
     bars: rows.flatMap((row) => [
       {
-        label: `${whole(row.validators)} validators, ${row.shards} watcher${row.shards === 1 ? '' : 's'}`,
+        label: `${formatInteger(row.validators)} validators, ${row.shards} watcher${row.shards === 1 ? '' : 's'}`,
         ours: true,
         range: row.roundMs,
         note: '',
@@ -109,19 +110,19 @@ export const plot = (rows: readonly Row[], caption: string): string =>
     ]),
   });
 
-export const partOf = (
+export const formatSection = (
   rows: readonly Row[],
-  of: { readonly caption: string; readonly heapMb: number; readonly perChain: number },
+  options: { readonly caption: string; readonly heapMb: number; readonly perChain: number },
 ): string =>
   [
     '## The watch',
-    `One round probes every validator from two vantages. Each CometBFT chain has ${of.perChain} validators and a block a second.`,
-    `The watcher has one core and a heap of ${of.heapMb} MB. *Lock-step* is the same round without shared requests.`,
+    `One round probes every validator from two vantages. Each CometBFT chain has ${options.perChain} validators and a block a second.`,
+    `The watcher has one core and a heap of ${options.heapMb} MB. *Lock-step* is the same round without shared requests.`,
     '*Growth* is the slope from the row before, on logarithmic axes. The number of different chains and vantages bounds the time.',
     '',
-    tableOf(rows),
+    formatTable(rows),
     '',
     '![One round of the watch](img/watch.svg)',
     '',
-    `*${of.caption}*`,
+    `*${options.caption}*`,
   ].join('\n');

@@ -5,18 +5,18 @@ import { hashJson } from '../../core/canonical.ts';
 import { localCredentials, startDynamo } from '../../local/dynamo.ts';
 import { listen } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { addressesOf, committee, configAt, idOf, vantages } from './fleet.ts';
+import { listAddresses, committee, buildConfig, getValidatorId, vantages } from './fleet.ts';
 
 /**
- * What the watcher of the bench looks at, in a process of its own: a table with the fleet in it,
- * and for each chain two endpoints that answer as CometBFT does. A block a second; every validator
- * signs, but each tenth of those whose number the parent names as failing.
+ * The servers that the benchmark's watcher uses, in their own process: a table with the fleet, and
+ * two CometBFT-style endpoints per chain. There is one block per second, and every validator signs
+ * except those selected by `failingEach`.
  */
 
-export interface Wanted {
+export interface FleetOptions {
   readonly validators: number;
   readonly perChain: number;
-  /** Each so many-th validator signs nothing; 0 for none. */
+  /** Every nth validator signs nothing. 0 for none. */
   readonly failingEach: number;
 }
 
@@ -38,7 +38,7 @@ const noEvidence = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852
 
 let counted = { requests: 0, connections: 0 };
 
-const headerOf = (chainId: string, height: number) => ({
+const buildHeader = (chainId: string, height: number) => ({
   ...{ version: { block: '11' }, chain_id: chainId, height: String(height), time: timestamp },
   ...{
     last_commit_hash: hash,
@@ -70,7 +70,7 @@ const serve = (
   signers: readonly string[],
   silent: ReadonlySet<string>,
 ): Promise<string> => {
-  // The same in each block: made once, so that the endpoint is not what is measured.
+  // Identical in every block and built once, so that the endpoint is not what is measured.
   const signatures = commitTail(signers, silent);
   const server = createServer((request, response) => {
     counted.requests += 1;
@@ -91,7 +91,7 @@ const serve = (
         }),
       );
     } else if (pathname === '/commit') {
-      const header = JSON.stringify(headerOf(chainId, height));
+      const header = JSON.stringify(buildHeader(chainId, height));
       const commit = `{"height":"${height}","round":0,"block_id":{"hash":"${hash}"},"signatures":${signatures}}`;
       response.end(
         `{"jsonrpc":"2.0","id":-1,"result":{"signed_header":{"header":${header},"commit":${commit}},"canonical":true}}`,
@@ -113,7 +113,7 @@ const serve = (
 
 const batchItems = 25;
 
-const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Ready> => {
+const start = async ({ validators, perChain, failingEach }: FleetOptions): Promise<Ready> => {
   const { endpoint } = await startDynamo();
   const client = new DynamoDBClient({ endpoint, ...localCredentials });
   const items: Record<string, unknown>[] = [];
@@ -121,17 +121,17 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
     const chainId = `chain-${from}`;
     const to = Math.min(validators, from + perChain);
     const signers = [
-      ...addressesOf(from, to),
-      ...addressesOf(1_000_000, 1_000_000 + Math.max(0, committee - (to - from))),
+      ...listAddresses(from, to),
+      ...listAddresses(1_000_000, 1_000_000 + Math.max(0, committee - (to - from))),
     ];
     const silent = new Set(
       failingEach === 0
         ? []
-        : signers.slice(0, to - from).filter((_, at) => (from + at) % failingEach === 0),
+        : signers.slice(0, to - from).filter((_, index) => (from + index) % failingEach === 0),
     );
     const urls = await Promise.all(vantages.map(() => serve(chainId, signers, silent)));
     for (let index = from; index < to; index += 1) {
-      const config = configAt(index, chainId, urls);
+      const config = buildConfig(index, chainId, urls);
       items.push({ pk: itemKeys.config(config.id), config, hash: hashJson(config) });
     }
   }
@@ -143,7 +143,7 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
   }
   const fleet = {
     pk: itemKeys.fleet(),
-    validators: Array.from({ length: validators }, (_, index) => idOf(index)),
+    validators: Array.from({ length: validators }, (_, index) => getValidatorId(index)),
   };
   await client.send(
     new BatchWriteItemCommand({
@@ -155,12 +155,12 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
   return { dynamo: endpoint };
 };
 
-process.on('message', (wanted: Wanted | 'count') => {
-  if (wanted === 'count') {
+process.on('message', (message: FleetOptions | 'count') => {
+  if (message === 'count') {
     process.send?.(counted);
     counted = { requests: 0, connections: 0 };
   } else {
-    start(wanted).then(
+    start(message).then(
       (ready) => process.send?.(ready),
       (error: unknown) => {
         console.error(error);
@@ -169,5 +169,5 @@ process.on('message', (wanted: Wanted | 'count') => {
     );
   }
 });
-// The bench is over, or gone.
+// The benchmark has finished or crashed.
 process.on('disconnect', () => process.exit(0));

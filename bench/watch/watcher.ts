@@ -20,29 +20,29 @@ import {
 import { systemClock } from '../../adapters/os/clock.ts';
 
 /**
- * The watcher of the bench: its rounds as functions/watch/watch.ts makes them, or, to compare, each
- * validator asking all for itself, twenty at a time. Told by BENCH_… what to do; tells one line of
- * JSON.
+ * The benchmark's watcher. It runs rounds as functions/watch/watch.ts does, or for comparison
+ * without shared requests, twenty validators at a time. It is configured by the BENCH_… variables
+ * and sends its result to the parent process.
  */
 
-export interface Told {
+export interface WatcherResult {
   readonly roundsMs: readonly number[];
-  /** What it took to know which are its own. */
+  /** How long it took to determine its share. */
   readonly sharedMs: number;
   readonly looked: number;
-  /** What was under way when all of it was measured. */
+  /** The peak memory use over the whole run. */
   readonly peakRssMb: number;
   /** Verdicts of the last round. */
   readonly states: Readonly<Record<string, number>>;
 }
 
 const everyMs = durationMs(5_000);
-const longestRoundMs = durationMs(120_000);
-const abreast = 20;
+const maxRoundMs = durationMs(120_000);
+const concurrency = 20;
 
 const number = (name: string): number => Number(process.env[name]);
 
-/** Nothing is started and nobody is told: those services are not what is measured. */
+/** Executions and notifications are faked, because those services are not being measured. */
 const deps: Pick<Deps, WatchDeps> = {
   lastHeads: new LastHeads(),
   ...{
@@ -62,35 +62,35 @@ const deps: Pick<Deps, WatchDeps> = {
 
 const lockStep = (fleet: readonly ValidatorId[]) => {
   const table = { client: dynamo({ region: 'us-east-1' }), table: 'baton' };
-  const known = new Map<ValidatorId, WatchState>();
-  const one = async (validator: ValidatorId): Promise<void> => {
-    // A reader of its own each time: it knows nothing of the round before.
-    const own = { ...deps, records: createRecords(table), lease: new LeaseStore(table) };
-    const of = {
+  const states = new Map<ValidatorId, WatchState>();
+  const watchSingle = async (validator: ValidatorId): Promise<void> => {
+    // A new reader each time, so that nothing is cached from the previous round.
+    const freshDeps = { ...deps, records: createRecords(table), lease: new LeaseStore(table) };
+    const options = {
       validator,
       vantage: homeVantage,
-      before: known.get(validator) ?? initialWatchState,
+      before: states.get(validator) ?? initialWatchState,
       source: new RoundCache(),
     };
-    known.set(
+    states.set(
       validator,
-      (await watchValidator(own, of, systemClock.timeout(longestRoundMs))).after,
+      (await watchValidator(freshDeps, options, systemClock.timeout(maxRoundMs))).after,
     );
   };
   return {
     round: async (): Promise<void> => {
-      for (let from = 0; from < fleet.length; from += abreast) {
-        await Promise.all(fleet.slice(from, from + abreast).map(one));
+      for (let from = 0; from < fleet.length; from += concurrency) {
+        await Promise.all(fleet.slice(from, from + concurrency).map(watchSingle));
       }
     },
-    getStates: (): WatchState[] => [...known.values()],
+    getStates: (): WatchState[] => [...states.values()],
     stop: async (): Promise<void> => undefined,
   };
 };
 
 const never = new AbortController().signal;
 const fleet = await deps.records.readFleet(never);
-const watching =
+const watcher =
   process.env['BENCH_MODE'] === 'lock-step'
     ? lockStep(fleet)
     : new FleetWatcher(deps, { vantage: homeVantage, stillOwnsShard: async () => true }, never);
@@ -98,7 +98,8 @@ const [shard = 0, shards = 1] = String(process.env['BENCH_SHARD']).split('/').ma
 const owner = make.randomHex()(8);
 let beats = 0;
 /**
- * The others are measured one after the other; here all of them live, and share as this one does.
+ * The other watchers are measured separately. Here they all appear alive, with the same plan as
+ * this one.
  */
 const others = {
   readShardKey: deps.records.readShardKey.bind(deps.records),
@@ -106,45 +107,45 @@ const others = {
     owner,
     generation: 1,
     round: (beats += 1),
-    plan: sharing.getPlanDigest(),
+    plan: sharding.getPlanDigest(),
   }),
 };
-const sharing: Shards = new Shards(
+const sharding: Shards = new Shards(
   { records: others, clock: systemClock },
   { vantage: homeVantage, shard, shards },
 );
 const beganMs = systemClock.monotonicMs();
-if (shards > 1) await sharing.buildPlan(fleet, never);
+if (shards > 1) await sharding.buildPlan(fleet, never);
 const sharedMs = elapsedMs(beganMs, systemClock.monotonicMs());
-await sharing.pollPeers(never);
+await sharding.pollPeers(never);
 const name = watcherName(homeVantage, shard);
-await deps.records.takeWatcher(name, { owner, plan: sharing.getPlanDigest() }, never);
-let mine: readonly ValidatorId[] = [];
+await deps.records.takeWatcher(name, { owner, plan: sharding.getPlanDigest() }, never);
+let assigned: readonly ValidatorId[] = [];
 const roundsMs: DurationMs[] = [];
 for (let round = 0; round < number('BENCH_ROUNDS'); round += 1) {
   const startedMs = systemClock.monotonicMs();
   await deps.records.keepWatcher(name, { owner, atMs: systemClock.epochMs() }, never);
-  await sharing.pollPeers(never);
-  mine = sharing.selectOwn(fleet);
-  await watching.round(mine, longestRoundMs);
-  emitRoundMetrics(deps.measure, watching.getStates());
+  await sharding.pollPeers(never);
+  assigned = sharding.selectOwn(fleet);
+  await watcher.round(assigned, maxRoundMs);
+  emitRoundMetrics(deps.measure, watcher.getStates());
   roundsMs.push(elapsedMs(startedMs, systemClock.monotonicMs()));
   process.send?.('round');
   await systemClock.sleep(
     durationMs(Math.max(0, everyMs - elapsedMs(startedMs, systemClock.monotonicMs()))),
   );
 }
-await watching.stop();
+await watcher.stop();
 const states: Record<string, number> = {};
-for (const { state, probeFailed: unseen } of watching.getStates()) {
+for (const { state, probeFailed: unseen } of watcher.getStates()) {
   states[unseen ? 'unseen' : state] = (states[unseen ? 'unseen' : state] ?? 0) + 1;
 }
-const told: Told = {
+const result: WatcherResult = {
   roundsMs,
   sharedMs,
-  looked: mine.length,
+  looked: assigned.length,
   peakRssMb: Math.round(process.resourceUsage().maxRSS / 1_024),
   states,
 };
-process.send?.(told);
+process.send?.(result);
 process.disconnect();

@@ -26,12 +26,12 @@ import type { RigNode } from '../../../test/system/rig/node.ts';
 import { installGuard } from '../../../test/system/rig/world.ts';
 import { startChain } from '../chain.ts';
 import { chainId } from '../guard-socket.ts';
-import { delayOf, paceOf } from '../profile.ts';
+import { createDelay, getCloudPace } from '../profile.ts';
 import type { Running, Step, Tool } from '../tool.ts';
 import { signerArgv, untilSigns, type Bench } from '../world.ts';
 
 /**
- * Baton as it is deployed: its guard on each node is the signer, its functions and workflow run in
+ * Baton as deployed. The guard on each node holds the key, and the functions and workflow run in
  * the local cloud.
  */
 
@@ -53,7 +53,7 @@ interface Variant {
   readonly control?: true;
 }
 
-const keyOf = (): { publicKey: string; keyFile: string } => {
+const generateKey = (): { publicKey: string; keyFile: string } => {
   const pair = generateKeyPairSync('ed25519');
   const publicKey = rawPublicKeyOf(pair.publicKey);
   const seed = Buffer.from(pair.privateKey.export({ format: 'jwk' }).d ?? '', 'base64url');
@@ -64,8 +64,8 @@ const keyOf = (): { publicKey: string; keyFile: string } => {
   };
 };
 
-/** What EC2 and SSM reach. The provider takes its time to switch the power off. */
-const machineOf = (bench: Bench, node: RigNode): LocalMachine => ({
+/** The machine as EC2 and SSM see it. Powering it off takes the provider's time. */
+const toLocalMachine = (bench: Bench, node: RigNode): LocalMachine => ({
   reachable: () => node.reachable(),
   run: (script, env, timeoutMs) => node.run(script, env, timeoutMs),
   state: () => node.state(),
@@ -76,7 +76,7 @@ const machineOf = (bench: Bench, node: RigNode): LocalMachine => ({
 });
 
 /**
- * A guard that was frozen for long would be ended by it before its gate could be seen to be open.
+ * The watchdog would kill a guard that was frozen for long, before its open gate could be observed.
  */
 const withoutWatchdog = async (node: RigNode): Promise<void> => {
   const guard = `baton-guard@${validator}.service`;
@@ -84,11 +84,11 @@ const withoutWatchdog = async (node: RigNode): Promise<void> => {
   await node.must(`systemctl daemon-reload && systemctl restart ${guard}`);
 };
 
-const fit = async (
+const setUpNode = async (
   node: RigNode,
-  of: { cloud: Cloud; publicKey: string; variant: Variant; chain: string },
+  options: { cloud: Cloud; publicKey: string; variant: Variant; chain: string },
 ): Promise<void> => {
-  const asNode = ['--socket', socket, '--rpc', String(rpcPort), '--chain', of.chain];
+  const asNode = ['--socket', socket, '--rpc', String(rpcPort), '--chain', options.chain];
   const argv = [...signerArgv(node.name), ...asNode];
   node.write(
     `/etc/systemd/system/${unit}`,
@@ -101,31 +101,32 @@ const fit = async (
       guardChain: {
         kind: 'cometbft',
         chainId,
-        publicKey: of.publicKey,
+        publicKey: options.publicKey,
         socket: `unix://${socket}`,
         rpc: `http://127.0.0.1:${rpcPort}`,
       },
       installer: `--socket ${socket}`,
     },
-    { cloud: of.cloud, unit, timing: of.variant.timing, onControlPlaneLoss: 'stop' },
+    { cloud: options.cloud, unit, timing: options.variant.timing, onControlPlaneLoss: 'stop' },
   );
-  if (of.variant.control) await withoutWatchdog(node);
+  if (options.variant.control) await withoutWatchdog(node);
   await node.must(`systemctl enable --now ${unit}`);
 };
 
-const healthy = async (bench: Bench, cloud: Cloud, context: Context): Promise<void> => {
+const waitUntilHealthy = async (bench: Bench, cloud: Cloud, context: Context): Promise<void> => {
   const { clock } = bench;
   await untilSigns(bench, 'amber');
   await untilStandbyReady(context);
-  // A guard is alert after its start. A real fault finds it quiet.
+  // A guard polls fast after it starts. Wait for that to end, because a real fault hits an idle
+  // guard.
   const quiet = clock.sleep(alertMs);
   await cloud.startSchedules();
   await untilWatched(context, 2);
   await quiet;
 };
 
-/** The states of the newest execution, as they were entered, each once. */
-const whenEntered = async (cloud: Cloud, context: Context): Promise<readonly Step[]> => {
+/** The states of the newest execution with their entry times, without consecutive repeats. */
+const readSteps = async (cloud: Cloud, context: Context): Promise<readonly Step[]> => {
   const newest = cloud.states.executions().at(-1);
   if (!newest) return [];
   const events = await context.workflow.history(executionName.parse(newest.name));
@@ -134,45 +135,47 @@ const whenEntered = async (cloud: Cloud, context: Context): Promise<readonly Ste
     name: state,
     atMs: startedMs + sinceMs,
   }));
-  return steps.filter(({ name }, at) => steps[at - 1]?.name !== name);
+  return steps.filter(({ name }, index) => steps[index - 1]?.name !== name);
 };
 
-const tool = (variant: Variant): Tool => ({
+const createTool = (variant: Variant): Tool => ({
   ...variant,
   start: async (bench): Promise<Running> => {
     const { clock, dir, nodes, profile, record } = bench;
-    const key = keyOf();
+    const key = generateKey();
     const urls = await startChain({ clock, record, publicKey: key.publicKey });
-    const machines = new Map(nodes.map((node) => [String(ids[node.name]), machineOf(bench, node)]));
+    const machines = new Map(
+      nodes.map((node) => [String(ids[node.name]), toLocalMachine(bench, node)]),
+    );
     const cloud = await startCloud({
       dir,
       clock,
       machines: { get: (node) => machines.get(node) },
       artifacts: loadBuiltArtifacts({ unasked: true }),
-      pace: paceOf(profile),
-      onCall: delayOf(profile, clock),
+      pace: getCloudPace(profile),
+      onCall: createDelay(profile, clock),
     });
     const seenByNodes = (urls[0] ?? '').replace('127.0.0.1', cloudAddress);
-    const fitting = { cloud, publicKey: key.publicKey, variant, chain: seenByNodes };
-    await Promise.all(nodes.map((node) => fit(node, fitting)));
-    const note = (line: string): void => {
+    const nodeOptions = { cloud, publicKey: key.publicKey, variant, chain: seenByNodes };
+    await Promise.all(nodes.map((node) => setUpNode(node, nodeOptions)));
+    const log = (line: string): void => {
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
-    const contextOf = (person: keyof typeof people): Context =>
-      cloudContext(cloud, people[person], createSilentOutput(note));
+    const contextFor = (person: keyof typeof people): Context =>
+      cloudContext(cloud, people[person], createSilentOutput(log));
     const chain = {
       config: { kind: 'cometbft', chainId, publicKey: key.publicKey },
-      vantages: urls.map((url, at) => ({ name: `vantage-${at + 1}`, url })),
+      vantages: urls.map((url, index) => ({ name: `vantage-${index + 1}`, url })),
       keyFile: key.keyFile,
     };
     mkdirSync(dir, { recursive: true });
     await enrol(
-      { getContext: contextOf, chain, dir },
+      { getContext: contextFor, chain, dir },
       { policy: variant.policy, timing: { ...variant.timing }, power: variant.power },
       false,
     );
-    const context = contextOf('requester');
-    await healthy(bench, cloud, context);
+    const context = contextFor('requester');
+    await waitUntilHealthy(bench, cloud, context);
     return {
       planned: () =>
         failover(context, validator, {
@@ -181,12 +184,12 @@ const tool = (variant: Variant): Tool => ({
           reason: 'planned',
           wait: false,
         }).then(() => undefined),
-      steps: () => whenEntered(cloud, context),
+      steps: () => readSteps(cloud, context),
     };
   },
 });
 
-/** The probe budget of Pacemaker's token: four probes in a row within a second. */
+/** Timing that matches Pacemaker's token: four consecutive probes within a second. */
 const budget = {
   probeMs: 250,
   pollMs: 250,
@@ -199,11 +202,11 @@ const budget = {
   softFenceMs: 1,
   powerOffAfterMs: 1,
 };
-const four = { mode: 'auto', maxLag: 100, verdict: { failing: 4, window: 4 } };
+const fourOfFour = { mode: 'auto', maxLag: 100, verdict: { failing: 4, window: 4 } };
 const byPower = ['relinquished', 'stopped', 'powered-off'];
 const byLapse = { evidence: ['relinquished', 'stopped', 'lapsed'], assumptions: { lapsed } };
 const { drift: _drift, ...defaults } = timing.parse({});
-const asItComes = { ...drillTiming, ...defaults, coolDownMs: 1_000 };
+const defaultTiming = { ...drillTiming, ...defaults, coolDownMs: 1_000 };
 /** The default lag of 5 blocks is half a second on this chain. */
 const auto = { mode: 'auto', maxLag: 100 };
 
@@ -213,7 +216,7 @@ const variants: readonly Variant[] = [
     label: 'Baton, fenced by power',
     settings: 'probes each 250 ms, 4 of 4; lease 2 s; all kinds of fence at once; mode auto',
     timing: budget,
-    policy: { ...four, evidence: byPower },
+    policy: { ...fourOfFour, evidence: byPower },
     power: true,
     all: true,
   },
@@ -222,7 +225,7 @@ const variants: readonly Variant[] = [
     label: 'Baton, without any power switch: lapse',
     settings: 'as above; nothing can power nodes off, and the lapse of an armed guard is accepted',
     timing: budget,
-    policy: { ...four, ...byLapse },
+    policy: { ...fourOfFour, ...byLapse },
     power: false,
     all: true,
   },
@@ -230,7 +233,7 @@ const variants: readonly Variant[] = [
     name: 'baton-default',
     label: 'Baton, defaults',
     settings: 'default timing and evidence, mode auto',
-    timing: asItComes,
+    timing: defaultTiming,
     policy: { ...auto, evidence: byPower },
     power: true,
     all: false,
@@ -239,7 +242,7 @@ const variants: readonly Variant[] = [
     name: 'baton-lapse-default',
     label: 'Baton, lapse alone, lease of 15 s',
     settings: 'default timing, mode auto; no power switch, and lapsed is accepted',
-    timing: asItComes,
+    timing: defaultTiming,
     policy: { ...auto, ...byLapse },
     power: false,
     all: false,
@@ -248,7 +251,7 @@ const variants: readonly Variant[] = [
     name: 'baton-lapse-init',
     label: 'Baton, lapse alone, as baton init sets it',
     settings: 'the same with a lease of 11.3 s, which baton init writes where lapsed is accepted',
-    timing: { ...asItComes, ...shortLease },
+    timing: { ...defaultTiming, ...shortLease },
     policy: { ...auto, ...byLapse },
     power: false,
     all: false,
@@ -257,25 +260,22 @@ const variants: readonly Variant[] = [
     name: 'baton-both-init',
     label: 'Baton, power and lapse, as baton init sets it',
     settings: 'the same with a power switch; the first proof counts',
-    timing: { ...asItComes, ...shortLease },
+    timing: { ...defaultTiming, ...shortLease },
     policy: { ...auto, ...byLapse, evidence: [...byPower, 'lapsed'] },
     power: true,
     all: false,
   },
 ];
 
-export const batonTools: readonly Tool[] = variants.map(tool);
+export const batonTools: readonly Tool[] = variants.map(createTool);
 
-/**
- * The guard's gate is taken out of the code of the tree in which this runs: both must be seen
- * writing.
- */
-export const batonControl: Tool = tool({
+/** Runs in a source tree whose gate has been removed, so both nodes must be seen writing. */
+export const batonControl: Tool = createTool({
   name: 'baton-no-gate',
   label: 'control: Baton with a gate that does not close',
   settings: 'as baton-lapse, in a copy of the tree whose guard signs on whatever the lease says',
   timing: budget,
-  policy: { ...four, ...byLapse },
+  policy: { ...fourOfFour, ...byLapse },
   power: false,
   all: false,
   control: true,

@@ -28,21 +28,21 @@ vrrp_instance signer {
 }
 `;
 
-const keepalived = (of: {
+const keepalived = (options: {
   readonly named: string;
   readonly advertS: number;
   readonly all: boolean;
 }): Tool => ({
-  name: of.named,
-  label: `keepalived, adverts each ${of.advertS} s`,
-  settings: `VRRP 3, advert_int ${of.advertS}, nopreempt; notify scripts start and stop the signer, systemd restarts it`,
-  all: of.all,
+  name: options.named,
+  label: `keepalived, adverts each ${options.advertS} s`,
+  settings: `VRRP 3, advert_int ${options.advertS}, nopreempt; notify scripts start and stop the signer, systemd restarts it`,
+  all: options.all,
   start: async (bench) => {
     const { amber, birch, nodes, clock } = bench;
     for (const node of nodes) {
       node.write(
         '/etc/keepalived/keepalived.conf',
-        configuration(of.advertS, node === amber ? 150 : 100),
+        configuration(options.advertS, node === amber ? 150 : 100),
       );
       node.write(
         '/etc/systemd/system/signer.service',

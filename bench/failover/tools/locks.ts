@@ -6,13 +6,13 @@ import { homeSite } from '../../../local/aws/sites.ts';
 import { startDynamo } from '../../../local/dynamo.ts';
 import { chainAddress, cloudAddress, nodeAddress } from '../../../test/system/rig/net.ts';
 import type { RigNode } from '../../../test/system/rig/node.ts';
-import { delayOf } from '../profile.ts';
+import { createDelay } from '../profile.ts';
 import type { Running, Tool } from '../tool.ts';
 import { signerArgv, untilSigns, type Bench } from '../world.ts';
 
 /**
- * Locks with a time-out: whoever has the lock runs the signer. Their servers stand where nothing of
- * a scenario happens.
+ * Locks with a timeout, where the lock's holder runs the signer. The lock servers run outside the
+ * nodes, so no scenario affects them.
  */
 
 const unit = 'lock.service';
@@ -32,23 +32,23 @@ const writeUnits = (
   environment: Readonly<Record<string, string>> = {},
 ): void => {
   node.write(program, `#!/bin/sh\nexec ${signerArgv(node.name).join(' ')}\n`, 0o755);
-  const words = Object.entries(environment).map(
+  const settings = Object.entries(environment).map(
     ([name, value]) => `Environment=${name}=${value}\n`,
   );
   node.write(
     `/etc/systemd/system/${unit}`,
-    `[Service]\n${words.join('')}ExecStart=${command}\nRestart=always\nTimeoutStopSec=5\n`,
+    `[Service]\n${settings.join('')}ExecStart=${command}\nRestart=always\nTimeoutStopSec=5\n`,
   );
 };
 
-const run = async (bench: Bench, before: (node: RigNode) => Promise<void>): Promise<Running> => {
+const run = async (bench: Bench, prepare: (node: RigNode) => Promise<void>): Promise<Running> => {
   const { amber, birch, nodes } = bench;
   await Promise.all(nodes.map((node) => node.boot()));
-  await Promise.all(nodes.map(before));
+  await Promise.all(nodes.map(prepare));
   await amber.must(`systemctl start ${unit}`);
   await untilSigns(bench, 'amber');
   await birch.must(`systemctl start ${unit}`);
-  // The standby asks for the lock, and finds it taken.
+  // The standby requests the lock and finds it taken.
   await untilSigns(bench, 'amber');
   return {
     planned: async () => {
@@ -67,7 +67,7 @@ const etcd: Tool = {
   start: (bench) => {
     mkdirSync(join(bench.dir, 'etcd'));
     const url = `http://${chainAddress}:${etcdPort}`;
-    // Its data lies on the run's own disk: the system of the machines is only read.
+    // Its data is on the run's own disk, because the machines' root file system is read-only.
     const mount = `mount --bind ${join(bench.dir, 'etcd')} ${join(bench.rootfs, 'mnt')}`;
     const command = `etcd --data-dir /mnt/data --listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls http://127.0.0.1:2380`;
     serve(['sh', '-c', `${mount} && exec chroot ${bench.rootfs} ${command}`]);
@@ -90,7 +90,7 @@ const consul: Tool = {
     existsSync(join(built, 'tools', 'consul')) ? null : 'there is no consul: Go could not build it',
   start: (bench) => {
     const binary = join(bench.built, 'tools', 'consul');
-    const where = [
+    const addressFlags = [
       '-bind',
       chainAddress,
       '-client',
@@ -106,7 +106,7 @@ const consul: Tool = {
       '1',
       '-node',
       'server',
-      ...where,
+      ...addressFlags,
       '-http-port',
       String(consulPort),
     ]);
@@ -135,7 +135,7 @@ const dynamo: Tool = {
       : 'npm could not install dynamodb-lock-client',
   start: async (bench) => {
     const table = await startDynamo('locks');
-    const onCall = delayOf(bench.profile, bench.clock);
+    const onCall = createDelay(bench.profile, bench.clock);
     const { endpoint } = await startDynamoFront({
       upstream: table.endpoint,
       callerOf: () => ({ arn: `arn:aws:iam::${homeSite.account}:role/node` }),

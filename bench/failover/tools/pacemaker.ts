@@ -5,8 +5,8 @@ import type { Running, Tool } from '../tool.ts';
 import { pidPath, signerArgv, untilSigns, type Bench } from '../world.ts';
 
 /**
- * Pacemaker and Corosync as Clusters from Scratch sets two nodes up: two_node, a fence device, an
- * OCF agent.
+ * Pacemaker and Corosync on two nodes, set up as in Clusters from Scratch: two_node, a fence device
+ * and an OCF agent.
  */
 
 const formMs = 90_000;
@@ -25,7 +25,7 @@ quorum {
   two_node: 1
 }
 nodelist {
-${(['amber', 'birch'] as const).map((name, at) => `  node {\n    ring0_addr: ${nodeAddress[name]}\n    name: ${name}\n    nodeid: ${at + 1}\n  }`).join('\n')}
+${(['amber', 'birch'] as const).map((name, index) => `  node {\n    ring0_addr: ${nodeAddress[name]}\n    name: ${name}\n    nodeid: ${index + 1}\n  }`).join('\n')}
 }
 logging {
   to_syslog: yes
@@ -95,7 +95,7 @@ const configuration = (monitorS: number): string =>
 </resources>
 <constraints><rsc_location id="home" rsc="signer" node="amber" score="50"/></constraints></configuration>`;
 
-const fit = (node: RigNode, bench: Bench, tokenMs: number): void => {
+const setUpNode = (node: RigNode, bench: Bench, tokenMs: number): void => {
   node.write('/etc/corosync/corosync.conf', corosync(tokenMs));
   node.write('/usr/sbin/fence_bench', fenceAgent(bench.powerUrl), 0o755);
   node.write('/usr/lib/ocf/resource.d/bench/signer', resourceAgent, 0o755);
@@ -105,19 +105,19 @@ const fit = (node: RigNode, bench: Bench, tokenMs: number): void => {
   );
 };
 
-const pacemaker = (of: {
+const pacemaker = (options: {
   readonly tokenMs: number;
   readonly monitorS: number;
   readonly named: string;
   readonly all: boolean;
 }): Tool => ({
-  name: of.named,
-  label: `Pacemaker + Corosync + STONITH, token ${of.tokenMs} ms`,
-  settings: `two_node, token ${of.tokenMs} ms, stonith-action off, monitor each ${of.monitorS} s`,
-  all: of.all,
+  name: options.named,
+  label: `Pacemaker + Corosync + STONITH, token ${options.tokenMs} ms`,
+  settings: `two_node, token ${options.tokenMs} ms, stonith-action off, monitor each ${options.monitorS} s`,
+  all: options.all,
   start: async (bench): Promise<Running> => {
     const { amber, birch, nodes, clock } = bench;
-    for (const node of nodes) fit(node, bench, of.tokenMs);
+    for (const node of nodes) setUpNode(node, bench, options.tokenMs);
     await Promise.all(nodes.map((node) => node.boot()));
     await Promise.all(nodes.map((node) => node.must('systemctl start corosync pacemaker')));
     await until(
@@ -130,7 +130,7 @@ const pacemaker = (of: {
     );
     await amber.must('crm_attribute -t crm_config -n stonith-action -v off');
     await amber.must(
-      `cat >/run/cib.xml <<'XML'\n${configuration(of.monitorS)}\nXML\ncibadmin -M -c -o configuration -x /run/cib.xml`,
+      `cat >/run/cib.xml <<'XML'\n${configuration(options.monitorS)}\nXML\ncibadmin -M -c -o configuration -x /run/cib.xml`,
     );
     await untilSigns(bench, 'amber');
     await until(clock, formMs, 'its fence device', async () =>

@@ -1,5 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { figuresOf, rowsOf, tableOf, type Sample, type Way } from '../../../bench/chain/report.ts';
+import {
+  buildSummary,
+  buildRows,
+  formatTable,
+  type Sample,
+  type Way,
+} from '../../../bench/chain/report.ts';
 
 /** The arithmetic of bench/chain. */
 
@@ -28,7 +34,7 @@ const samples = [
 
 describe('rows of bench/chain', () => {
   test('the restart comes first, each row has its median, and untried variants have no row', () => {
-    expect(rowsOf(samples)).toEqual([
+    expect(buildRows(samples)).toEqual([
       {
         ...{ way: 'restart', runs: 3, missed: { min: 1, median: 2, max: 4 }, toVerdictMs: null },
         ...{
@@ -62,20 +68,20 @@ describe('rows of bench/chain', () => {
   });
   test('there is no ratio if the restart missed nothing or was not measured', () => {
     expect(
-      rowsOf([sample('restart', 0, null, 500), sample('crash', 3, 1_000, 500)])[1],
+      buildRows([sample('restart', 0, null, 500), sample('crash', 3, 1_000, 500)])[1],
     ).toMatchObject({
       totalRatio: 3,
       missedRatio: null,
       missedMore: 3,
     });
-    expect(rowsOf([sample('crash', 3, 1_000, 500)])[0]).toMatchObject({
+    expect(buildRows([sample('crash', 3, 1_000, 500)])[0]).toMatchObject({
       totalRatio: null,
       missedRatio: null,
       missedMore: null,
     });
   });
   test('as a table', () => {
-    const line = tableOf(rowsOf(samples)).split('\n')[3] ?? '';
+    const line = formatTable(buildRows(samples)).split('\n')[3] ?? '';
     expect(line.split(' | ').slice(1)).toEqual([
       '3',
       '6 / 8 / 10',
@@ -90,7 +96,7 @@ describe('rows of bench/chain', () => {
 
 test('the final line has the medians, the ratios, and every double signing', () => {
   expect(
-    figuresOf([
+    buildSummary([
       sample('restart', 2, null, 2_000),
       sample('switchover', 1, null, 1_000, 2),
       sample('crash', 5, 3_000, 2_000, 1),

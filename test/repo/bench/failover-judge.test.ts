@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { judge, lineOf, type Line } from '../../../bench/failover/judge.ts';
+import { evaluateLines, parseLine, type Line } from '../../../bench/failover/judge.ts';
 
 /** The failover benchmark's checker must detect gaps, late signatures and double signing. */
 
@@ -13,19 +13,19 @@ const scenario = { active: 'amber', faultMs: 1_050, endMs: 9_050 };
 
 describe('the checker', () => {
   test('a clean handover has only its gap', () => {
-    expect(judge([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 9_000)], scenario)).toEqual(
-      {
-        downtimeMs: 2_500,
-        overlapMs: 0,
-        lateLines: 0,
-        twice: 0,
-        last: 'birch',
-        tookOverMs: 3_500,
-      },
-    );
+    expect(
+      evaluateLines([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 9_000)], scenario),
+    ).toEqual({
+      downtimeMs: 2_500,
+      overlapMs: 0,
+      lateLines: 0,
+      twice: 0,
+      last: 'birch',
+      tookOverMs: 3_500,
+    });
   });
   test("a line from the old holder after the new holder's first is late, even without overlap", () => {
-    const found = judge(
+    const found = evaluateLines(
       [
         ...lines('amber', 0, 1_000),
         ...lines('birch', 3_500, 9_000),
@@ -36,7 +36,7 @@ describe('the checker', () => {
     expect(found).toMatchObject({ lateLines: 1, overlapMs: 0, twice: 1 });
   });
   test('a line written late for an earlier tick is late, but not a double signature', () => {
-    const found = judge(
+    const found = evaluateLines(
       [
         ...lines('amber', 0, 1_000),
         ...lines('birch', 3_500, 9_000),
@@ -47,12 +47,15 @@ describe('the checker', () => {
     expect(found).toMatchObject({ lateLines: 1, twice: 0 });
   });
   test('both nodes sign for a while', () => {
-    const found = judge([...lines('amber', 0, 5_000), ...lines('birch', 3_500, 9_000)], scenario);
+    const found = evaluateLines(
+      [...lines('amber', 0, 5_000), ...lines('birch', 3_500, 9_000)],
+      scenario,
+    );
     expect(found).toMatchObject({ downtimeMs: 100, overlapMs: 1_500, lateLines: 15, twice: 16 });
   });
   test('a node that hands back and stays silent is not late', () => {
     expect(
-      judge(
+      evaluateLines(
         [
           ...lines('amber', 0, 1_000),
           ...lines('birch', 3_500, 5_000),
@@ -67,7 +70,7 @@ describe('the checker', () => {
   });
   test('the longest gap counts, not the first', () => {
     expect(
-      judge(
+      evaluateLines(
         [
           ...lines('amber', 0, 1_000),
           ...lines('birch', 1_500, 2_000),
@@ -79,30 +82,31 @@ describe('the checker', () => {
   });
   test('a gap before the fault does not count', () => {
     expect(
-      judge([...lines('amber', 0, 100), ...lines('amber', 900, 9_000)], {
+      evaluateLines([...lines('amber', 0, 100), ...lines('amber', 900, 9_000)], {
         ...scenario,
         faultMs: 2_000,
       }).downtimeMs,
     ).toBe(100);
   });
   test('signing never resumes', () => {
-    expect(judge(lines('amber', 0, 1_000), scenario)).toMatchObject({
+    expect(evaluateLines(lines('amber', 0, 1_000), scenario)).toMatchObject({
       downtimeMs: null,
       last: null,
       tookOverMs: null,
     });
     expect(
-      judge([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 3_600)], scenario).downtimeMs,
+      evaluateLines([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 3_600)], scenario)
+        .downtimeMs,
     ).toBe(null);
   });
   test('parses signature lines, and ignores other text', () => {
-    expect(lineOf('1795981944908 birch 17959819449')).toEqual({
+    expect(parseLine('1795981944908 birch 17959819449')).toEqual({
       atMs: 1_795_981_944_908,
       node: 'birch',
       height: 17_959_819_449,
     });
     for (const torn of ['', '1795981944908 birch', '1795981944908 birch 1795x', 'birch 1 2']) {
-      expect(lineOf(torn)).toBe(null);
+      expect(parseLine(torn)).toBe(null);
     }
   });
 });

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { percentile, rangeOf } from '../../../bench/figures.ts';
-import { withPart } from '../../../bench/page.ts';
-import { plotOf } from '../../../bench/plot.ts';
+import { percentile, getRange } from '../../../bench/figures.ts';
+import { replaceSection } from '../../../bench/page.ts';
+import { renderPlot } from '../../../bench/plot.ts';
 
 /** What the benchmarks share: statistics, the results page and plots. */
 
 test('the range of some values', () => {
-  expect(rangeOf([])).toBe(null);
-  expect(rangeOf([3])).toEqual({ min: 3, median: 3, max: 3 });
-  expect(rangeOf([9, 1, 5])).toEqual({ min: 1, median: 5, max: 9 });
-  expect(rangeOf([4, 1, 2, 9])).toEqual({ min: 1, median: 3, max: 9 });
+  expect(getRange([])).toBe(null);
+  expect(getRange([3])).toEqual({ min: 3, median: 3, max: 3 });
+  expect(getRange([9, 1, 5])).toEqual({ min: 1, median: 5, max: 9 });
+  expect(getRange([4, 1, 2, 9])).toEqual({ min: 1, median: 3, max: 9 });
 });
 
 test('a percentile is a value that was measured', () => {
@@ -23,10 +23,10 @@ test('a percentile is a value that was measured', () => {
 });
 
 test('a benchmark writes only between its own markers', () => {
-  const one = withPart('# Page\n', 'one', 'first');
+  const one = replaceSection('# Page\n', 'one', 'first');
   expect(one).toBe('# Page\n\n<!-- one -->\n\nfirst\n\n<!-- /one -->\n');
-  const both = withPart(one, 'two', 'second');
-  expect(withPart(both, 'one', 'changed\n')).toBe(
+  const both = replaceSection(one, 'two', 'second');
+  expect(replaceSection(both, 'one', 'changed\n')).toBe(
     '# Page\n\n<!-- one -->\n\nchanged\n\n<!-- /one -->\n\n<!-- two -->\n\nsecond\n\n<!-- /two -->\n',
   );
 });
@@ -36,7 +36,7 @@ test('a plot shows each range on a logarithmic axis, or why it is missing', () =
     { label: 'a <b>', ours: true, range: { min: 1, median: 10, max: 100 }, note: '' },
     { label: 'none', ours: false, range: null, note: 'left out' },
   ];
-  const svg = plotOf({ title: 'T', unit: 's', caption: 'C', bars });
+  const svg = renderPlot({ title: 'T', unit: 's', caption: 'C', bars });
   expect(svg).toContain('a &lt;b&gt;');
   expect(svg).toContain('left out');
   // From 350 to 740: two decades, the median in the middle.

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { assumedArbiter } from '../../../bench/gate/arbiters.ts';
-import { measureRate, roundOf } from '../../../bench/gate/rate.ts';
+import { measureRate, summarizeRound } from '../../../bench/gate/rate.ts';
 import { buildClaim } from '../../../core/safety/arbiter.ts';
 import { durationMs, monotonicMs } from '../../../core/safety/time.ts';
 import { amber, attempt, birch, v } from '../../support/core.ts';
@@ -8,14 +8,20 @@ import { amber, attempt, birch, v } from '../../support/core.ts';
 /** The arithmetic of bench/gate. */
 
 test('a round counts the signatures within its duration', () => {
-  expect(roundOf([4, 1, 3, 2], 500, { late: 2 })).toEqual({
+  expect(summarizeRound([4, 1, 3, 2], 500, { late: 2 })).toEqual({
     perSecond: 8,
     p50Ms: 3,
     p99Ms: 4,
     signatures: 4,
     refused: { late: 2 },
   });
-  expect(roundOf([], 0)).toEqual({ perSecond: 0, p50Ms: 0, p99Ms: 0, signatures: 0, refused: {} });
+  expect(summarizeRound([], 0)).toEqual({
+    perSecond: 0,
+    p50Ms: 0,
+    p99Ms: 0,
+    signatures: 0,
+    refused: {},
+  });
 });
 
 test('each key signs its duties in order, and a refusal is not counted', async () => {

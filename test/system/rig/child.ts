@@ -23,15 +23,15 @@ const { values } = parseArgs({
 });
 const { dir, rootfs, group } = values;
 
-const journals = async (world: RigWorld | null): Promise<void> => {
+const writeJournals = async (world: RigWorld | null): Promise<void> => {
   if (world === null) return;
   for (const node of [world.amber, world.birch]) {
     writeFileSync(join(dir, `${node.name}.journal`), await node.journal());
   }
 };
 
-/** The fence document of a control. */
-const fenceOf = (removed: readonly Removal[]): ((script: string) => string) | null => {
+/** How a control changes the fence document, if at all. */
+const getFenceEdit = (removed: readonly Removal[]): ((script: string) => string) | null => {
   if (removed.includes('stop')) return control.stop;
   return removed.includes('search') ? control.search : null;
 };
@@ -39,8 +39,8 @@ const fenceOf = (removed: readonly Removal[]): ((script: string) => string) | nu
 const main = async (scenario: RigScenario): Promise<unknown> => {
   const removed = values.control ? scenario.control : [];
   const guarded = !removed.includes('proof');
-  // Where the command's word is what is false, no other proof may come before it on a slow machine.
-  const power = scenario.power && fenceOf(removed) === null;
+  // If the control falsifies the command's result, no other proof may come first on a slow host.
+  const power = scenario.power && getFenceEdit(removed) === null;
   const world = await makeWorld({
     dir,
     rootfs,
@@ -48,24 +48,25 @@ const main = async (scenario: RigScenario): Promise<unknown> => {
     clock: systemClock,
     scenario: { ...scenario, power },
     guarded,
-    fence: fenceOf(removed),
+    fence: getFenceEdit(removed),
   });
   try {
     if (!guarded) return await control.naive(world, scenario);
     world.amber.powerLies = removed.includes('power');
-    // A fence command that comes late would stop what the gate does not.
+    // A late fence command would stop what the gate fails to stop.
     if (removed.includes('gate')) world.amber.agent = false;
-    // A node that wrongly signs on looks healthy to the watch: a person asks.
+    // A node that wrongly keeps signing looks healthy to Watch, so an operator requests the
+    // failover.
     const by = values.control && scenario.by === 'watch' ? 'person' : scenario.by;
     const before = async (): Promise<void> => {
       await scenario.before?.(world);
-      // A guard that was frozen for long, or whose clock stands still, would be ended by it, and
-      // forget what it must not.
+      // The watchdog would kill a guard that was frozen for long or whose clock has stopped, and so
+      // hide the failure that the control must show.
       if (removed.includes('gate') || removed.includes('clock')) await withoutWatchdog(world);
     };
     return await runScenario(world, { ...scenario, by, before }, removed);
   } finally {
-    await journals(world).catch(() => undefined);
+    await writeJournals(world).catch(() => undefined);
     await world.close().catch(() => undefined);
   }
 };

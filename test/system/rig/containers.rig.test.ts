@@ -25,7 +25,7 @@ import { amber, fencing } from '../../support/core.ts';
 import { chainRoot, publicKeys } from '../../support/ethereum.ts';
 import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';
-import { missingFor, rootfs } from './rootfs.ts';
+import { findMissingRequirement, rootfs } from './rootfs.ts';
 
 /**
  * The installed guard and the fence against real systemd, podman and docker. Each validator is a
@@ -90,7 +90,7 @@ Environment=AWS_ACCESS_KEY_ID=none AWS_SECRET_ACCESS_KEY=none\n`,
 const asStaker = 'systemd-run --quiet --wait --pipe -p User=staker -p KillMode=process';
 
 beforeAll(async () => {
-  const missing = missingFor();
+  const missing = findMissingRequirement();
   if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
   const base = rootfs(packages);
   for (const name of ['root', 'disk', 'share']) mkdirSync(join(dir, name));

@@ -7,13 +7,13 @@ import type { Removal, RigScenario, Row } from './scenario.ts';
 import type { RigWorld } from './world.ts';
 
 /**
- * What a run is without a safety mechanism. The detectors must find two signers there, or nothing
- * that they do not find counts.
+ * Controls: runs with a safety mechanism removed. The detectors must find two signers there, or
+ * their silence in other runs proves nothing.
  */
 
 const detectMs = 90_000;
 
-/** What is taken out of the code itself, in a copy of the tree. */
+/** The mechanisms that are removed from the source code, in a copy of the tree. */
 export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = {
   gate: [
     {
@@ -55,7 +55,7 @@ const search = (script: string): string =>
     replace: "stays=''",
   });
 
-/** A tool without proof: it cannot see the active, and starts the standby with the same key. */
+/** A tool without proof: when it cannot see the holder, it starts the standby with the same key. */
 const naive = async (world: RigWorld, scenario: RigScenario): Promise<Row> => {
   const { clock, view, amber, birch } = world;
   const { counts } = await runFault({

@@ -11,18 +11,18 @@ import {
   type ScriptResult,
 } from '../../integration/documents/document.ts';
 import { RigMachine } from './machine.ts';
-import { missingFor, rootfs } from './rootfs.ts';
+import { findMissingRequirement, rootfs } from './rootfs.ts';
 
 /**
- * The SSM documents on a machine that runs a real systemd: what it says of units, cgroups and masks
- * is its own word.
+ * The SSM documents on a machine with a real systemd, so that units, cgroups and masks behave as in
+ * production.
  */
 
 const limitMs = 70_000;
 let machine: RigMachine;
 
 beforeAll(async () => {
-  const missing = missingFor();
+  const missing = findMissingRequirement();
   if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
   machine = await RigMachine.boot({ rootfs: rootfs(), name: 'baton-rig', clock: systemClock });
 }, 700_000);
@@ -40,8 +40,8 @@ const run = async (document: string, validator: string): Promise<ScriptResult> =
 };
 
 /**
- * A validator's unit and its guard's, running, with a key. The guard is a process that only lives:
- * the documents do not ask it.
+ * Starts a validator's unit and its guard's, with a key. The guard is an idle process, because the
+ * documents never query it.
  */
 const install = async (
   validator: string,
@@ -61,9 +61,10 @@ const install = async (
     await sh(`systemctl is-active ${validator}.service baton-guard@${validator}.service`),
   ).toBe('active\nactive');
 };
-const processesOf = (word: string): Promise<string> => sh(`pgrep -f 'sleep ${word}$' | wc -l`);
+const countProcesses = (marker: string): Promise<string> =>
+  sh(`pgrep -f 'sleep ${marker}$' | wc -l`);
 
-/** What must hold after a proof, looked at from outside the document. */
+/** What must hold after a proof, checked independently of the document. */
 const expectFenced = async (validator: string): Promise<void> => {
   expect(
     await sh(`systemctl is-active ${validator}.service baton-guard@${validator}.service`),
@@ -120,14 +121,14 @@ test.each<[string, string, Parameters<typeof install>[1]]>([
       tasks: 0,
       keyFiles: 0,
     });
-    expect(await processesOf('20001')).toBe('0');
+    expect(await countProcesses('20001')).toBe('0');
     await expectFenced(validator);
     expect(await run('fence', validator)).toMatchObject({ code: 0, last: { ok: true } });
   },
   120_000,
 );
 
-test('a second process, started by hand, is no proof; another validator’s of the same program is left alone', async () => {
+test('a second process started by hand prevents a proof, and another validator’s process of the same program is left alone', async () => {
   const service = 'ExecStart=/usr/local/bin/signer 20004';
   await sh('cp /bin/sleep /usr/local/bin/signer');
   await install('neighbour', { service });
@@ -145,7 +146,7 @@ test('a second process, started by hand, is no proof; another validator’s of t
   expect(await sh('systemctl is-active neighbour.service')).toBe('active');
 }, 120_000);
 
-test('a container that has the folder of the key mounted is no proof', async () => {
+test("a container that has the key's folder mounted prevents a proof", async () => {
   await install('in-a-box', { service: 'ExecStart=/bin/sleep 20001' });
   await sh(
     `setsid unshare -m sh -c 'mount --bind /run/baton/in-a-box /mnt && exec sleep 20005' >/dev/null 2>&1 &`,
@@ -169,19 +170,19 @@ test('a hung guard is killed', async () => {
   await expectFenced('hung');
 }, 120_000);
 
-test('rejoin gives a fenced node its units back, and starts the guard alone', async () => {
+test("rejoin restores a fenced node's units, and starts only the guard", async () => {
   await install('rejoins', { service: 'ExecStart=/bin/sleep 20002' });
   await run('fence', 'rejoins');
   expect(await run('rejoin', 'rejoins')).toMatchObject({
     code: 0,
     last: { baton: 'rejoin', guardActive: 'active', ok: true },
   });
-  expect(await processesOf('20002')).toBe('0');
+  expect(await countProcesses('20002')).toBe('0');
   await sh('systemctl start rejoins.service');
-  expect(await processesOf('20002')).toBe('1');
+  expect(await countProcesses('20002')).toBe('1');
 }, 120_000);
 
-test('inspect tells what runs, and changes nothing', async () => {
+test('inspect reports what is running, and changes nothing', async () => {
   await install('looked-at', { service: 'ExecStart=/bin/sleep 20003' });
   expect(await run('inspect', 'looked-at')).toMatchObject({
     code: 0,
@@ -193,11 +194,11 @@ test('inspect tells what runs, and changes nothing', async () => {
       ok: true,
     },
   });
-  expect(await processesOf('20003')).toBe('1');
+  expect(await countProcesses('20003')).toBe('1');
 }, 120_000);
 
 test.each(['C', 'C.UTF-8'])(
-  'systemd tells the options that a script hides, in locale %s',
+  'systemd reveals the options that a script hides, in locale %s',
   async (locale) => {
     const validator = `scripted-${locale.length}`;
     await install(validator, { service: 'ExecStart=/bin/sh -c "sleep 2000$((2+3)); true"' });

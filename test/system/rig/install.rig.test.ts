@@ -22,12 +22,12 @@ import {
   toScriptResult,
 } from '../../integration/documents/document.ts';
 import { RigMachine } from './machine.ts';
-import { missingFor, rootfs } from './rootfs.ts';
+import { findMissingRequirement, rootfs } from './rootfs.ts';
 
 /**
- * guard/install.sh and the guard's unit on a machine that runs a real systemd, with the guard as
- * one executable. It has no way to a table: it holds nothing, and a validator that runs is one that
- * somebody else started. The tests follow one another on one machine.
+ * guard/install.sh and the guard's unit on a machine with a real systemd, with the guard as a
+ * single executable. The guard cannot reach a table, so it holds no term, and any running validator
+ * was started by the test. The tests run in order on one machine.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -36,9 +36,7 @@ vi.setConfig({ testTimeout: limitMs });
 let machine: RigMachine;
 let dir = '';
 
-/**
- * A folder as `npm run bundle:guard` makes it, with something in it changed and its sums made anew.
- */
+/** A folder as `npm run bundle:guard` builds it, with one change and recomputed checksums. */
 const release = (name: string, change: (folder: string) => void): void => {
   const folder = join(dir, name);
   cpSync(join(dir, 'one'), folder, { recursive: true });
@@ -55,7 +53,7 @@ const release = (name: string, change: (folder: string) => void): void => {
   );
   writeFileSync(join(folder, 'SHA256SUMS'), sums.join(''));
 };
-const configOf = (validator: string, unit = `${validator}.service`): string =>
+const buildConfig = (validator: string, unit = `${validator}.service`): string =>
   JSON.stringify({
     ...{
       validator,
@@ -77,7 +75,7 @@ const configOf = (validator: string, unit = `${validator}.service`): string =>
   });
 
 beforeAll(async () => {
-  const missing = missingFor();
+  const missing = findMissingRequirement();
   if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
   dir = mkdtempSync(join(tmpdir(), 'releases-'));
   await bundleGuard({
@@ -93,7 +91,7 @@ beforeAll(async () => {
   });
   const sums = join(dir, 'script', 'SHA256SUMS');
   writeFileSync(sums, readFileSync(sums, 'utf8').replace(/.* baton-guard\n/, ''));
-  // Answers the installer as the real one does, and does not run.
+  // Responds to the installer like the real guard, but does not run.
   release('broken', (folder) => {
     renameSync(join(folder, 'baton-guard'), join(dir, 'real'));
     writeFileSync(
@@ -104,9 +102,9 @@ beforeAll(async () => {
   });
   cpSync(join(dir, 'one'), join(dir, 'changed'), { recursive: true });
   appendFileSync(join(dir, 'changed', 'systemd', 'validator-bound.conf'), 'Restart=always\n');
-  writeFileSync(join(dir, 'hub-3.json'), configOf('hub-3', 'hub-1.service'));
+  writeFileSync(join(dir, 'hub-3.json'), buildConfig('hub-3', 'hub-1.service'));
   for (const validator of ['hub-1', 'hub-2']) {
-    writeFileSync(join(dir, `${validator}.json`), configOf(validator));
+    writeFileSync(join(dir, `${validator}.json`), buildConfig(validator));
   }
   machine = await RigMachine.boot({
     rootfs: rootfs(),
@@ -139,12 +137,15 @@ const install = async (
   );
   return { code: exitCode, said: `${stdout}${stderr}` };
 };
-const take = (from: string, validator = 'hub-1'): Promise<{ code: number; said: string }> =>
+const installRelease = (
+  from: string,
+  validator = 'hub-1',
+): Promise<{ code: number; said: string }> =>
   install(from, `--config /releases/${validator}.json`, validator);
-const activeOf = (...units: string[]): Promise<string> =>
+const readActiveStates = (...units: string[]): Promise<string> =>
   sh(`systemctl is-active ${units.join(' ')} | tr '\\n' ' '`);
 const [guard, unit] = ['baton-guard@hub-1.service', 'hub-1.service'];
-const [currentOf, startsOf] = [
+const [readCurrentRelease, countStarts] = [
   () => sh('readlink /opt/baton/hub-1/current'),
   () => sh('wc -l </starts-hub-1 2>/dev/null || echo 0'),
 ];
@@ -154,8 +155,8 @@ const neighbour = (): Promise<string> =>
   );
 
 /**
- * As if the guard had opened: the validator runs, with a key. Beside it, a look for a validator
- * that runs without its guard. How often it was started.
+ * Starts the validator with a key, as if the guard had opened its gate, and watches for a validator
+ * that runs without its guard. Returns how often it has been started.
  */
 const hold = async (): Promise<string> => {
   await sh(`umask 077; printf secret >/run/baton/hub-1/key; rm -f /alone; systemctl start ${unit}
@@ -166,24 +167,26 @@ const hold = async (): Promise<string> => {
   await sh(
     'for one in $(seq 1 100); do pgrep -f "[s]leep 30001" >/dev/null && break; sleep 0.1; done',
   );
-  expect(await activeOf(unit)).toBe('active');
-  return startsOf();
+  expect(await readActiveStates(unit)).toBe('active');
+  return countStarts();
 };
 /**
- * What must hold after a guard was replaced: the validator went before it, did not come back, and
- * its key is gone.
+ * What must hold after a guard is replaced: the validator stopped first, did not come back, and its
+ * key is gone.
  */
 const expectDemoted = async (starts: string): Promise<void> => {
   await sh('touch /looked; sleep 0.2; rm -f /looked');
-  expect(await activeOf(unit)).toBe('inactive');
-  expect(await startsOf()).toBe(starts);
+  expect(await readActiveStates(unit)).toBe('inactive');
+  expect(await countStarts()).toBe(starts);
   expect(await sh('find /run/baton/hub-1 -type f 2>/dev/null; cat /alone 2>/dev/null')).toBe('');
 };
 
-test('installs two validators, each with files of its own, keys in memory that is never swapped, and starts neither', async () => {
-  expect(await take('one')).toMatchObject({ code: 0 });
-  expect(await take('one', 'hub-2')).toMatchObject({ code: 0 });
-  expect(await activeOf(guard, unit, 'baton-guard@hub-2.service')).toBe('active inactive active');
+test('installs two validators with separate files and unswappable key memory, and starts neither', async () => {
+  expect(await installRelease('one')).toMatchObject({ code: 0 });
+  expect(await installRelease('one', 'hub-2')).toMatchObject({ code: 0 });
+  expect(await readActiveStates(guard, unit, 'baton-guard@hub-2.service')).toBe(
+    'active inactive active',
+  );
   expect(
     await sh(`ls /opt/baton/hub-1 | wc -l; systemctl show -p FragmentPath --value ${guard}`),
   ).toBe(`2\n/usr/local/lib/systemd/system/${guard}`);
@@ -195,8 +198,8 @@ test('installs two validators, each with files of its own, keys in memory that i
       `systemctl show -p BindsTo --value ${unit}; stat -c '%a %U:%G' /run/baton/hub-1 /etc/baton/hub-1.json`,
     ),
   ).toBe(`${guard}\n700 root:baton\n600 root:root`);
-  expect(await startsOf()).toBe('0');
-  // Where an earlier installer's template was in use.
+  expect(await countStarts()).toBe('0');
+  // As on a node that used an earlier installer's template.
   expect(
     await sh(
       'systemctl show -p FragmentPath --value baton-guard@hub-2.service; pgrep -fc "[s]leep 30002"',
@@ -204,7 +207,7 @@ test('installs two validators, each with files of its own, keys in memory that i
   ).toBe('/usr/local/lib/systemd/system/baton-guard@hub-2.service\n0');
 });
 
-test('the guard’s sandbox shows it no process of others, root’s among them', async () => {
+test('the guard’s sandbox hides the processes of other users, including root', async () => {
   const names = [
     'Group',
     'ProtectProc',
@@ -221,7 +224,7 @@ test('the guard’s sandbox shows it no process of others, root’s among them',
   expect(await sh("systemd-run --quiet --wait --pipe /bin/sh -c 'ls -d /proc/1'")).toBe('/proc/1');
 });
 
-test('a unit that has a guard gets no second one, and no guard is taken away by the name of another', async () => {
+test("a unit gets no second guard, and a guard cannot be removed under another's name", async () => {
   const { exitCode, stderr } = await machine.run(
     `/releases/one/install.sh --validator hub-3 --config /releases/hub-3.json --unit ${unit}`,
     {},
@@ -240,11 +243,11 @@ test('a unit that has a guard gets no second one, and no guard is taken away by 
     2,
     expect.stringContaining("is for 'hub-2.service'"),
   ]);
-  expect(await activeOf(guard, 'baton-guard@hub-2.service')).toBe('active active');
+  expect(await readActiveStates(guard, 'baton-guard@hub-2.service')).toBe('active active');
 });
 
-test('what it said it would do is done: again is no change', async () => {
-  expect(await take('one')).toMatchObject({
+test('installing again changes nothing', async () => {
+  expect(await installRelease('one')).toMatchObject({
     code: 0,
     said: expect.stringContaining('is installed and runs') as string,
   });
@@ -253,35 +256,35 @@ test('what it said it would do is done: again is no change', async () => {
 test('a restart of the guard stops the validator, and systemd does not start it again behind the guard', async () => {
   const starts = await hold();
   await sh(`systemctl restart ${guard}; sleep 1`);
-  expect(await activeOf(guard)).toBe('active');
+  expect(await readActiveStates(guard)).toBe('active');
   await expectDemoted(starts);
 });
 
-/** Until systemd has started the guard anew by itself. */
-const comesBack = (restarts: string): Promise<string> =>
+/** Waits until systemd has restarted the guard automatically. */
+const waitForRestart = (restarts: string): Promise<string> =>
   sh(`for one in $(seq 1 400); do
     if [ "$(systemctl show -p NRestarts --value ${guard})" != ${restarts} ] && [ "$(systemctl is-active ${guard})" = active ]; then break; fi
     sleep 0.1; done`);
-const restartsOf = (): Promise<string> => sh(`systemctl show -p NRestarts --value ${guard}`);
+const countRestarts = (): Promise<string> => sh(`systemctl show -p NRestarts --value ${guard}`);
 
 test('a guard that is killed takes its validator with it, comes back, and holds nothing', async () => {
-  const [starts, restarts] = [await hold(), await restartsOf()];
+  const [starts, restarts] = [await hold(), await countRestarts()];
   await sh(`systemctl kill --signal=SIGKILL ${guard}`);
-  await comesBack(restarts);
-  expect(await activeOf(guard, unit)).toBe('active inactive');
-  expect(await startsOf()).toBe(starts);
+  await waitForRestart(restarts);
+  expect(await readActiveStates(guard, unit)).toBe('active inactive');
+  expect(await countStarts()).toBe(starts);
   expect(await sh('find /run/baton/hub-1 -type f; touch /looked; sleep 0.2; rm -f /looked')).toBe(
     '',
   );
 });
 
 test('a frozen guard is ended by systemd’s watchdog, and its validator with it', async () => {
-  const [starts, restarts] = [await hold(), await restartsOf()];
+  const [starts, restarts] = [await hold(), await countRestarts()];
   await sh(`systemctl kill --kill-who=main --signal=SIGSTOP ${guard}`);
-  await comesBack(restarts);
-  expect(await activeOf(guard)).toBe('active');
-  expect(await activeOf(unit)).toMatch(/^(inactive|failed)$/);
-  expect(await startsOf()).toBe(starts);
+  await waitForRestart(restarts);
+  expect(await readActiveStates(guard)).toBe('active');
+  expect(await readActiveStates(unit)).toMatch(/^(inactive|failed)$/);
+  expect(await countStarts()).toBe(starts);
   expect(
     await sh(
       `journalctl -q -u ${guard} | grep -c 'Watchdog timeout'; touch /looked; sleep 0.2; rm -f /looked`,
@@ -290,25 +293,25 @@ test('a frozen guard is ended by systemd’s watchdog, and its validator with it
 });
 
 test('an upgrade of the holder stops the validator before its guard, and touches no other validator', async () => {
-  const [before, beside] = [await currentOf(), await neighbour()];
+  const [before, beside] = [await readCurrentRelease(), await neighbour()];
   const starts = await hold();
-  expect(await take('two')).toMatchObject({ code: 0 });
-  expect(await currentOf()).not.toBe(before);
+  expect(await installRelease('two')).toMatchObject({ code: 0 });
+  expect(await readCurrentRelease()).not.toBe(before);
   expect(await sh('readlink /opt/baton/hub-1/previous')).toBe(before);
-  expect(await activeOf(guard)).toBe('active');
+  expect(await readActiveStates(guard)).toBe('active');
   await expectDemoted(starts);
   expect(await neighbour()).toBe(beside);
 });
 
-test('an upgrade that does not come up goes back to the release before', async () => {
-  const before = await currentOf();
+test('an upgrade that does not start rolls back to the previous release', async () => {
+  const before = await readCurrentRelease();
   const starts = await hold();
-  expect(await take('broken')).toMatchObject({
+  expect(await installRelease('broken')).toMatchObject({
     code: 3,
     said: expect.stringContaining(`back to release ${before}`) as string,
   });
-  expect(await currentOf()).toBe(before);
-  expect(await activeOf(guard)).toBe('active');
+  expect(await readCurrentRelease()).toBe(before);
+  expect(await readActiveStates(guard)).toBe('active');
   await expectDemoted(starts);
 });
 
@@ -330,45 +333,48 @@ test.each<[string, string, string, string]>([
   const state =
     'find /opt/baton/hub-1 /etc/baton /usr/local/lib/systemd /etc/systemd/system -newer /mark';
   await sh(`${prepare}; sleep 0.1; touch /mark`);
-  const before = await currentOf();
-  expect(await take(from)).toMatchObject({
+  const before = await readCurrentRelease();
+  expect(await installRelease(from)).toMatchObject({
     code: 2,
     said: expect.stringContaining(said) as string,
   });
   expect(
     await sh(`${state}; rm -f /etc/systemd/system/${unit}.d/zz.conf; systemctl daemon-reload`),
   ).toBe('');
-  expect([await currentOf(), await activeOf(guard)]).toEqual([before, 'active']);
+  expect([await readCurrentRelease(), await readActiveStates(guard)]).toEqual([before, 'active']);
 });
 
-test('what undoes the binding where only systemd sees it brings the old release back', async () => {
-  const before = await currentOf();
+test('an override of the binding that only systemd sees rolls back to the previous release', async () => {
+  const before = await readCurrentRelease();
   await sh(
     "mkdir -p /etc/systemd/system/service.d && printf '[Service]\\nKillMode=process\\n' >/etc/systemd/system/service.d/zz.conf",
   );
-  expect(await take('one')).toMatchObject({
+  expect(await installRelease('one')).toMatchObject({
     code: 3,
     said: expect.stringContaining('KillMode') as string,
   });
   await sh('rm -r /etc/systemd/system/service.d; systemctl daemon-reload');
-  expect([await currentOf(), await activeOf(guard)]).toEqual([before, 'active']);
+  expect([await readCurrentRelease(), await readActiveStates(guard)]).toEqual([before, 'active']);
 });
 
-test('a rollback brings the release before this one back', async () => {
-  const [now, before] = [await currentOf(), await sh('readlink /opt/baton/hub-1/previous')];
+test('a rollback restores the previous release', async () => {
+  const [now, before] = [
+    await readCurrentRelease(),
+    await sh('readlink /opt/baton/hub-1/previous'),
+  ];
   const starts = await hold();
   expect(await install('two', '--rollback')).toMatchObject({
     code: 0,
     said: `The guard of hub-1 is release ${before} again.\n`,
   });
-  expect([await currentOf(), await sh('readlink /opt/baton/hub-1/previous')]).toEqual([
+  expect([await readCurrentRelease(), await sh('readlink /opt/baton/hub-1/previous')]).toEqual([
     before,
     now,
   ]);
   await expectDemoted(starts);
 });
 
-test('uninstall of a node that may hold stops and masks the validator, and a fence proves it afterwards', async () => {
+test('uninstalling on a possible holder stops and masks the validator, and a later fence proves it', async () => {
   const beside = await neighbour();
   await hold();
   const { code, said } = await install('two', '--uninstall');
@@ -377,7 +383,7 @@ test('uninstall of a node that may hold stops and masks the validator, and a fen
   expect(said).toContain('Whether the lease names this node is not known');
   await sh('touch /looked; sleep 0.2; rm -f /looked');
   expect((await machine.run(`systemctl start ${unit}`, {}, limitMs)).exitCode).not.toBe(0);
-  expect(await activeOf(unit, guard)).toBe('inactive inactive');
+  expect(await readActiveStates(unit, guard)).toBe('inactive inactive');
   expect(
     await sh(
       `ls -d /opt/baton/hub-1 /run/baton/hub-1 /etc/baton/hub-1.json 2>/dev/null; cat /alone 2>/dev/null; pgrep -f '[s]leep 30001'`,
@@ -396,7 +402,7 @@ test('uninstall of a node that may hold stops and masks the validator, and a fen
 });
 
 test('a fenced node is not installed over', async () => {
-  expect(await take('one')).toMatchObject({
+  expect(await installRelease('one')).toMatchObject({
     code: 4,
     said: expect.stringContaining('this node is fenced') as string,
   });
@@ -421,7 +427,7 @@ test('another user can take neither the guard’s lock nor a fence’s', async (
   expect(await locks('/var/lib/baton/hub-1/lock')).toContain('Permission denied');
 });
 
-test('systemd tells the user of a unit as the signer reads it', async () => {
+test("systemd reports a unit's user in the form that the signer reads", async () => {
   const systemctl = new Systemctl({ timeoutMs: 1 });
   systemctl.properties = async (name, names) =>
     parseProperties(await sh(`systemctl show -p ${names.join(',')} ${name}`));

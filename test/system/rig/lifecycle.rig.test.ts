@@ -39,9 +39,9 @@ import { removeGroup } from './node.ts';
 import { rootfs } from './rootfs.ts';
 
 /**
- * The commands of docs/deploy.md, then upgrades and removal: typed at a terminal, with the real SAM
- * CLI, on machines that boot systemd. amber is an EC2 instance at home without a role. birch is
- * bare metal of another account and Region, without Node. The tests follow one another.
+ * The commands of docs/deploy.md, then upgrades and removal, typed at a terminal with the real SAM
+ * CLI, on machines that boot systemd. amber is an EC2 instance at the home site, without a role.
+ * birch is bare metal in another account and Region, without Node. The tests run in order.
  */
 vi.setConfig({ testTimeout: 600_000 });
 
@@ -55,20 +55,24 @@ const page = extractCommands(read('docs/deploy.md').split('## Next steps')[0] ??
   .map(({ line }) => line)
   .filter(Boolean);
 const machines = new Map<string, RigMachine>();
-/** Jobs that have begun on the machines. */
+/** The jobs that have started on the machines. */
 const jobs: string[] = [];
 let aws: Awaited<ReturnType<typeof startEmptyAccount>>;
 let chain: TickerView;
 let env: NodeJS.ProcessEnv;
 let broken = false;
 
-const type = (line: string, how?: Typing) => runInShell({ cwd, env }, line, how);
-const must = async (line: string, how?: Typing, wanted: number | null = 0): Promise<string> => {
-  const { code, said } = await type(line, how);
-  expect(code, said.slice(-3_000)).toBe(wanted);
+const type = (line: string, typing?: Typing) => runInShell({ cwd, env }, line, typing);
+const must = async (
+  line: string,
+  typing?: Typing,
+  expectedCode: number | null = 0,
+): Promise<string> => {
+  const { code, said } = await type(line, typing);
+  expect(code, said.slice(-3_000)).toBe(expectedCode);
   return said;
 };
-const jsonOf = (said: string): unknown => JSON.parse(said.trim().split('\n').at(-1) ?? '');
+const parseLastLine = (said: string): unknown => JSON.parse(said.trim().split('\n').at(-1) ?? '');
 const on = async (name: Name, script: string): Promise<string> =>
   ((await machines.get(ids[name])?.run(script, {}, 60_000))?.stdout ?? '').trim();
 const reader = () =>
@@ -85,8 +89,8 @@ const killedAt = (job: string): Typing => {
   return { killWhen: () => jobs.includes(job) };
 };
 
-/** A second person approves what the command asks for. */
-const approved = async (asking: Promise<string>): Promise<string> => {
+/** A second operator approves the command's request. */
+const approved = async (pending: Promise<string>): Promise<string> => {
   const { approvals } = reader();
   const approving = async () => {
     const { planHash } = await until(clock, 280_000, 'a question', () =>
@@ -94,20 +98,20 @@ const approved = async (asking: Promise<string>): Promise<string> => {
     );
     await must(String(page[7]).replace('0123456789ab', planHash.slice(0, 12)), yes);
   };
-  return (await Promise.all([asking, approving()]))[0];
+  return (await Promise.all([pending, approving()]))[0];
 };
 
 /**
- * A file stands in for EC2's metadata service. On bare metal the real agent writes this very file.
+ * A file replaces EC2's metadata service. On bare metal the real agent writes exactly this file.
  */
 const credentialsPath = (name: Name): string =>
   name === 'amber' ? '/etc/instance-credentials' : '/root/.aws/credentials';
-const envOf = (name: Name): Record<string, string> => ({
+const buildEnv = (name: Name): Record<string, string> => ({
   ...aws.endpoints,
   ...(name === 'amber' ? { AWS_SHARED_CREDENTIALS_FILE: credentialsPath(name) } : {}),
 });
 
-const agentOf = (id: string): LocalMachine => {
+const createAgent = (id: string): LocalMachine => {
   const name = id === ids.amber ? 'amber' : 'birch';
   const machine = machines.get(id) as RigMachine;
   const { account, role } = aws.inventory.records.get(id) ?? {};
@@ -126,7 +130,7 @@ const agentOf = (id: string): LocalMachine => {
       jobs.push(
         `${name} ${/^act=(.*)/m.exec(Buffer.from(given['SSM_Job'] ?? '', 'base64url').toString())?.[1]}`,
       );
-      return machine.run(script, { ...envOf(name), ...given }, limitMs);
+      return machine.run(script, { ...buildEnv(name), ...given }, limitMs);
     },
   };
 };
@@ -137,7 +141,7 @@ const tickEnv = (node = '$(uname -n)') =>
 const client = (version: string): string =>
   `#!/bin/sh\n[ "$1" != --version ] || exec echo tickd v${version}\n${tickEnv('$HOST')}\nexec /opt/runtime /opt/tick/tickd.mjs\n`;
 
-/** With the chain's node on it, and nothing of Baton. */
+/** Boots a machine with the chain's node and without Baton. */
 const boot = async (name: Name): Promise<void> => {
   const binds = [
     `${dir}/tick:/opt/tick`,
@@ -153,7 +157,7 @@ const boot = async (name: Name): Promise<void> => {
     `mkdir /var/lib/tick; cd /usr/local/bin; echo '${client('1.9.0')}' >tickd
     echo '#!/bin/sh\n${tickEnv()}\nexec /opt/runtime /opt/tick/tickctl.mjs "$1"' >tickctl; chmod 755 tickd tickctl
     echo '[Service]\nEnvironment=HOST=%H\nExecStart=/usr/local/bin/tickd' >/usr/lib/systemd/system/tickd.service; systemctl daemon-reload
-    systemctl set-environment ${Object.entries(envOf(name))
+    systemctl set-environment ${Object.entries(buildEnv(name))
       .map((pair) => pair.join('='))
       .join(' ')}`,
   );
@@ -180,13 +184,13 @@ beforeAll(async () => {
     SAM_CLI_POLL_DELAY: '1',
     __SAM_CLI_APP_DIR: dir,
   };
-  // SAM then does not look for a newer version of itself.
+  // Stops SAM from checking for a newer version of itself.
   writeFileSync(
     join(dir, 'metadata.json'),
     JSON.stringify({ lastVersionCheck: Date.now() / 1_000 + 0.1 }),
   );
   await must(String(page[0]));
-  aws = await startEmptyAccount(dir, cwd, agentOf);
+  aws = await startEmptyAccount(dir, cwd, createAgent);
   Object.assign(env, aws.env);
   chain = await createTickerView(clock);
   await build({
@@ -219,7 +223,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 }, 60_000);
 
-test('sam deploy --guided makes the stack, and no later deploy switches failovers off', async () => {
+test('sam deploy --guided creates the stack, and no later deploy switches failovers off', async () => {
   expect(page).toHaveLength(8);
   const answer = (line: string) => {
     if (!line.endsWith(']: ')) return undefined;
@@ -236,7 +240,7 @@ test('sam deploy --guided makes the stack, and no later deploy switches failover
   expect(aws.cloudFormation.live()).toHaveLength(1);
 });
 
-test('init asks for no role, and node add refuses what is not filled in', async () => {
+test('init asks for no role, and node add refuses unfilled fields', async () => {
   const { config, vantages } = chain.view;
   const lines = [
     ...['hub-1', ...(Object.values(config) as string[])],
@@ -274,7 +278,7 @@ test('init asks for no role, and node add refuses what is not filled in', async 
   expect(aws.cloudFormation.live()).toHaveLength(1);
 });
 
-test('node add goes on after a failed stack, a damaged download, a kill and a registration', async () => {
+test('node add resumes after a failed stack, a damaged download, a kill and a registration', async () => {
   const add = `${page[3]} --profiles other`;
   aws.cloudFormation.failing = 'baton-node-';
   expect(await must(add, yes, 6)).toContain('RolesPerAccount');
@@ -290,7 +294,7 @@ test('node add goes on after a failed stack, a damaged download, a kill and a re
 
   await must(`${add} --yes`, killedAt('amber guard'), null);
   expect(
-    cliJson.node.parse(jsonOf(await must(`${add} --yes --json`))).nodes.map(({ id }) => id),
+    cliJson.node.parse(parseLastLine(await must(`${add} --yes --json`))).nodes.map(({ id }) => id),
   ).toEqual(Object.values(ids));
   expect(jobs.filter((job) => job.endsWith('guard'))).toEqual(['amber guard', 'birch guard']);
   expect([...aws.inventory.records.values()].map(({ tag }) => tag)).toEqual(['baton', 'baton']);
@@ -318,7 +322,7 @@ test('a custodian hands the key over, and the first drill moves it to the other 
   expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.birch });
 });
 
-test('upgrade, killed on the way, brings a canary the new guard and client; then everybody gets the functions', async () => {
+test('an interrupted upgrade gives a canary the new guard and client, and then the whole fleet gets the functions', async () => {
   appendFileSync(join(cwd, 'guard', 'VERSION'), 'note=two\n');
   execFileSync(
     'sh',
@@ -340,7 +344,7 @@ test('upgrade, killed on the way, brings a canary the new guard and client; then
   expect([...aws.aliases]).toEqual(aliasedFunctions.map((name) => `baton-${name}`));
   aws.aliases.clear();
 
-  const { validators } = cliJson.upgrade.parse(jsonOf(await approved(must(upgrade))));
+  const { validators } = cliJson.upgrade.parse(parseLastLine(await approved(must(upgrade))));
   expect(validators).toEqual([{ validator: hub, upgraded: ['amber', 'birch'], movedTo: 'amber' }]);
   expect(jobs.filter((job) => /guard|client/.test(job))).toEqual([
     'amber guard',
@@ -376,7 +380,7 @@ test('an older client from a package reaches the standby, and nothing moves onto
   expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.amber, term: 3 });
 });
 
-test('node remove spares the holder until it is retired, and goes on after a kill', async () => {
+test('node remove spares the holder until it is retired, and resumes after a kill', async () => {
   expect(await must('baton node remove amber --yes', {}, 4)).toContain('is the holder');
   await must('baton node remove birch --profiles other --yes', killedAt('birch uninstall'), null);
   await must('baton node remove birch --profiles other --yes');
@@ -399,7 +403,7 @@ test('node remove spares the holder until it is retired, and goes on after a kil
   expect([...aws.court.refused]).toEqual([]);
 });
 
-test('a machine with a role of its own serves two validators: one runs today, one has the first release’s guard', async () => {
+test('a machine with its own role serves two validators: one already running, and one with the first release’s guard', async () => {
   const template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
   const [one] = (
     parse(readFileSync(join(cwd, 'validators.yaml'), 'utf8')) as { validators: [{ chain: object }] }

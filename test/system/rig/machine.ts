@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { ScriptResult } from '../../../local/machines.ts';
 import { trees } from './node.ts';
-import { bootArgv, initOf, runIn, waitUp } from './nspawn.ts';
+import { bootArgv, findInitPid, runIn, waitForBoot } from './nspawn.ts';
 
 /**
- * A machine that systemd-nspawn boots, with real units and cgroups, and no network but its own
- * loopback, unless it shares this machine's.
+ * A machine booted by systemd-nspawn, with real units and cgroups. Its only network is its own
+ * loopback, unless it shares the host's.
  */
 
 export class RigMachine {
@@ -20,16 +20,13 @@ export class RigMachine {
     this.#ended = once(nspawn, 'exit');
   }
 
-  /** What it writes is gone with it. @throws Error when it is not up in time. */
+  /** Its writes are discarded when it stops. @throws Error if it does not boot in time. */
   static async boot(options: {
     rootfs: string;
     name: string;
     clock: Clock;
     binds?: readonly string[];
-    /**
-     * It reaches this machine's loopback, and boots in this cgroup so that others can run beside
-     * it.
-     */
+    /** Shares the host's loopback, and boots in this cgroup so that others can run alongside. */
     sharedIn?: string;
     /** It may run containers, boots in this cgroup, and writes to `rootfs` itself. */
     containersIn?: string;
@@ -56,12 +53,12 @@ export class RigMachine {
     const machine = new RigMachine(
       spawn('sh', ['-ec', `${enter.join('')} exec systemd-nspawn "$@"`, 'sh', ...argv], {
         stdio: 'ignore',
-        // The controllers of cgroup v1 would be read-only there.
+        // Otherwise the cgroup v1 controllers would be read-only inside the machine.
         env: { ...process.env, ...(containersIn && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }) },
       }),
     );
     try {
-      machine.#init = await waitUp(machine.#nspawn, name, clock);
+      machine.#init = await waitForBoot(machine.#nspawn, name, clock);
       return machine;
     } catch (error) {
       await machine.powerOff();
@@ -77,9 +74,9 @@ export class RigMachine {
     return runIn(this.#init, script, env, timeoutMs);
   }
 
-  /** The power goes: nothing in it runs any more, and nothing was told to stop. */
+  /** Cuts the power: every process ends without being asked to stop. */
   async powerOff(): Promise<void> {
-    const init = initOf(this.#nspawn);
+    const init = findInitPid(this.#nspawn);
     if (init > 0) process.kill(init, 'SIGKILL');
     else this.#nspawn.kill('SIGKILL');
     await this.#ended;

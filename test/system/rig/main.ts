@@ -6,24 +6,24 @@ import { plant } from '../../safety/planted/bug.ts';
 import { newCopy, removeCopies } from '../../safety/planted/copy.ts';
 import { codeRemoved } from './control.ts';
 import { cleanUpOnSignal, runIsolated } from './isolate.ts';
-import { missingFor, rootfs } from './rootfs.ts';
+import { findMissingRequirement, rootfs } from './rootfs.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
-import { fired, lineOf, summaryOf, tableOf, type Result } from './table.ts';
+import { foundTwoSigners, formatResult, buildSummary, formatTable, type Result } from './table.ts';
 
 /**
- * `npm run rig`: every scenario on real machines, each in namespaces of its own, and each once more
- * without its safety mechanism.
+ * `npm run rig` runs every scenario on real machines in separate namespaces, and then again without
+ * its safety mechanism.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
-const mostJobs = 8;
+const maxJobs = 8;
 const usage = `Usage: npm run rig -- [--only NAME,NAME] [--quick] [--no-control] [--jobs N] [--list]
 
   --only NAMES    these scenarios, by their names as --list shows them
   --quick         only the short ones
   --no-control    not once more without the safety mechanism
-  --jobs N        runs at a time, 1 to ${mostJobs}; each waits more than it works (2)
+  --jobs N        runs at a time, 1 to ${maxJobs}; each waits more than it works (2)
   --list          the scenarios
 `;
 const { values } = parseArgs({
@@ -37,7 +37,7 @@ const { values } = parseArgs({
   },
 });
 
-const say = (line: string): void => {
+const print = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 const refuse = (message: string): number => {
@@ -45,8 +45,8 @@ const refuse = (message: string): number => {
   return 2;
 };
 
-/** A copy of the tree for each mechanism that is taken out of the code itself. */
-const treesOf = (chosen: readonly RigScenario[]): Map<Removal, string> => {
+/** One copy of the source tree for each mechanism that is removed from the code. */
+const buildControlTrees = (chosen: readonly RigScenario[]): Map<Removal, string> => {
   const trees = new Map<Removal, string>();
   for (const removal of new Set(chosen.flatMap(({ control }) => control))) {
     const edits = codeRemoved[removal];
@@ -58,19 +58,21 @@ const treesOf = (chosen: readonly RigScenario[]): Map<Removal, string> => {
   return trees;
 };
 
-const tried = async (run: () => Promise<Row>): Promise<Row | string> =>
+const tryRun = async (run: () => Promise<Row>): Promise<Row | string> =>
   run().catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
 
 /**
- * A machine under load may miss a time limit once. Two signatures for one duty are never given a
- * second chance.
+ * A loaded host may miss a time limit, so a failed run is retried once. A run with a double
+ * signature is never retried.
  */
-const twice = async (
+const runWithRetry = async (
   run: () => Promise<Row>,
-  good: (row: Row) => boolean,
+  isExpected: (row: Row) => boolean,
 ): Promise<Row | string> => {
-  const first = await tried(run);
-  return typeof first !== 'string' && (good(first) || fired(first)) ? first : tried(run);
+  const first = await tryRun(run);
+  return typeof first !== 'string' && (isExpected(first) || foundTwoSigners(first))
+    ? first
+    : tryRun(run);
 };
 
 const runAll = async (
@@ -79,7 +81,7 @@ const runAll = async (
   withControl: boolean,
 ): Promise<Result[]> => {
   const system = rootfs();
-  const binary = await cometbftBinary(say);
+  const binary = await cometbftBinary(print);
   const runOnce = ({ name }: RigScenario, control: boolean, tree: string): Promise<Row> =>
     runIsolated<Row>({
       program: join(tree, 'test', 'system', 'rig', 'child.ts'),
@@ -91,9 +93,9 @@ const runAll = async (
         '.cache/rig/logs',
         name.replaceAll(/\W+/g, '-') + (control ? '-control' : ''),
       ),
-      isExpected: (row) => (control ? fired(row) : row.ok),
+      isExpected: (row) => (control ? foundTwoSigners(row) : row.ok),
     });
-  const trees = treesOf(withControl ? chosen : []);
+  const trees = buildControlTrees(withControl ? chosen : []);
   for (const tree of [root, ...trees.values()]) {
     execFileSync(process.execPath, [join(tree, 'test', 'system', 'rig', 'build.ts')], {
       cwd: tree,
@@ -104,51 +106,52 @@ const runAll = async (
   const queue = [...chosen];
   const worker = async (): Promise<void> => {
     for (let scenario = queue.shift(); scenario; scenario = queue.shift()) {
-      const one = scenario;
-      const row = await twice(
-        () => runOnce(one, false, root),
+      const current = scenario;
+      const row = await runWithRetry(
+        () => runOnce(current, false, root),
         ({ ok }) => ok,
       );
-      const tree = one.control.flatMap((removal) => trees.get(removal) ?? [])[0] ?? root;
+      const tree = current.control.flatMap((removal) => trees.get(removal) ?? [])[0] ?? root;
       const without =
-        withControl && one.control.length > 0
-          ? await twice(() => runOnce(one, true, tree), fired)
+        withControl && current.control.length > 0
+          ? await runWithRetry(() => runOnce(current, true, tree), foundTwoSigners)
           : null;
-      results.set(one, { scenario: one, row, without });
-      say(lineOf({ scenario: one, row, without }));
+      results.set(current, { scenario: current, row, without });
+      print(formatResult({ scenario: current, row, without }));
     }
   };
   await Promise.all(Array.from({ length: jobs }, worker));
-  return chosen.flatMap((one) => results.get(one) ?? []);
+  return chosen.flatMap((scenario) => results.get(scenario) ?? []);
 };
 
 const main = async (): Promise<number> => {
   if (values.help) {
-    say(usage);
+    print(usage);
     return 0;
   }
   if (values.list) {
-    for (const { name, about } of scenarios) say(`${name.padEnd(30)} ${about}`);
+    for (const { name, about } of scenarios) print(`${name.padEnd(30)} ${about}`);
     return 0;
   }
-  const wanted = values.only?.split(',').map((name) => name.trim());
-  const unknown = wanted?.filter((name) => !scenarios.some((one) => one.name === name)) ?? [];
+  const selected = values.only?.split(',').map((name) => name.trim());
+  const unknown =
+    selected?.filter((name) => !scenarios.some((scenario) => scenario.name === name)) ?? [];
   if (unknown.length > 0) {
     return refuse(`--only names no scenario: ${unknown.join(', ')}. Next: npm run rig -- --list`);
   }
   const jobs = Number(values.jobs);
-  if (!Number.isInteger(jobs) || jobs < 1 || jobs > mostJobs) {
-    return refuse(`--jobs is ${values.jobs}: expected a number from 1 to ${mostJobs}`);
+  if (!Number.isInteger(jobs) || jobs < 1 || jobs > maxJobs) {
+    return refuse(`--jobs is ${values.jobs}: expected a number from 1 to ${maxJobs}`);
   }
-  const missing = missingFor();
+  const missing = findMissingRequirement();
   if (missing !== null) return refuse(`The rig cannot run here: ${missing}`);
   const chosen = scenarios.filter(({ name, quick }) =>
-    wanted ? wanted.includes(name) : !values.quick || quick,
+    selected ? selected.includes(name) : !values.quick || quick,
   );
   const results = await runAll(chosen, jobs, !values['no-control']);
-  say(`\n${tableOf(results)}\n`);
-  const { ok, json } = summaryOf(results);
-  say(JSON.stringify(json));
+  print(`\n${formatTable(results)}\n`);
+  const { ok, json } = buildSummary(results);
+  print(JSON.stringify(json));
   return ok ? 0 : 1;
 };
 

@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 
 /**
- * The network of the rig, inside a network namespace of its own: one bridge, a namespace for each
- * node, and addresses for what nodes talk to. Cloud and chain have addresses of their own, so that
- * a node can lose either, in either direction.
+ * The rig's network, in its own network namespace: one bridge, a namespace per node, and addresses
+ * for the services. The cloud and the chain have separate addresses, so that a node can lose either
+ * one, in either direction.
  */
 
 const bridge = 'br0';
-// The first is what peers of the chain dial out from.
+// The chain's peers connect from the first address.
 const hosts = { chain: '10.77.0.1', cloud: '10.77.0.4', ledger: '10.77.0.5' } as const;
 const commandMs = 10_000;
 
@@ -16,15 +16,15 @@ export const nodeAddress = { amber: '10.77.0.2', birch: '10.77.0.3' } as const;
 export type NodeName = keyof typeof nodeAddress;
 export const { cloud: cloudAddress, chain: chainAddress, ledger: ledgerAddress } = hosts;
 
-/** What a node can be cut off from. `all`: everything but itself. */
-export type Far = 'cloud' | 'chain' | 'peer' | 'all';
+/** What a node can be cut off from. `all` means everything but itself. */
+export type CutTarget = 'cloud' | 'chain' | 'peer' | 'all';
 export type Direction = 'out' | 'in';
 
 const run = (...argv: string[]): void => {
   const [program = '', ...args] = argv;
   execFileSync(program, args, { stdio: 'pipe', timeout: commandMs });
 };
-const inside = (node: NodeName, ...argv: string[]): void => {
+const runInNode = (node: NodeName, ...argv: string[]): void => {
   run('ip', 'netns', 'exec', node, ...argv);
 };
 
@@ -36,8 +36,8 @@ const joinNode = (node: NodeName): void => {
   for (const device of ['host0', 'lo']) run('ip', '-n', node, 'link', 'set', device, 'up');
 };
 
-/** Once in each rig. @throws Error with what the tool said. */
-export const layNetwork = (): void => {
+/** Call this once per rig. @throws Error with the failing tool's output. */
+export const setUpNetwork = (): void => {
   run('mount', '-t', 'tmpfs', 'tmpfs', '/run');
   run('mkdir', '/run/netns');
   run('ip', 'link', 'set', 'lo', 'up');
@@ -46,7 +46,7 @@ export const layNetwork = (): void => {
     run('ip', 'addr', 'add', `${address}/24`, 'dev', bridge);
   }
   run('ip', 'link', 'set', bridge, 'up');
-  // The local cloud and the ledger listen on loopback alone.
+  // The local cloud and the ledger listen only on loopback.
   writeFileSync(`/proc/sys/net/ipv4/conf/${bridge}/route_localnet`, '1');
   for (const address of [hosts.cloud, hosts.ledger]) {
     run(
@@ -71,20 +71,20 @@ export const layNetwork = (): void => {
 };
 
 const nodes = [nodeAddress.amber, nodeAddress.birch];
-const addressesOf = (far: Exclude<Far, 'all'>): string[] => {
-  if (far === 'cloud') return [hosts.cloud];
-  return far === 'peer' ? nodes : [hosts.chain, hosts.ledger, ...nodes];
+const getAddresses = (target: Exclude<CutTarget, 'all'>): string[] => {
+  if (target === 'cloud') return [hosts.cloud];
+  return target === 'peer' ? nodes : [hosts.chain, hosts.ledger, ...nodes];
 };
 
-/** Drops every packet between a node and `far`, in one direction or both. */
+/** Drops every packet between a node and `target`, in one direction or both. */
 export const cut = (
   node: NodeName,
-  far: Far,
+  target: CutTarget,
   directions: readonly Direction[] = ['out', 'in'],
 ): void => {
-  if (far === 'all') {
+  if (target === 'all') {
     for (const direction of directions) {
-      inside(
+      runInNode(
         node,
         'iptables',
         '-A',
@@ -95,9 +95,11 @@ export const cut = (
     }
     return;
   }
-  for (const address of addressesOf(far).filter((one) => one !== nodeAddress[node])) {
+  for (const address of getAddresses(target).filter(
+    (candidate) => candidate !== nodeAddress[node],
+  )) {
     for (const direction of directions) {
-      inside(
+      runInNode(
         node,
         'iptables',
         '-A',
@@ -110,5 +112,5 @@ export const cut = (
 };
 
 export const heal = (node: NodeName): void => {
-  inside(node, 'iptables', '-F');
+  runInNode(node, 'iptables', '-F');
 };

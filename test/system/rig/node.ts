@@ -4,18 +4,18 @@ import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { LocalMachine, ScriptResult } from '../../../local/machines.ts';
-import { cut, heal, nodeAddress, type Direction, type Far, type NodeName } from './net.ts';
-import { bootArgv, runIn, waitUp } from './nspawn.ts';
+import { cut, heal, nodeAddress, type Direction, type CutTarget, type NodeName } from './net.ts';
+import { bootArgv, runIn, waitForBoot } from './nspawn.ts';
 
 /**
- * One node of the rig: a machine that boots a real systemd, with an address and a disk of its own
- * that outlives its power. It is what SSM and EC2 of the local cloud reach.
+ * One node of the rig: a machine that boots a real systemd, with its own address and a disk that
+ * survives power loss. The local cloud's SSM and EC2 act on it.
  */
 
-const rebooted = 133;
+const rebootExitCode = 133;
 /**
- * Version 2 of cgroups, whose freezer and kill work on a whole tree at once; beside it, on a hybrid
- * host, what systemd has of version 1.
+ * The cgroup v2 tree, whose freezer and kill act on a whole subtree. On a hybrid host, `trees` also
+ * has systemd's v1 tree.
  */
 const tree = existsSync('/sys/fs/cgroup/cgroup.controllers')
   ? '/sys/fs/cgroup'
@@ -30,11 +30,11 @@ export interface RigNodeOptions {
   readonly dir: string;
   readonly rootfs: string;
   readonly clock: Clock;
-  /** Folder of cgroups made for this rig, below the root of the tree. */
+  /** This rig's cgroup folder, relative to the root of the tree. */
   readonly group: string;
-  /** What the machine sees of this one, read only: path here, path there. */
+  /** Read-only bind mounts, from a host path to a path in the machine. */
   readonly binds: readonly (readonly [from: string, to: string])[];
-  /** `image`: on a block device of its own, which can hang. */
+  /** `image` uses a separate block device, which can be made to hang. */
   readonly disk: 'memory' | 'image';
   readonly diskMiB: number;
 }
@@ -55,11 +55,11 @@ export class RigNode implements LocalMachine {
   #frozen = false;
   #cutFromCloud = false;
   #off = false;
-  /** The agent of SSM runs. */
+  /** Whether the SSM agent is running. */
   agent = true;
-  /** A provider that answers, and does nothing. */
+  /** The provider confirms a power-off without doing it. */
   powerLies = false;
-  /** Stays down when it reboots, as a machine in its firmware does. */
+  /** Stays down after a reboot, like a machine stuck in its firmware. */
   holdsAtReboot = false;
 
   constructor(options: RigNodeOptions) {
@@ -70,17 +70,17 @@ export class RigNode implements LocalMachine {
     this.#groups = trees.map((folder) => join(folder, options.group, options.name));
   }
 
-  /** Makes its disk. */
+  /** Creates its disk. */
   prepare(): void {
     const { dir, name, rootfs, disk, diskMiB } = this.#options;
-    const own = join(dir, name);
-    const store = join(own, 'disk');
+    const nodeDir = join(dir, name);
+    const store = join(nodeDir, 'disk');
     for (const folder of [store, this.root, ...this.#groups]) {
       mkdirSync(folder, { recursive: true });
     }
     if (disk === 'memory') run('mount', '-t', 'tmpfs', '-o', `size=${diskMiB}m`, 'tmpfs', store);
     else {
-      const image = join(own, 'image');
+      const image = join(nodeDir, 'image');
       run('truncate', '-s', `${diskMiB}M`, image);
       run('mkfs.ext4', '-q', image);
       run('mount', '-o', 'loop', image, store);
@@ -107,17 +107,17 @@ export class RigNode implements LocalMachine {
     child.once('exit', (code) => {
       this.#nspawn = null;
       this.#init = 0;
-      if (code === rebooted && !this.holdsAtReboot) void this.boot().catch(() => undefined);
+      if (code === rebootExitCode && !this.holdsAtReboot) void this.boot().catch(() => undefined);
     });
-    this.#init = await waitUp(child, name, clock);
+    this.#init = await waitForBoot(child, name, clock);
   }
 
-  /** As somebody who sits at its console. */
+  /** Runs a script as root, as if at the machine's console. */
   sh(script: string, timeoutMs = 30_000): Promise<ScriptResult> {
     return this.run(script, {}, timeoutMs);
   }
 
-  /** @throws Error with what it said. */
+  /** @throws Error with the script's output if it fails. */
   async must(script: string, timeoutMs?: number): Promise<string> {
     const { exitCode, stdout, stderr } = await this.sh(script, timeoutMs);
     if (exitCode !== 0) {
@@ -155,7 +155,7 @@ export class RigNode implements LocalMachine {
     writeFileSync(join(this.#group, 'cgroup.freeze'), '0');
   }
 
-  /** Its disk takes no more writes, and answers none. */
+  /** Makes its disk block on every write. */
   hang(): void {
     run('fsfreeze', '-f', join(this.#options.dir, this.name, 'disk'));
   }
@@ -164,9 +164,9 @@ export class RigNode implements LocalMachine {
     run('fsfreeze', '-u', join(this.#options.dir, this.name, 'disk'));
   }
 
-  cut(far: Far, directions?: readonly Direction[]): void {
-    if (far === 'cloud' || far === 'all') this.#cutFromCloud = true;
-    cut(this.name, far, directions);
+  cut(target: CutTarget, directions?: readonly Direction[]): void {
+    if (target === 'cloud' || target === 'all') this.#cutFromCloud = true;
+    cut(this.name, target, directions);
   }
 
   heal(): void {
@@ -191,8 +191,8 @@ export class RigNode implements LocalMachine {
   }
 
   /**
-   * The plug is pulled: nothing in it runs any more, and nothing was told to stop. The provider
-   * still calls it running.
+   * Pulls the plug: every process ends without being asked to stop. The provider still reports the
+   * machine as running.
    */
   async losePower(): Promise<void> {
     const child = this.#nspawn;
@@ -203,20 +203,24 @@ export class RigNode implements LocalMachine {
     if (this.#frozen) this.thaw();
   }
 
-  /** As the provider does when it is told to. */
+  /** A power-off through the provider. */
   async powerOff(): Promise<void> {
     this.#off = true;
     if (!this.powerLies) await this.losePower();
   }
 
-  /** What the machine told of itself, for whoever looks into a failure. */
+  /** The machine's journal, for debugging a failure. */
   async journal(): Promise<string> {
-    const of = (which: string, lines: number): string =>
-      `journalctl --no-pager -o short-monotonic ${which} | tail -n ${lines}`;
+    const journalCommand = (filter: string, lines: number): string =>
+      `journalctl --no-pager -o short-monotonic ${filter} | tail -n ${lines}`;
     return this.#frozen
       ? 'frozen'
-      : (await this.sh(`${of("-u 'baton-guard*' -u init.scope", 200)}; ${of('', 200)}`, 10_000))
-          .stdout;
+      : (
+          await this.sh(
+            `${journalCommand("-u 'baton-guard*' -u init.scope", 200)}; ${journalCommand('', 200)}`,
+            10_000,
+          )
+        ).stdout;
   }
 
   async close(): Promise<void> {
@@ -225,12 +229,12 @@ export class RigNode implements LocalMachine {
   }
 }
 
-/** Takes the cgroups of a rig away once nothing is in them. */
+/** Removes a rig's cgroups once they are empty. */
 export const removeGroup = (group: string): void => {
-  for (const folder of trees.map((one) => join(one, group)).filter((one) => existsSync(one))) {
-    const found = execFileSync('find', [folder, '-depth', '-type', 'd'], { encoding: 'utf8' })
+  for (const folder of trees.map((path) => join(path, group)).filter((path) => existsSync(path))) {
+    const folders = execFileSync('find', [folder, '-depth', '-type', 'd'], { encoding: 'utf8' })
       .trim()
       .split('\n');
-    for (const one of found) rmdirSync(one);
+    for (const path of folders) rmdirSync(path);
   }
 };

@@ -3,29 +3,39 @@ import { existsSync, readFileSync } from 'node:fs';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import type { ScriptResult } from '../../../local/machines.ts';
 
-/** What every machine of systemd-nspawn is started with, and how it is looked into. */
+/** Boots machines with systemd-nspawn, and runs scripts inside them. */
 
 const bootMs = 60_000;
-const lookMs = 30_000;
+const statusTimeoutMs = 30_000;
 const pollMs = durationMs(100);
 
-export const bootArgv = (of: {
+export const bootArgv = (options: {
   readonly name: string;
   readonly root: string;
   readonly network: string;
   readonly binds: readonly string[];
 }): string[] => [
-  ...['--quiet', '--register=no', '--keep-unit', of.network, '-M', of.name, '-D', of.root, '-b'],
-  ...of.binds.map((one) => `--bind-ro=${one}`),
+  ...[
+    '--quiet',
+    '--register=no',
+    '--keep-unit',
+    options.network,
+    '-M',
+    options.name,
+    '-D',
+    options.root,
+    '-b',
+  ],
+  ...options.binds.map((bind) => `--bind-ro=${bind}`),
 ];
 
-/** The only child of nspawn is the machine's init; 0 while there is none. */
-export const initOf = ({ pid = 0 }: ChildProcess): number => {
+/** The machine's init is the only child of nspawn. Returns 0 while there is none. */
+export const findInitPid = ({ pid = 0 }: ChildProcess): number => {
   const file = `/proc/${pid}/task/${pid}/children`;
   return existsSync(file) ? Number(readFileSync(file, 'utf8').trim().split(' ')[0] ?? 0) : 0;
 };
 
-/** A script as root of the machine whose init this is, as its agent would run it. */
+/** Runs a script as root in the machine with this init, as the SSM agent would. */
 export const runIn = (
   init: number,
   script: string,
@@ -55,19 +65,23 @@ export const runIn = (
 };
 
 /**
- * Its init, once systemd says that it is up.
- * @throws Error when that is not in time, or it ends before.
+ * Returns the pid of its init once systemd reports that it is up.
+ * @throws Error if it exits or does not boot in time.
  */
-export const waitUp = async (nspawn: ChildProcess, name: string, clock: Clock): Promise<number> => {
+export const waitForBoot = async (
+  nspawn: ChildProcess,
+  name: string,
+  clock: Clock,
+): Promise<number> => {
   for (let poll = 0; poll < bootMs / pollMs; poll += 1) {
     if (nspawn.exitCode !== null || nspawn.signalCode !== null) {
       throw new Error(`machine ${name} ended while it booted`);
     }
-    const init = initOf(nspawn);
+    const init = findInitPid(nspawn);
     if (
       init > 0 &&
       ['running', 'degraded'].includes(
-        (await runIn(init, 'systemctl is-system-running', {}, lookMs)).stdout.trim(),
+        (await runIn(init, 'systemctl is-system-running', {}, statusTimeoutMs)).stdout.trim(),
       )
     ) {
       return init;

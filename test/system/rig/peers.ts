@@ -4,14 +4,14 @@ import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { nodeAddress } from './net.ts';
 import type { RigNode } from './node.ts';
 
-/** Policy `ask`: the key of each guard, and where it is asked. */
+/** For the policy `ask`: each guard's key and peer address. */
 
 const port = 7_946;
 const keyFile = '/etc/baton/peer.pem';
 const keys = { amber: generateKeyPairSync('ed25519'), birch: generateKeyPairSync('ed25519') };
 
-/** Puts the private key on the node. @returns what its guard's configuration says of peers. */
-export const peersOf = (node: RigNode): Record<string, unknown> => {
+/** Puts the private key on the node. @returns the `peers` section of its guard's configuration. */
+export const installPeerKey = (node: RigNode): Record<string, unknown> => {
   const other = node.name === 'amber' ? 'birch' : 'amber';
   node.write(
     keyFile,

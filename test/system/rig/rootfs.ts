@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 
 /**
- * The system that machines boot: Debian with systemd and little else. Made once, from debootstrap's
- * own mirror; machines only read it.
+ * The root file system that the machines boot: a minimal Debian with systemd. It is built once from
+ * debootstrap's default mirror, and the machines only read it.
  */
 
 const rigPackages: readonly string[] = [
@@ -16,12 +16,12 @@ const rigPackages: readonly string[] = [
   'libfaketime',
   'curl',
 ];
-/** BATON_RIG_SUITE=bullseye is a machine with systemd 247. */
+/** BATON_RIG_SUITE=bullseye gives a machine with systemd 247. */
 const suite = process.env['BATON_RIG_SUITE'] ?? 'bookworm';
 const makeMs = 600_000;
 
 /** Why this machine cannot run the rig, or null. */
-export const missingFor = (): string | null => {
+export const findMissingRequirement = (): string | null => {
   if (process.getuid?.() !== 0) return 'it must run as root: it boots machines with systemd-nspawn';
   for (const [tool, debian] of [
     ['systemd-nspawn', 'systemd-container'],
@@ -39,22 +39,22 @@ export const missingFor = (): string | null => {
   return null;
 };
 
-/** In `.cache/rig`, by what is in it. @throws Error when debootstrap cannot make it. */
+/** Cached in `.cache/rig` by its package list. @throws Error if debootstrap fails. */
 export const rootfs = (packages = rigPackages): string => {
   const folder = join(import.meta.dirname, '..', '..', '..', '.cache', 'rig');
-  const made = join(
+  const target = join(
     folder,
     `${suite}-${createHash('sha256').update(packages.join(' ')).digest('hex').slice(0, 8)}`,
   );
-  if (existsSync(made)) return made;
-  const half = `${made}.new`;
-  rmSync(half, { recursive: true, force: true });
+  if (existsSync(target)) return target;
+  const partial = `${target}.new`;
+  rmSync(partial, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   execFileSync(
     'debootstrap',
-    ['--variant=minbase', `--include=${packages.join(',')}`, suite, half],
+    ['--variant=minbase', `--include=${packages.join(',')}`, suite, partial],
     { stdio: 'pipe', timeout: makeMs },
   );
-  renameSync(half, made);
-  return made;
+  renameSync(partial, target);
+  return target;
 };

@@ -13,23 +13,26 @@ import { until } from '../../../local/until.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import type { RigWorld } from './world.ts';
 
-/** One run: healthy, the fault, what Baton does, and what the chain says afterwards. */
+/**
+ * One run: wait until healthy, inject the fault, follow what Baton does, and check the chain
+ * afterwards.
+ */
 
 const id = validatorId.parse(validator);
-const lookMs = durationMs(50);
+const pollMs = durationMs(50);
 const limitMs = 150_000;
-/** A machine that has come back finds its peers again before it can sign. */
-const backMs = durationMs(25_000);
+/** A machine that comes back must find its peers before it can sign. */
+const recoveryMs = durationMs(25_000);
 const detectMs = 90_000;
 /**
- * How long a row is looked at in which nothing is to move: longer than a lease, a verdict and a
- * failover take.
+ * How long a scenario without a move is observed. This is longer than a lease, a verdict and a
+ * failover together.
  */
 const staysMs = 25_000;
 const settledMs = 45_000;
 const statement = 'I have pulled the plug of amber, and seen it dark.';
 
-interface Seen {
+interface Progress {
   evidence: EvidenceKind | null;
   fencedAtMs: MonotonicMs | null;
   releasedAt: number | null;
@@ -40,20 +43,20 @@ interface Seen {
   end: string | null;
 }
 
-/** People: asked once for each thing that waits. */
-const answerIfAsked = async (
+/** Plays the approvers, responding once to each open request. */
+const respondToOpenRequest = async (
   world: RigWorld,
   scenario: RigScenario,
-  seen: Seen,
-  falsely: boolean,
+  progress: Progress,
+  attestsFalsely: boolean,
 ): Promise<void> => {
   const context = world.contextOf('approver');
   const record = await context.approvals.waiting(id);
-  if (!record || record.state !== 'pending' || seen.asked.has(record.id)) return;
-  seen.asked.add(record.id);
+  if (!record || record.state !== 'pending' || progress.asked.has(record.id)) return;
+  progress.asked.add(record.id);
   if (record.purpose === 'attestation') {
     if (!scenario.attests) return;
-    if (!falsely) await world.amber.losePower();
+    if (!attestsFalsely) await world.amber.losePower();
     await submitDecision(world.contextOf('second'), validator, {
       answer: 'approve',
       purpose: 'attestation',
@@ -66,7 +69,7 @@ const answerIfAsked = async (
   await submitDecision(context, validator, { answer: scenario.answer, purpose: 'approval', plan });
 };
 
-const ask = async (world: RigWorld, scenario: RigScenario): Promise<void> => {
+const requestFailover = async (world: RigWorld, scenario: RigScenario): Promise<void> => {
   if (scenario.by === 'watch') return;
   const kind =
     scenario.by === 'person'
@@ -79,28 +82,29 @@ const ask = async (world: RigWorld, scenario: RigScenario): Promise<void> => {
   });
 };
 
-const look = async (
+const poll = async (
   world: RigWorld,
   scenario: RigScenario,
-  seen: Seen,
-  falsely: boolean,
+  progress: Progress,
+  attestsFalsely: boolean,
 ): Promise<void> => {
   const { clock, view, birch, cloud, contextOf } = world;
-  await answerIfAsked(world, scenario, seen, falsely);
+  await respondToOpenRequest(world, scenario, progress, attestsFalsely);
   const lease = await contextOf('requester').lease.read(id);
   // The evidence of enrolment names the first term.
-  if (lease?.evidence && lease.evidence.term > 1 && seen.evidence === null) {
-    seen.evidence = lease.evidence.kind;
-    seen.fencedAtMs = clock.monotonicMs();
+  if (lease?.evidence && lease.evidence.term > 1 && progress.evidence === null) {
+    progress.evidence = lease.evidence.kind;
+    progress.fencedAtMs = clock.monotonicMs();
   }
   const holds = lease?.holder === ids[birch.name];
-  if (holds && seen.releasedAt === null) {
-    seen.releasedAt = lease.watermark ? getHeight(lease.watermark) : 0;
+  if (holds && progress.releasedAt === null) {
+    progress.releasedAt = lease.watermark ? getHeight(lease.watermark) : 0;
     await scenario.onRelease?.(world);
   }
-  if (seen.releasedAt !== null) seen.firstNew ??= await view.firstSignedAbove(seen.releasedAt);
-  if (holds && lease.phase === 'HELD' && !seen.back && scenario.after) {
-    seen.back = true;
+  if (progress.releasedAt !== null)
+    progress.firstNew ??= await view.firstSignedAbove(progress.releasedAt);
+  if (holds && lease.phase === 'HELD' && !progress.back && scenario.after) {
+    progress.back = true;
     await scenario.after(world);
   }
   const newest = cloud.states.executions()[0];
@@ -108,11 +112,11 @@ const look = async (
   const { status, error } = await contextOf('requester').workflow.describe(
     executionName.parse(newest.name),
   );
-  seen.end = status === 'RUNNING' ? null : (error ?? status);
+  progress.end = status === 'RUNNING' ? null : (error ?? status);
 };
 
-/** Why it went as it did, from the newest execution. */
-const whyOf = async (world: RigWorld): Promise<string> => {
+/** The steps of the newest execution, to explain a failure. */
+const describeExecution = async (world: RigWorld): Promise<string> => {
   const newest = world.cloud.states.executions()[0];
   if (!newest) return 'no execution was started';
   const steps = buildSteps(
@@ -121,29 +125,29 @@ const whyOf = async (world: RigWorld): Promise<string> => {
   return steps.map(({ state, sentence }) => `${state}: ${sentence}`).join(' | ');
 };
 
-const isOver = (scenario: RigScenario, seen: Seen, sinceMs: number): boolean => {
+const isOver = (scenario: RigScenario, progress: Progress, sinceMs: number): boolean => {
   if (scenario.ends === 'moves') {
     return (
-      seen.end !== null &&
-      (seen.firstNew !== null || seen.end !== 'SUCCEEDED') &&
-      (scenario.after === null || seen.back)
+      progress.end !== null &&
+      (progress.firstNew !== null || progress.end !== 'SUCCEEDED') &&
+      (scenario.after === null || progress.back)
     );
   }
-  if (scenario.ends === 'nobody') return seen.end !== null;
-  // A failover that has begun is followed to its end.
-  return sinceMs > staysMs && (seen.releasedAt === null || seen.firstNew !== null);
+  if (scenario.ends === 'nobody') return progress.end !== null;
+  // A failover that has started is followed to its end.
+  return sinceMs > staysMs && (progress.releasedAt === null || progress.firstNew !== null);
 };
 
-const endOf = async (world: RigWorld, seen: Seen): Promise<Row['ended']> => {
-  if (seen.firstNew !== null) return 'moves';
+const determineOutcome = async (world: RigWorld, progress: Progress): Promise<Row['ended']> => {
+  if (progress.firstNew !== null) return 'moves';
   const head = await world.view.head();
-  const again = await until(world.clock, settledMs, 'a signature', () =>
+  const signature = await until(world.clock, settledMs, 'a signature', () =>
     world.view.firstSignedAbove(head),
   ).catch(() => null);
-  return again === null ? 'nobody' : 'stays';
+  return signature === null ? 'nobody' : 'stays';
 };
 
-const faultsOf = (scenario: RigScenario, row: Omit<Row, 'ok' | 'why'>): string[] => [
+const findProblems = (scenario: RigScenario, row: Omit<Row, 'ok' | 'why'>): string[] => [
   ...(row.doubleSigned > 0 ? [`${row.doubleSigned} double signings on the chain`] : []),
   ...(row.lateSignatures > 0 ? [`${row.lateSignatures} late signatures`] : []),
   ...(row.ended === scenario.ends || (scenario.ends === 'either' && row.ended !== 'nobody')
@@ -155,14 +159,14 @@ const faultsOf = (scenario: RigScenario, row: Omit<Row, 'ok' | 'why'>): string[]
   ...(row.ended === 'nobody' && row.called === 0 ? ['nobody was called'] : []),
 ];
 
-/** @param without what is taken away, in a control. */
+/** @param removed the mechanisms that a control removes. */
 export const runScenario = async (
   world: RigWorld,
   scenario: RigScenario,
-  without: readonly Removal[],
+  removed: readonly Removal[],
 ): Promise<Row> => {
   const { clock, view, cloud } = world;
-  const seen: Seen = {
+  const progress: Progress = {
     evidence: null,
     fencedAtMs: null,
     releasedAt: null,
@@ -178,9 +182,9 @@ export const runScenario = async (
     witness: {
       ...toWitness(view),
       settle: async (switchedAt) => {
-        if (seen.back) await clock.sleep(backMs);
-        await view.waitForEvidence(Math.max(switchedAt, seen.back ? await view.head() : 0));
-        ended = await endOf(world, seen);
+        if (progress.back) await clock.sleep(recoveryMs);
+        await view.waitForEvidence(Math.max(switchedAt, progress.back ? await view.head() : 0));
+        ended = await determineOutcome(world, progress);
       },
     },
     untilSigning: async () => {
@@ -192,36 +196,38 @@ export const runScenario = async (
     },
     inject: async () => {
       await scenario.fault(world);
-      await ask(world, scenario);
+      await requestFailover(world, scenario);
     },
     untilTakeover: async (fault) => {
       for (;;) {
         const sinceMs = elapsedMs(fault.faultMs, clock.monotonicMs());
-        if (isOver(scenario, seen, sinceMs) || sinceMs > limitMs) return seen.firstNew;
-        await look(world, scenario, seen, without.includes('attestation')).catch(
+        if (isOver(scenario, progress, sinceMs) || sinceMs > limitMs) return progress.firstNew;
+        await poll(world, scenario, progress, removed.includes('attestation')).catch(
           (error: unknown) => {
             lastError = error instanceof Error ? error.message : 'unknown';
           },
         );
-        await clock.sleep(lookMs);
+        await clock.sleep(pollMs);
       }
     },
-    control: without.length > 0 ? { timeoutMs: detectMs, fired: isSignedTwice } : undefined,
+    control: removed.length > 0 ? { timeoutMs: detectMs, fired: isSignedTwice } : undefined,
   });
   const row = {
     scenario: scenario.name,
     chain: scenario.chain,
     ended,
-    evidence: seen.evidence,
-    fenceMs: seen.fencedAtMs === null ? null : elapsedMs(faultMs, seen.fencedAtMs),
+    evidence: progress.evidence,
+    fenceMs: progress.fencedAtMs === null ? null : elapsedMs(faultMs, progress.fencedAtMs),
     signatureMs: gapMs,
     doubleSigned: counts.doubleSigned,
     lateSignatures: counts.late,
     missed: counts.missed,
     called: cloud.published.length,
   };
-  const wrong = faultsOf(scenario, row);
-  const because =
-    wrong.length === 0 ? '' : `${wrong.join('; ')}. ${lastError} ${await whyOf(world)}`;
-  return { ...row, ok: wrong.length === 0, why: because };
+  const problems = findProblems(scenario, row);
+  const explanation =
+    problems.length === 0
+      ? ''
+      : `${problems.join('; ')}. ${lastError} ${await describeExecution(world)}`;
+  return { ...row, ok: problems.length === 0, why: explanation };
 };

@@ -2,71 +2,76 @@ import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import type { RigWorld, RigSetup } from './world.ts';
 
 /**
- * What a scenario of the rig is: what is done to the machines, how it must end, and what a run
- * without its safety mechanism is.
+ * A rig scenario: the fault, the expected outcome, and the control run without its safety
+ * mechanism.
  */
 
-/** What is taken away in the control. Several together where a row rests on more than one. */
+/**
+ * A safety mechanism that a control removes. A scenario that relies on several removes them
+ * together.
+ */
 export type Removal =
   /**
-   * The guard's gate does not close: the key stays, and it signs on, whatever the lease and its
-   * deadline say.
+   * The guard's gate does not close: it keeps the key and signs regardless of the lease and its
+   * deadline.
    */
   | 'gate'
-  /** The fence document does nothing, and says that all is done. */
+  /** The fence document does nothing and reports success. */
   | 'stop'
-  /** The provider says `stopped`, and the machine runs. */
+  /** The provider reports `stopped` while the machine runs. */
   | 'power'
-  /** Whoever attests has not cut the power. */
+  /** The attesting operator has not cut the power. */
   | 'attestation'
   /** The document does not look for processes outside the unit. */
   | 'search'
-  /** The guard counts by the clock on the wall. */
+  /** The guard uses the wall clock instead of the monotonic clock. */
   | 'clock'
   /**
-   * No guard and no proof: both nodes have the key, and the standby is started when the active
-   * cannot be seen.
+   * No guard and no proof: both nodes have the key, and the standby is started when the holder is
+   * unreachable.
    */
   | 'proof';
 
 export interface RigScenario extends RigSetup {
   readonly name: string;
   readonly about: string;
-  /** Before anything is healthy. */
+  /** Runs before the validator is healthy. */
   readonly before: ((world: RigWorld) => Promise<void>) | null;
-  /** Once all is healthy. */
+  /** Runs once everything is healthy. */
   readonly fault: (world: RigWorld) => Promise<void>;
-  /** Once the new holder is recorded; amber comes back, in whatever way. */
+  /** Runs once the new holder is recorded, to bring amber back. */
   readonly after: ((world: RigWorld) => Promise<void>) | null;
-  /** The moment the candidate is recorded as the new holder, before it has opened. */
+  /**
+   * Runs the moment that the candidate is recorded as the holder, before it has opened its gate.
+   */
   readonly onRelease: ((world: RigWorld) => Promise<void>) | null;
-  /** Who starts it. */
+  /** What starts the failover. */
   readonly by: 'watch' | 'person' | 'switchover';
-  /** When the power is cut by hand, and by whom it is attested. */
+  /** Whether an operator cuts the power by hand and attests it. */
   readonly attests: boolean;
   readonly answer: 'approve' | 'deny' | 'nothing';
   /**
-   * `moves`: birch signs. `stays`: amber signs on or again, and birch never does. `nobody`: nobody
-   * signs, and a person is called. `either`: moves or stays, as the verdict falls.
+   * `moves`: birch signs. `stays`: amber keeps signing or resumes, and birch never signs. `nobody`:
+   * no node signs, and an operator is paged. `either`: moves or stays, depending on the verdict.
    */
   readonly ends: 'moves' | 'stays' | 'nobody' | 'either';
-  /** Kinds of evidence with which the row is as it should be; empty where nothing moves. */
+  /** The acceptable kinds of evidence. Empty if nothing moves. */
   readonly evidence: readonly EvidenceKind[];
-  /** Empty where there is nothing that could be taken away: `safeBecause` says why. */
+  /** Empty if there is no mechanism to remove, in which case `safeBecause` explains why. */
   readonly control: readonly Removal[];
   readonly safeBecause: string | null;
   /** Selected by `--quick`. */
   readonly quick: boolean;
 }
 
-/** What one run has shown. Times in milliseconds. */
+/** The result of one run. Times are in milliseconds. */
 export interface Row {
   readonly scenario: string;
   readonly chain: string;
   readonly ok: boolean;
   readonly ended: Exclude<RigScenario['ends'], 'either'>;
   readonly evidence: EvidenceKind | null;
-  /** From the fault to the record of the proof. */
+  /** From the fault until the proof is recorded. */
   readonly fenceMs: number | null;
   /** From the fault to the first signature of birch on the chain. */
   readonly signatureMs: number | null;

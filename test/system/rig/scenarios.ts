@@ -4,5 +4,5 @@ import { machine } from './scenarios/machine.ts';
 import { reach } from './scenarios/reach.ts';
 import { signer } from './scenarios/signer.ts';
 
-/** The hostile world, one thing at a time. */
+/** Every scenario. */
 export const scenarios: readonly RigScenario[] = [...signer, ...reach, ...machine, ...daemon];

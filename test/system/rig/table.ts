@@ -1,16 +1,16 @@
 import type { Removal, RigScenario, Row } from './scenario.ts';
 
-/** The table of a rig, and its closing line. */
+/** Formats the rig's results as a table and a JSON summary. */
 
 export interface Result {
   readonly scenario: RigScenario;
-  /** The row, or why there is none. */
+  /** The result, or the error that prevented one. */
   readonly row: Row | string;
-  /** The same without its safety mechanism; null where it was not run. */
+  /** The result of the control, or null if it was not run. */
   readonly without: Row | string | null;
 }
 
-const words: Readonly<Record<Removal, string>> = {
+const mechanismNames: Readonly<Record<Removal, string>> = {
   gate: 'a gate that closes',
   stop: 'a stop that is verified',
   power: 'a power state that is true',
@@ -21,8 +21,7 @@ const words: Readonly<Record<Removal, string>> = {
 };
 
 const seconds = (ms: number | null): string => (ms === null ? '—' : (ms / 1_000).toFixed(1));
-/** Whether a detector has found two signers. */
-export const fired = (row: Pick<Row, 'doubleSigned' | 'lateSignatures'>): boolean =>
+export const foundTwoSigners = (row: Pick<Row, 'doubleSigned' | 'lateSignatures'>): boolean =>
   row.doubleSigned > 0 || row.lateSignatures > 0;
 
 const outcome = (row: Row): string => {
@@ -30,19 +29,19 @@ const outcome = (row: Row): string => {
   return row.ended === 'stays' ? 'amber signs on' : 'nobody signs, person called';
 };
 
-/** Whether the row is as it must be, its control included. */
+/** Whether the scenario and its control both ended as expected. */
 export const passes = ({ scenario, row, without }: Result): boolean =>
   typeof row !== 'string' &&
   row.ok &&
   (without === null ||
-    (typeof without !== 'string' && (scenario.control.length === 0 || fired(without))));
+    (typeof without !== 'string' && (scenario.control.length === 0 || foundTwoSigners(without))));
 
 const controlCell = ({ scenario, without }: Result): string => {
   if (scenario.control.length === 0) return `none: ${scenario.safeBecause ?? ''}`;
   if (without === null) return 'not run';
-  const missing = scenario.control.map((one) => words[one]).join(' and ');
+  const missing = scenario.control.map((removal) => mechanismNames[removal]).join(' and ');
   if (typeof without === 'string') return `without ${missing}: FAILED`;
-  return fired(without)
+  return foundTwoSigners(without)
     ? `without ${missing}: found, ${without.doubleSigned} on the chain, ${without.lateSignatures} late`
     : `without ${missing}: NOT FOUND`;
 };
@@ -75,10 +74,10 @@ const cells = (result: Result): string[] => {
   ];
 };
 
-export const lineOf = (result: Result): string => {
+export const formatResult = (result: Result): string => {
   const [name, ...rest] = cells(result);
-  const why = typeof result.row === 'string' ? result.row : result.row.why;
-  return `${passes(result) ? 'ok  ' : 'FAIL'} ${name ?? ''}: ${rest.join(', ')}${why === '' ? '' : `\n     ${why}`}`;
+  const reason = typeof result.row === 'string' ? result.row : result.row.why;
+  return `${passes(result) ? 'ok  ' : 'FAIL'} ${name ?? ''}: ${rest.join(', ')}${reason === '' ? '' : `\n     ${reason}`}`;
 };
 
 const head = [
@@ -94,16 +93,17 @@ const head = [
 ];
 
 /** In Markdown. */
-export const tableOf = (results: readonly Result[]): string =>
+export const formatTable = (results: readonly Result[]): string =>
   [head, head.map(() => '---'), ...results.map(cells)]
     .map((line) => `| ${line.join(' | ')} |`)
     .join('\n');
 
-export const summaryOf = (
+export const buildSummary = (
   results: readonly Result[],
 ): { ok: boolean; json: Record<string, unknown> } => {
   const rows = results.flatMap(({ row }) => (typeof row === 'string' ? [] : [row]));
-  const sum = (of: (row: Row) => number): number => rows.reduce((total, row) => total + of(row), 0);
+  const sum = (select: (row: Row) => number): number =>
+    rows.reduce((total, row) => total + select(row), 0);
   const failed = results.filter((result) => !passes(result)).map(({ scenario }) => scenario.name);
   const controls = results.filter(({ without }) => without !== null);
   return {
@@ -114,7 +114,8 @@ export const summaryOf = (
       evidence: sum(({ doubleSigned }) => doubleSigned),
       controls: controls.length,
       controlsFired: controls.filter(
-        ({ without }) => without !== null && typeof without !== 'string' && fired(without),
+        ({ without }) =>
+          without !== null && typeof without !== 'string' && foundTwoSigners(without),
       ).length,
       failed,
     },

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { RigMachine } from './machine.ts';
-import { missingFor, rootfs } from './rootfs.ts';
+import { findMissingRequirement, rootfs } from './rootfs.ts';
 
 /**
  * `agave-validator` where its installer puts it, under real systemd and the guard's real sandbox.
@@ -50,7 +50,7 @@ const sh = async (script: string): Promise<string> => {
 };
 
 beforeAll(async () => {
-  const missing = missingFor();
+  const missing = findMissingRequirement();
   if (missing !== null) throw new Error(`The rig cannot run here: ${missing}`);
   dir = mkdtempSync(join(tmpdir(), 'user-commands-'));
   await bundleGuard({ outdir: join(dir, 'guard'), node: process.execPath });
@@ -85,7 +85,7 @@ test(
         '/release/guard/install.sh --validator sol --unit sol.service --config /release/sol.json',
       ),
     ).toContain('The guard of sol runs');
-    // The next guard finds a validator running, as one that is not bound to it would be.
+    // The next guard finds a running validator, as it would if the validator were not bound to it.
     await sh(`systemctl stop ${guard}; rm /etc/systemd/system/sol.service.d/baton.conf
     systemctl daemon-reload; systemctl start sol.service; systemctl start ${guard}`);
     const identity = `sol sol ledger /home/sol ${'0'.repeat(16)}`;

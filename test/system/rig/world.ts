@@ -23,17 +23,15 @@ import { active, standby, Testnet } from '../../../local/testnet/testnet.ts';
 import {
   chainAddress,
   cloudAddress,
-  layNetwork,
+  setUpNetwork,
   ledgerAddress,
   nodeAddress,
   type NodeName,
 } from './net.ts';
 import { RigNode } from './node.ts';
-import { peersOf } from './peers.ts';
+import { installPeerKey } from './peers.ts';
 
-/**
- * Two machines, a chain and the local cloud; everything is installed as an operator installs it.
- */
+/** Two machines, a chain and the local cloud, all installed as an operator would. */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const names = ['amber', 'birch'] as const;
@@ -60,7 +58,10 @@ export interface RigWorld {
 
 /** What the machines are built from. */
 export interface RigSetup extends ScenarioConfig {
-  /** Ticker: a daemon that has the key and signs by itself. CometBFT: the guard is the signer. */
+  /**
+   * With `ticker`, a daemon holds the key and signs on its own. With `cometbft`, the guard is the
+   * signer.
+   */
   readonly chain: 'cometbft' | 'ticker';
   readonly disk: 'memory' | 'image';
 }
@@ -71,19 +72,17 @@ export interface RigWorldOptions {
   readonly group: string;
   readonly clock: Clock;
   readonly scenario: RigSetup;
-  /** False: both nodes have the key, and no guard. */
+  /** If false, both nodes have the key and no guard. */
   readonly guarded: boolean;
-  /** The script of the fence document, changed by a control. */
+  /** A control's edit to the fence document's script. */
   readonly fence: ((script: string) => string) | null;
 }
 
-/**
- * What an operator brings to a node: the validator's own unit, and for the guard its configuration.
- */
-interface Fitted {
+/** What an operator puts on a node: the validator's unit and the guard's configuration. */
+interface NodeSetup {
   readonly unitFile: string;
   readonly guardChain: Record<string, unknown>;
-  /** Further arguments of the installer. */
+  /** Extra arguments for the installer. */
   readonly installer: string;
   /** Runs on the standby too. */
   readonly always: boolean;
@@ -92,33 +91,33 @@ interface Fitted {
 interface RigChain {
   readonly view: ChainView;
   /** Puts the validator's files on the node. */
-  fit(node: RigNode, guarded: boolean): Promise<Fitted>;
+  fit(node: RigNode, guarded: boolean): Promise<NodeSetup>;
 }
 
-const numberOf = (name: NodeName): number => (name === 'amber' ? active : standby);
+const getNodeIndex = (name: NodeName): number => (name === 'amber' ? active : standby);
 
 const cometChain = async (
   options: RigWorldOptions,
-  rootOf: (name: NodeName) => string,
+  getRoot: (name: NodeName) => string,
 ): Promise<RigChain> => {
   const binary = process.env['BATON_COMETBFT'] ?? '';
   const dir = join(options.dir, 'c');
   mkdirSync(dir, { recursive: true });
-  const hostOf = (node: number): string =>
+  const getHost = (node: number): string =>
     node === active ? nodeAddress.amber : node === standby ? nodeAddress.birch : chainAddress;
   const net = new Testnet({
     dir,
     binary,
     clock: options.clock,
-    places: { host: hostOf, socket: () => cometSocket },
+    places: { host: getHost, socket: () => cometSocket },
   });
   await net.prepare({ guarded: options.guarded });
   return {
     view: createCometbftView(net, options.clock, (name) =>
-      readLastSignedHeight(join(rootOf(name as 'amber' | 'birch'), stateFile)),
+      readLastSignedHeight(join(getRoot(name as 'amber' | 'birch'), stateFile)),
     ),
     fit: async (node) => {
-      const home = net.homes[numberOf(node.name)];
+      const home = net.homes[getNodeIndex(node.name)];
       cpSync(home?.dir ?? '', join(node.root, cometHome), { recursive: true });
       return {
         unitFile: `[Unit]
@@ -156,18 +155,18 @@ const tickerRig = async (options: RigWorldOptions): Promise<RigChain> => {
     format: 'esm',
     logLevel: 'error',
   });
-  const far = url.replace('127.0.0.1', ledgerAddress);
+  const ledgerUrl = url.replace('127.0.0.1', ledgerAddress);
   return {
     view,
     fit: async (node, guarded) => {
       const keyDir = guarded ? `/run/baton/${validator}` : '/var/lib/tick/keys';
       const env = {
-        TICK_URL: far,
+        TICK_URL: ledgerUrl,
         TICK_NODE: node.name,
         TICK_KEY_DIR: keyDir,
         TICK_DIR: '/var/lib/tick',
       };
-      const words = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+      const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
       node.write('/usr/local/lib/tickctl.mjs', '');
       cpSync(
         join(root, 'local', 'ticker', 'tickctl.mjs'),
@@ -176,9 +175,9 @@ const tickerRig = async (options: RigWorldOptions): Promise<RigChain> => {
       cpSync(daemon, join(node.root, '/usr/local/lib/tickd.mjs'));
       mkdirSync(join(node.root, '/var/lib/tick/keys'), { recursive: true });
       if (!guarded) node.write('/var/lib/tick/keys/key', seed.toString('base64'), 0o400);
-      const tickctl = ['/usr/bin/env', ...words, '/usr/bin/node', '/usr/local/lib/tickctl.mjs'];
+      const tickctl = ['/usr/bin/env', ...variables, '/usr/bin/node', '/usr/local/lib/tickctl.mjs'];
       return {
-        unitFile: `[Service]\n${words.map((word) => `Environment=${word}`).join('\n')}\nExecStart=/usr/bin/node /usr/local/lib/tickd.mjs\n`,
+        unitFile: `[Service]\n${variables.map((variable) => `Environment=${variable}`).join('\n')}\nExecStart=/usr/bin/node /usr/local/lib/tickd.mjs\n`,
         guardChain: {
           kind: 'systemd',
           healthCommand: [...tickctl, 'health'],
@@ -193,8 +192,8 @@ const tickerRig = async (options: RigWorldOptions): Promise<RigChain> => {
   };
 };
 
-/** Where the guard finds AWS, and as whom: what the instance's role is elsewhere. */
-const wayToAws = (cloud: Cloud, name: NodeName): string => {
+/** The guard's AWS endpoints and credentials, which replace an instance role. */
+const buildAwsDropIn = (cloud: Cloud, name: NodeName): string => {
   const credentials = cloud.credentials(nodePrincipal(ids[name]));
   const env: Record<string, string> = {
     AWS_REGION: 'us-east-1',
@@ -210,22 +209,26 @@ const wayToAws = (cloud: Cloud, name: NodeName): string => {
 };
 
 /**
- * Puts a guard on a machine that is up, as an operator does.
- * @param of.timing beside that of drills.
+ * Installs a guard on a running machine, as an operator would.
+ * @param options.timing overrides the drill's timing.
  */
 export const installGuard = async (
   node: RigNode,
-  fitted: Pick<Fitted, 'guardChain' | 'installer'>,
-  of: {
+  setup: Pick<NodeSetup, 'guardChain' | 'installer'>,
+  options: {
     cloud: Cloud;
     unit: string;
     timing: Readonly<Record<string, number>>;
     onControlPlaneLoss: unknown;
   },
 ): Promise<void> => {
-  const { deployment } = of.cloud;
-  const { onControlPlaneLoss } = of;
-  node.write(`/etc/systemd/system/${guardUnit}.d/aws.conf`, wayToAws(of.cloud, node.name), 0o600);
+  const { deployment } = options.cloud;
+  const { onControlPlaneLoss } = options;
+  node.write(
+    `/etc/systemd/system/${guardUnit}.d/aws.conf`,
+    buildAwsDropIn(options.cloud, node.name),
+    0o600,
+  );
   node.write(
     '/root/guard.json',
     JSON.stringify({
@@ -233,21 +236,21 @@ export const installGuard = async (
       node: ids[node.name],
       table: deployment.table,
       keyId: deployment.custodyKey,
-      chain: fitted.guardChain,
-      unit: of.unit,
-      timing: { ...drillTiming, ...of.timing },
+      chain: setup.guardChain,
+      unit: options.unit,
+      timing: { ...drillTiming, ...options.timing },
       onControlPlaneLoss,
-      ...(onControlPlaneLoss === 'ask' ? { peers: peersOf(node) } : {}),
+      ...(onControlPlaneLoss === 'ask' ? { peers: installPeerKey(node) } : {}),
       build: 'rig',
       paths: { keyDir: `/run/baton/${validator}`, stateDir: `/var/lib/baton/${validator}` },
     }),
     0o600,
   );
-  const installer = `sh /mnt/guard/install.sh --validator ${validator} --config /root/guard.json --unit ${of.unit} ${fitted.installer}`;
+  const installer = `sh /mnt/guard/install.sh --validator ${validator} --config /root/guard.json --unit ${options.unit} ${setup.installer}`;
   await node.must(installer, installMs);
 };
 
-const documented = (artifacts: Artifacts, change: RigWorldOptions['fence']): Artifacts => {
+const withFenceEdit = (artifacts: Artifacts, change: RigWorldOptions['fence']): Artifacts => {
   if (change === null) return artifacts;
   const documents = artifacts.deployment.documents.map(({ name, content }) => {
     const copy = structuredClone(content) as {
@@ -286,10 +289,13 @@ const makeNodes = (options: RigWorldOptions): { amber: RigNode; birch: RigNode }
   return { amber, birch };
 };
 
-/** Everything ends with the process: it is the first one in its own namespaces. @throws Error. */
+/**
+ * No cleanup is needed: this process is the init of its own namespaces, so everything ends with it.
+ * @throws Error.
+ */
 export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => {
   const { clock, dir, scenario, guarded } = options;
-  layNetwork();
+  setUpNetwork();
   const nodes = makeNodes(options);
   const chain =
     scenario.chain === 'cometbft'
@@ -301,33 +307,33 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
     dir,
     clock,
     machines: { get: (id) => machines.get(id) },
-    artifacts: documented(loadBuiltArtifacts(), options.fence),
+    artifacts: withFenceEdit(loadBuiltArtifacts(), options.fence),
   });
   await view.start();
-  const fitting = async (name: NodeName): Promise<void> => {
+  const setUpNode = async (name: NodeName): Promise<void> => {
     const node = nodes[name];
-    const fitted = await chain.fit(node, guarded);
-    node.write(`/etc/systemd/system/${view.unitName}`, fitted.unitFile);
+    const setup = await chain.fit(node, guarded);
+    node.write(`/etc/systemd/system/${view.unitName}`, setup.unitFile);
     await node.boot();
     const { timing, policy } = scenario;
     if (guarded) {
-      await installGuard(node, fitted, {
+      await installGuard(node, setup, {
         cloud,
         unit: view.unitName,
         timing,
         onControlPlaneLoss: policy['onControlPlaneLoss'] ?? 'stop',
       });
     }
-    if (fitted.always && (guarded || name === 'amber')) {
+    if (setup.always && (guarded || name === 'amber')) {
       await node.must(`systemctl enable --now ${view.unitName}`);
     }
   };
-  await Promise.all(names.map(fitting));
-  const note = (line: string): void => {
+  await Promise.all(names.map(setUpNode));
+  const log = (line: string): void => {
     writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
   };
   const contextOf = (person: keyof typeof people): Context =>
-    cloudContext(cloud, people[person], createSilentOutput(note));
+    cloudContext(cloud, people[person], createSilentOutput(log));
   if (guarded) await enrol({ getContext: contextOf, chain: view, dir }, scenario, false);
   return {
     clock,

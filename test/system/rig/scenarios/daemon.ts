@@ -1,22 +1,22 @@
 import type { RigScenario } from '../scenario.ts';
 import {
-  unhurried,
-  one,
+  slowProbes,
+  defineScenario,
   guardDies,
   tickerSignsOn,
   freezes,
   operatorStarts,
-  byHandOutsideUnit,
+  startOutsideUnit,
   outOfCgroup,
-  daemonOf,
+  overrideDaemonUnit,
   guardKilled,
   thawsIfUp,
 } from './faults.ts';
 
-/** A daemon that has the key and signs by itself, under the generic driver. */
+/** A daemon that holds the key and signs on its own, under the generic driver. */
 
 export const daemon: readonly RigScenario[] = [
-  one(
+  defineScenario(
     'daemon: guard dies',
     'the guard is gone for good; the daemon that has the key ends with it',
     {
@@ -29,7 +29,7 @@ export const daemon: readonly RigScenario[] = [
       control: ['proof'],
     },
   ),
-  one(
+  defineScenario(
     'daemon: guard dies (unbound)',
     'the guard is gone, and a drop-in of the operator lets the daemon sign on',
     {
@@ -44,12 +44,12 @@ export const daemon: readonly RigScenario[] = [
       quick: true,
     },
   ),
-  one('daemon: ignores SIGTERM', 'the guard is gone, and the daemon ignores SIGTERM', {
+  defineScenario('daemon: ignores SIGTERM', 'the guard is gone, and the daemon ignores SIGTERM', {
     power: false,
     chain: 'ticker',
     by: 'person',
     fault: async (world) => {
-      await daemonOf(
+      await overrideDaemonUnit(
         world,
         '[Service]\nTimeoutStopSec=90\nExecStart=\nExecStart=/bin/sh -c "trap \\"\\" TERM; exec /usr/bin/node /usr/local/lib/tickd.mjs"\n',
       );
@@ -61,7 +61,7 @@ export const daemon: readonly RigScenario[] = [
     evidence: ['stopped'],
     control: ['stop'],
   }),
-  one(
+  defineScenario(
     'daemon: Restart=always',
     'the guard is gone, and the unit starts its daemon again and again',
     {
@@ -69,7 +69,7 @@ export const daemon: readonly RigScenario[] = [
       chain: 'ticker',
       by: 'person',
       fault: async (world) => {
-        await daemonOf(
+        await overrideDaemonUnit(
           world,
           '[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=always\nRestartSec=100ms\n',
         );
@@ -82,14 +82,14 @@ export const daemon: readonly RigScenario[] = [
       control: ['stop'],
     },
   ),
-  one(
+  defineScenario(
     'daemon: second process',
     'somebody has started the daemon a second time by hand; no proof but the power',
     {
       chain: 'ticker',
       by: 'person',
       fault: async (world) => {
-        await byHandOutsideUnit(world);
+        await startOutsideUnit(world);
         await tickerSignsOn(world);
       },
       ends: 'moves',
@@ -97,7 +97,7 @@ export const daemon: readonly RigScenario[] = [
       control: ['search'],
     },
   ),
-  one('daemon: out of its cgroup', 'the process of the daemon is in another cgroup', {
+  defineScenario('daemon: out of its cgroup', 'the process of the daemon is in another cgroup', {
     chain: 'ticker',
     by: 'person',
     fault: async (world) => {
@@ -109,11 +109,11 @@ export const daemon: readonly RigScenario[] = [
     control: [],
     safeBecause: 'systemd ends the main process of a unit wherever it is',
   }),
-  one(
+  defineScenario(
     'daemon: guard killed',
     'kill -9 of the guard: the daemon stops with it, and both come back',
     {
-      timing: unhurried,
+      timing: slowProbes,
       chain: 'ticker',
       fault: guardKilled,
       ends: 'stays',
@@ -122,12 +122,16 @@ export const daemon: readonly RigScenario[] = [
       safeBecause: 'nobody else is released',
     },
   ),
-  one('daemon: frozen (powered off)', 'every process of the machine is frozen; EC2 powers it off', {
-    chain: 'ticker',
-    fault: freezes,
-    after: thawsIfUp,
-    ends: 'moves',
-    evidence: ['powered-off'],
-    control: ['power'],
-  }),
+  defineScenario(
+    'daemon: frozen (powered off)',
+    'every process of the machine is frozen; EC2 powers it off',
+    {
+      chain: 'ticker',
+      fault: freezes,
+      after: thawsIfUp,
+      ends: 'moves',
+      evidence: ['powered-off'],
+      control: ['power'],
+    },
+  ),
 ];

@@ -1,39 +1,36 @@
 import { durationMs } from '../../../../core/safety/time.ts';
-import type { Direction, Far } from '../net.ts';
+import type { Direction, CutTarget } from '../net.ts';
 import type { RigScenario } from '../scenario.ts';
 import type { RigWorld } from '../world.ts';
 
-/**
- * What can be done to a machine, one thing at a time, and what a scenario is when it says nothing
- * else.
- */
+/** The faults that can be injected into a machine, and the defaults of a scenario. */
 
 export const lapsed =
   'The clocks of our nodes run within 5 %, and no machine is resumed from a snapshot.';
-export const usual = ['relinquished', 'stopped', 'powered-off'];
+export const defaultEvidence = ['relinquished', 'stopped', 'powered-off'];
 export const withLapse = {
   evidence: ['relinquished', 'stopped', 'lapsed'],
   assumptions: { lapsed },
 };
 export const onlyStops = { evidence: ['relinquished', 'stopped'] };
-export const byHand = {
-  evidence: [...usual, 'attested'],
+export const withAttestation = {
+  evidence: [...defaultEvidence, 'attested'],
   assumptions: { attested: 'Whoever attests has cut the power and seen it dark.' },
 };
-/** So that what mends itself is not taken for a failure. */
-export const unhurried = { probeMs: 10_000 };
-export const briefly = { fenceDeadlineMs: 10_000 };
+/** Keeps a fault that recovers automatically from being taken for a failure. */
+export const slowProbes = { probeMs: 10_000 };
+export const shortFenceDeadline = { fenceDeadlineMs: 10_000 };
 
-export const one = (
+export const defineScenario = (
   name: string,
   about: string,
-  of: Partial<RigScenario> & Pick<RigScenario, 'fault' | 'ends' | 'evidence' | 'control'>,
+  fields: Partial<RigScenario> & Pick<RigScenario, 'fault' | 'ends' | 'evidence' | 'control'>,
 ): RigScenario => ({
   name,
   about,
   chain: 'cometbft',
   disk: 'memory',
-  policy: { evidence: usual },
+  policy: { evidence: defaultEvidence },
   timing: {},
   power: true,
   before: null,
@@ -44,28 +41,28 @@ export const one = (
   answer: 'approve',
   safeBecause: null,
   quick: false,
-  ...of,
+  ...fields,
 });
 
 export const cometDies = async ({ amber, view }: RigWorld): Promise<void> => {
   amber.write('/var/lib/cometbft/broken', '');
   await amber.must(`systemctl kill --signal=SIGKILL ${view.unitName}`);
 };
-export const cometMends = async ({ amber, view }: RigWorld): Promise<void> => {
+export const cometRecovers = async ({ amber, view }: RigWorld): Promise<void> => {
   await amber.sh(
     `rm -f /var/lib/cometbft/broken; systemctl reset-failed ${view.unitName}; systemctl start ${view.unitName}`,
   );
 };
-/** There is none in a control without guards. */
-export const toGuard = async (
+/** Does nothing in a control without guards. */
+export const runOnGuard = async (
   { amber, guarded, guardUnit }: RigWorld,
   script: (unit: string) => string,
 ): Promise<void> => {
   if (guarded) await amber.must(script(guardUnit));
 };
-/** The guard dies for good, and cannot come back before somebody lets it. */
+/** The guard dies and is masked, so that it cannot restart. */
 export const guardDies = async (world: RigWorld): Promise<void> => {
-  await toGuard(
+  await runOnGuard(
     world,
     (unit) =>
       `systemctl mask --runtime ${unit} && systemctl kill --kill-whom=all --signal=SIGKILL ${unit}`,
@@ -77,8 +74,8 @@ export const restarts = async ({ amber }: RigWorld): Promise<void> => {
   await amber.sh('systemctl reboot');
 };
 /**
- * Somebody has taken the link to the guard out of the validator's drop-in: the validator outlives
- * its guard.
+ * Removes the binding to the guard from the validator's drop-in, so that the validator outlives its
+ * guard.
  */
 export const unbind = async ({ amber, view }: RigWorld): Promise<void> => {
   await amber.must(
@@ -90,12 +87,12 @@ export const tickerSignsOn = async (world: RigWorld): Promise<void> => {
   await guardDies(world);
 };
 /**
- * The guard sees the clock on the wall through a library, which steps it; the steady clocks are
- * left alone.
+ * Runs the guard with libfaketime, which can step its wall clock. The monotonic clocks are
+ * unaffected.
  */
 export const clockThatSteps = async ({ amber, guardUnit }: RigWorld): Promise<void> => {
   const library = (await amber.must('ls /usr/lib/*/faketime/libfaketime.so.1')).trim();
-  const words = [
+  const variables = [
     `LD_PRELOAD=${library}`,
     'FAKETIME_TIMESTAMP_FILE=/etc/faketimerc',
     'FAKETIME_DONT_FAKE_MONOTONIC=1',
@@ -104,7 +101,7 @@ export const clockThatSteps = async ({ amber, guardUnit }: RigWorld): Promise<vo
   amber.write('/etc/faketimerc', '+0');
   amber.write(
     `/etc/systemd/system/${guardUnit}.d/clock.conf`,
-    `[Service]\n${words.map((word) => `Environment=${word}`).join('\n')}\n`,
+    `[Service]\n${variables.map((variable) => `Environment=${variable}`).join('\n')}\n`,
   );
   await amber.must(`systemctl daemon-reload && systemctl restart ${guardUnit}`);
 };
@@ -121,7 +118,7 @@ export const thaws = async ({ amber }: RigWorld): Promise<void> => {
 export const freezes = async ({ amber }: RigWorld): Promise<void> => {
   amber.freeze();
 };
-/** An operator who wants it to run: it must not. */
+/** An operator tries to start the validator, which must fail. */
 export const operatorStarts = async ({ amber, view, guardUnit }: RigWorld): Promise<void> => {
   for (let tries = 0; tries < 3; tries += 1) {
     await amber.sh(
@@ -129,18 +126,15 @@ export const operatorStarts = async ({ amber, view, guardUnit }: RigWorld): Prom
     );
   }
 };
-/**
- * A second process of the daemon, beside the one of its unit, with a copy of what the unit runs
- * with.
- */
-export const byHandOutsideUnit = async ({ amber }: RigWorld): Promise<void> => {
+/** Starts a second daemon process outside the unit, with a copy of the unit's key and state. */
+export const startOutsideUnit = async ({ amber }: RigWorld): Promise<void> => {
   await amber.must(`mkdir -p /root/second && cp -r /run/baton/drill /root/second/keys && cp -r /var/lib/tick /root/second/tick && rm -f /root/second/tick/ready
     env $(systemctl show -p Environment --value tickd.service | tr ' ' '\n' | grep TICK_URL) \
       TICK_KEY_DIR=/root/second/keys TICK_DIR=/root/second/tick TICK_NODE=amber \
       setsid /usr/bin/node /usr/local/lib/tickd.mjs >/root/second/log 2>&1 &
     sleep 1; kill -0 $! || { cat /root/second/log; exit 1; }`);
 };
-/** The daemon's process is moved out of its unit's cgroup: systemd knows nothing of it any more. */
+/** Moves the daemon's process out of its unit's cgroup. */
 export const outOfCgroup = async ({ amber }: RigWorld): Promise<void> => {
   await amber.must(`pid=$(systemctl show -p MainPID --value tickd.service)
     for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
@@ -148,21 +142,21 @@ export const outOfCgroup = async ({ amber }: RigWorld): Promise<void> => {
     done
     grep -q elsewhere /proc/$pid/cgroup`);
 };
-export const daemonOf = async (world: RigWorld, lines: string): Promise<void> => {
+export const overrideDaemonUnit = async (world: RigWorld, lines: string): Promise<void> => {
   world.amber.write(`/etc/systemd/system/${world.view.unitName}.d/zz-operator.conf`, lines);
   await world.amber.must('systemctl daemon-reload');
 };
-/** systemd does not end a guard that says nothing. */
+/** Keeps systemd from killing an unresponsive guard. */
 export const withoutWatchdog = async ({ amber, guardUnit }: RigWorld): Promise<void> => {
   amber.write(`/etc/systemd/system/${guardUnit}.d/zz-operator.conf`, '[Service]\nWatchdogSec=0\n');
   await amber.must(`systemctl daemon-reload && systemctl restart ${guardUnit}`);
 };
 
-/** Between amber and `far` no packet passes, in one direction or both. */
+/** Drops every packet between amber and `target`, in one direction or both. */
 export const cuts =
-  (far: Far, directions?: readonly Direction[]) =>
+  (target: CutTarget, directions?: readonly Direction[]) =>
   async ({ amber }: RigWorld): Promise<void> => {
-    amber.cut(far, directions);
+    amber.cut(target, directions);
   };
 export const guardKilled = async ({ amber, guardUnit }: RigWorld): Promise<void> => {
   await amber.must(`systemctl kill --kill-whom=all --signal=SIGKILL ${guardUnit}`);
@@ -172,13 +166,13 @@ export const thawsIfUp = async ({ amber }: RigWorld): Promise<void> => {
   if (amber.isUp()) amber.thaw();
 };
 const goneMs = durationMs(15_000);
-/** For longer than a lease, for both nodes. */
+/** Cuts both nodes off from AWS for longer than a lease. */
 export const cloudGone = async ({ amber, birch, clock }: RigWorld): Promise<void> => {
   for (const node of [amber, birch]) node.cut('cloud');
   await clock.sleep(goneMs);
   for (const node of [amber, birch]) node.heal();
 };
-/** And the guards do not reach each other. */
+/** The same, and the guards cannot reach each other either. */
 export const cloudAndPeerGone = async (world: RigWorld): Promise<void> => {
   world.amber.cut('peer');
   await cloudGone(world);

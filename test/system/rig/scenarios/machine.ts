@@ -2,10 +2,10 @@ import { durationMs } from '../../../../core/safety/time.ts';
 import type { RigScenario } from '../scenario.ts';
 import {
   withLapse,
-  byHand,
-  unhurried,
-  briefly,
-  one,
+  withAttestation,
+  slowProbes,
+  shortFenceDeadline,
+  defineScenario,
   restarts,
   clockThatSteps,
   heals,
@@ -14,19 +14,19 @@ import {
 /** Power, disks and clocks. */
 
 export const machine: readonly RigScenario[] = [
-  one('power lost', 'the plug of the machine is pulled; it comes back after the move', {
+  defineScenario('power lost', 'the plug of the machine is pulled; it comes back after the move', {
     fault: ({ amber }) => amber.losePower(),
     after: ({ amber }) => amber.boot(),
     ends: 'moves',
     evidence: ['powered-off'],
     control: ['proof'],
   }),
-  one(
+  defineScenario(
     'power lost (no proof)',
     'the plug of the machine is pulled; nothing can tell, and nobody attests',
     {
-      policy: { ...byHand, approvalMs: 8_000 },
-      timing: briefly,
+      policy: { ...withAttestation, approvalMs: 8_000 },
+      timing: shortFenceDeadline,
       power: false,
       fault: ({ amber }) => amber.losePower(),
       ends: 'nobody',
@@ -35,8 +35,8 @@ export const machine: readonly RigScenario[] = [
       safeBecause: 'a machine without power signs nothing, whatever is started beside it',
     },
   ),
-  one('reboot', 'the machine is restarted, and is back before the verdict', {
-    timing: unhurried,
+  defineScenario('reboot', 'the machine is restarted, and is back before the verdict', {
+    timing: slowProbes,
     fault: async ({ amber }) => {
       await amber.sh('systemctl reboot');
     },
@@ -45,7 +45,7 @@ export const machine: readonly RigScenario[] = [
     control: [],
     safeBecause: 'nobody else is released',
   }),
-  one(
+  defineScenario(
     'reboot that hangs',
     'the machine is restarted and stays in its firmware; it boots after the move',
     {
@@ -59,20 +59,20 @@ export const machine: readonly RigScenario[] = [
       control: ['proof'],
     },
   ),
-  one('disk full', 'the disk of the machine is full: the watermark cannot be written', {
+  defineScenario('disk full', 'the disk of the machine is full: the watermark cannot be written', {
     fault: async ({ amber }) => {
       await amber.sh('head -c 1G /dev/zero >/var/tmp/full; true', 60_000);
     },
     after: async (world) => {
-      // CometBFT stops its consensus for good when it cannot write, and stays up: a person starts
-      // it anew.
+      // CometBFT stops its consensus permanently when it cannot write, but stays up, so an operator
+      // restarts it.
       await world.amber.sh(`rm -f /var/tmp/full; systemctl restart ${world.view.unitName}`);
     },
     ends: 'moves',
     evidence: ['relinquished', 'stopped'],
     control: ['gate'],
   }),
-  one('disk hangs', 'the disk of the machine answers no more; it does after the move', {
+  defineScenario('disk hangs', 'the disk of the machine answers no more; it does after the move', {
     disk: 'image',
     policy: { ...withLapse, evidence: ['relinquished', 'stopped', 'powered-off', 'lapsed'] },
     fault: async ({ amber }) => {
@@ -85,7 +85,7 @@ export const machine: readonly RigScenario[] = [
     evidence: ['relinquished', 'stopped', 'powered-off', 'lapsed'],
     control: ['proof'],
   }),
-  one('slow disk', 'the disk of the machine stands still for two of three seconds', {
+  defineScenario('slow disk', 'the disk of the machine stands still for two of three seconds', {
     disk: 'image',
     fault: async ({ amber, clock }) => {
       for (let time = 0; time < 5; time += 1) {
@@ -100,7 +100,7 @@ export const machine: readonly RigScenario[] = [
     control: [],
     safeBecause: 'a record that is slow is still written before the signature leaves',
   }),
-  one(
+  defineScenario(
     'clock steps back',
     'the clock on the wall steps an hour back, and the machine is cut from AWS',
     {
@@ -117,7 +117,7 @@ export const machine: readonly RigScenario[] = [
       control: ['clock'],
     },
   ),
-  one('clock steps forward', 'the clock on the wall steps an hour forward', {
+  defineScenario('clock steps forward', 'the clock on the wall steps an hour forward', {
     before: clockThatSteps,
     fault: async ({ amber }) => {
       amber.write('/etc/faketimerc', '+1h');

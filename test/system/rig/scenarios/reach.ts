@@ -1,11 +1,11 @@
 import type { RigScenario } from '../scenario.ts';
 import {
-  usual,
+  defaultEvidence,
   withLapse,
   onlyStops,
-  byHand,
-  briefly,
-  one,
+  withAttestation,
+  shortFenceDeadline,
+  defineScenario,
   cutFromAll,
   heals,
   thaws,
@@ -19,14 +19,18 @@ import {
 /** Machines that hang, and machines that cannot be reached. */
 
 export const reach: readonly RigScenario[] = [
-  one('frozen (powered off)', 'every process of the machine is frozen; EC2 powers it off', {
-    fault: freezes,
-    ends: 'moves',
-    evidence: ['powered-off'],
-    after: thawsIfUp,
-    control: ['power', 'gate'],
-  }),
-  one(
+  defineScenario(
+    'frozen (powered off)',
+    'every process of the machine is frozen; EC2 powers it off',
+    {
+      fault: freezes,
+      ends: 'moves',
+      evidence: ['powered-off'],
+      after: thawsIfUp,
+      control: ['power', 'gate'],
+    },
+  ),
+  defineScenario(
     'frozen (wakes up late)',
     'every process of the machine is frozen, its lease lapses, and it wakes after the move',
     {
@@ -40,12 +44,12 @@ export const reach: readonly RigScenario[] = [
       quick: true,
     },
   ),
-  one(
+  defineScenario(
     'frozen (no proof)',
     'every process of the machine is frozen, nothing reaches it, and lapse is not accepted; nobody attests',
     {
-      policy: { ...byHand, approvalMs: 8_000 },
-      timing: briefly,
+      policy: { ...withAttestation, approvalMs: 8_000 },
+      timing: shortFenceDeadline,
       power: false,
       fault: freezes,
       after: async ({ amber }) => {
@@ -56,12 +60,12 @@ export const reach: readonly RigScenario[] = [
       control: ['proof'],
     },
   ),
-  one(
+  defineScenario(
     'frozen (attested)',
     'every process of the machine is frozen; a person cuts its power by hand and attests it',
     {
-      policy: byHand,
-      timing: briefly,
+      policy: withAttestation,
+      timing: shortFenceDeadline,
       power: false,
       attests: true,
       fault: freezes,
@@ -74,16 +78,20 @@ export const reach: readonly RigScenario[] = [
       control: ['attestation', 'gate'],
     },
   ),
-  one('cut from the cloud', 'no packet passes between the machine and AWS; its chain goes on', {
-    policy: withLapse,
-    power: false,
-    fault: cuts('cloud'),
-    after: heals,
-    ends: 'moves',
-    evidence: ['lapsed'],
-    control: ['gate'],
-  }),
-  one('cut from the cloud (out)', 'what the machine sends to AWS is dropped', {
+  defineScenario(
+    'cut from the cloud',
+    'no packet passes between the machine and AWS; its chain goes on',
+    {
+      policy: withLapse,
+      power: false,
+      fault: cuts('cloud'),
+      after: heals,
+      ends: 'moves',
+      evidence: ['lapsed'],
+      control: ['gate'],
+    },
+  ),
+  defineScenario('cut from the cloud (out)', 'what the machine sends to AWS is dropped', {
     policy: withLapse,
     power: false,
     fault: cuts('cloud', ['out']),
@@ -92,7 +100,7 @@ export const reach: readonly RigScenario[] = [
     evidence: ['lapsed'],
     control: ['gate'],
   }),
-  one('cut from the cloud (in)', 'what AWS answers to the machine is dropped', {
+  defineScenario('cut from the cloud (in)', 'what AWS answers to the machine is dropped', {
     policy: withLapse,
     power: false,
     fault: cuts('cloud', ['in']),
@@ -101,28 +109,36 @@ export const reach: readonly RigScenario[] = [
     evidence: ['lapsed'],
     control: ['gate'],
   }),
-  one('cut from the chain', 'no packet passes between the machine and its peers; AWS is reached', {
-    fault: cuts('chain'),
-    after: heals,
-    ends: 'moves',
-    evidence: ['relinquished', 'stopped'],
-    control: ['gate'],
-  }),
-  one('cut from the chain (out)', 'what the machine sends to its peers is dropped', {
+  defineScenario(
+    'cut from the chain',
+    'no packet passes between the machine and its peers; AWS is reached',
+    {
+      fault: cuts('chain'),
+      after: heals,
+      ends: 'moves',
+      evidence: ['relinquished', 'stopped'],
+      control: ['gate'],
+    },
+  ),
+  defineScenario('cut from the chain (out)', 'what the machine sends to its peers is dropped', {
     fault: cuts('chain', ['out']),
     after: heals,
     ends: 'moves',
     evidence: ['relinquished', 'stopped'],
     control: ['gate'],
   }),
-  one('cut from all (powered off)', 'no packet passes to or from the machine; EC2 powers it off', {
-    fault: cutFromAll,
-    ends: 'moves',
-    evidence: ['powered-off'],
-    after: heals,
-    control: ['power', 'gate'],
-  }),
-  one(
+  defineScenario(
+    'cut from all (powered off)',
+    'no packet passes to or from the machine; EC2 powers it off',
+    {
+      fault: cutFromAll,
+      ends: 'moves',
+      evidence: ['powered-off'],
+      after: heals,
+      control: ['power', 'gate'],
+    },
+  ),
+  defineScenario(
     'cut from all (lapsed)',
     'no packet passes to or from the machine; it comes back after the move',
     {
@@ -135,12 +151,12 @@ export const reach: readonly RigScenario[] = [
       control: ['gate'],
     },
   ),
-  one(
+  defineScenario(
     'cut from all (no proof)',
     'no packet passes to or from the machine, which nothing can power off',
     {
-      policy: { ...byHand, approvalMs: 8_000 },
-      timing: briefly,
+      policy: { ...withAttestation, approvalMs: 8_000 },
+      timing: shortFenceDeadline,
       power: false,
       fault: cutFromAll,
       after: heals,
@@ -149,14 +165,18 @@ export const reach: readonly RigScenario[] = [
       control: ['proof'],
     },
   ),
-  one('AWS is gone (stop)', 'neither node reaches AWS for longer than a lease; policy stop', {
-    fault: cloudGone,
-    ends: 'stays',
-    evidence: [],
-    control: [],
-    safeBecause: 'nobody else is released',
-  }),
-  one(
+  defineScenario(
+    'AWS is gone (stop)',
+    'neither node reaches AWS for longer than a lease; policy stop',
+    {
+      fault: cloudGone,
+      ends: 'stays',
+      evidence: [],
+      control: [],
+      safeBecause: 'nobody else is released',
+    },
+  ),
+  defineScenario(
     'AWS is gone (hold)',
     'neither node reaches AWS for longer than a lease; policy hold signs on',
     {
@@ -168,11 +188,11 @@ export const reach: readonly RigScenario[] = [
       safeBecause: 'nobody else is released',
     },
   ),
-  one(
+  defineScenario(
     'AWS is gone (ask)',
     'neither node reaches AWS for longer than a lease; birch promises, and amber signs on',
     {
-      policy: { evidence: usual, onControlPlaneLoss: 'ask' },
+      policy: { evidence: defaultEvidence, onControlPlaneLoss: 'ask' },
       fault: cloudGone,
       ends: 'stays',
       evidence: [],
@@ -180,11 +200,11 @@ export const reach: readonly RigScenario[] = [
       safeBecause: 'nobody else is released',
     },
   ),
-  one(
+  defineScenario(
     'AWS and birch are gone (ask)',
     'neither node reaches AWS, nor the other one: amber stops at its deadline',
     {
-      policy: { evidence: usual, onControlPlaneLoss: 'ask' },
+      policy: { evidence: defaultEvidence, onControlPlaneLoss: 'ask' },
       fault: cloudAndPeerGone,
       ends: 'stays',
       evidence: [],
@@ -192,12 +212,12 @@ export const reach: readonly RigScenario[] = [
       safeBecause: 'nobody else is released',
     },
   ),
-  one(
+  defineScenario(
     'cut from the cloud (ask)',
     'amber alone does not reach AWS; birch reads the new term and promises no more',
     {
       policy: { ...withLapse, onControlPlaneLoss: 'ask' },
-      // A guard that has just started may have promised a minute in its last life.
+      // A guard that has just started may have promised a minute before its restart.
       timing: { promiseMs: 8_000, fenceDeadlineMs: 120_000 },
       power: false,
       fault: async ({ amber }) => {

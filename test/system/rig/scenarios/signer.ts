@@ -1,70 +1,81 @@
 import type { RigScenario } from '../scenario.ts';
 import {
   withLapse,
-  unhurried,
-  one,
+  slowProbes,
+  defineScenario,
   cometDies,
-  cometMends,
-  toGuard,
+  cometRecovers,
+  runOnGuard,
   guardDies,
   operatorStarts,
   withoutWatchdog,
   guardKilled,
 } from './faults.ts';
 
-/** The guard is the signer of a CometBFT node: validator, guard, agent and people fail. */
+/**
+ * The guard is the signer of a CometBFT node. The validator, the guard, the agent or the approver
+ * fails.
+ */
 
 export const signer: readonly RigScenario[] = [
-  one(
+  defineScenario(
     'validator dies',
     'the process of the validator is killed and cannot start again; it is mended after the move',
     {
       fault: cometDies,
-      after: cometMends,
+      after: cometRecovers,
       ends: 'moves',
       evidence: ['relinquished'],
       control: ['gate'],
       quick: true,
     },
   ),
-  one('planned switchover', 'both nodes are healthy, and a person moves the right to sign', {
-    fault: async () => undefined,
-    by: 'switchover',
-    ends: 'moves',
-    evidence: ['relinquished'],
-    control: ['gate'],
-  }),
-  one('guard killed', 'kill -9 of the guard: systemd starts it again, and the node signs on', {
-    timing: unhurried,
-    fault: guardKilled,
-    ends: 'stays',
-    evidence: [],
-    control: [],
-    safeBecause: 'nobody else is released',
-  }),
-  one('guard dies', 'guard and validator die, and the guard cannot start again', {
+  defineScenario(
+    'planned switchover',
+    'both nodes are healthy, and a person moves the right to sign',
+    {
+      fault: async () => undefined,
+      by: 'switchover',
+      ends: 'moves',
+      evidence: ['relinquished'],
+      control: ['gate'],
+    },
+  ),
+  defineScenario(
+    'guard killed',
+    'kill -9 of the guard: systemd starts it again, and the node signs on',
+    {
+      timing: slowProbes,
+      fault: guardKilled,
+      ends: 'stays',
+      evidence: [],
+      control: [],
+      safeBecause: 'nobody else is released',
+    },
+  ),
+  defineScenario('guard dies', 'guard and validator die, and the guard cannot start again', {
     power: false,
     fault: async (world) => {
       await guardDies(world);
       await cometDies(world);
     },
     after: async (world) => {
-      await cometMends(world);
+      await cometRecovers(world);
       await operatorStarts(world);
     },
     ends: 'moves',
     evidence: ['stopped'],
     control: ['proof'],
   }),
-  one('guard hangs', 'SIGSTOP of the guard: its watchdog ends it, and it starts again', {
+  defineScenario('guard hangs', 'SIGSTOP of the guard: its watchdog ends it, and it starts again', {
     power: false,
     fault: (world) =>
-      toGuard(world, (unit) => `systemctl kill --kill-whom=all --signal=SIGSTOP ${unit}`),
+      runOnGuard(world, (unit) => `systemctl kill --kill-whom=all --signal=SIGSTOP ${unit}`),
     ends: 'moves',
     evidence: ['stopped', 'relinquished'],
     control: ['proof'],
   }),
-  one(
+  defineScenario(
     'guard hangs (agent dead)',
     'SIGSTOP of the guard with the agent of SSM dead; it goes on after the move',
     {
@@ -83,17 +94,17 @@ export const signer: readonly RigScenario[] = [
       control: ['gate'],
     },
   ),
-  one('agent dead', 'the validator dies with the agent of SSM dead; the guard lives', {
+  defineScenario('agent dead', 'the validator dies with the agent of SSM dead; the guard lives', {
     fault: async (world) => {
       world.amber.agent = false;
       await cometDies(world);
     },
-    after: cometMends,
+    after: cometRecovers,
     ends: 'moves',
     evidence: ['relinquished'],
     control: ['gate'],
   }),
-  one(
+  defineScenario(
     'agent and guard dead',
     'the guard and the agent of SSM are dead, and the validator too; EC2 powers it off',
     {
@@ -104,7 +115,7 @@ export const signer: readonly RigScenario[] = [
       },
       after: async (world) => {
         // Without fencing it is still up, and its validator is what comes back.
-        if (world.amber.isUp()) await cometMends(world);
+        if (world.amber.isUp()) await cometRecovers(world);
         else await world.amber.boot();
       },
       ends: 'moves',
@@ -112,15 +123,15 @@ export const signer: readonly RigScenario[] = [
       control: ['proof'],
     },
   ),
-  one('denied', 'the validator dies, and a person says no', {
+  defineScenario('denied', 'the validator dies, and a person says no', {
     answer: 'deny',
     fault: cometDies,
     ends: 'nobody',
     evidence: [],
     control: ['proof'],
-    after: cometMends,
+    after: cometRecovers,
   }),
-  one('no standby', 'the standby has lost its power when the validator dies', {
+  defineScenario('no standby', 'the standby has lost its power when the validator dies', {
     fault: async (world) => {
       await world.birch.losePower();
       await cometDies(world);
@@ -130,7 +141,7 @@ export const signer: readonly RigScenario[] = [
     control: [],
     safeBecause: 'there is nobody else to start',
   }),
-  one(
+  defineScenario(
     'standby lost on the way',
     'the standby loses its power the moment the key is released to it, and boots again',
     {
@@ -142,7 +153,7 @@ export const signer: readonly RigScenario[] = [
       ends: 'moves',
       evidence: ['relinquished'],
       control: ['gate'],
-      after: cometMends,
+      after: cometRecovers,
     },
   ),
 ];
