@@ -9,7 +9,7 @@ import { cometbftBinary } from '../local/testnet/binary.ts';
 import { Testnet } from '../local/testnet/testnet.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { percentile } from './figures.ts';
-import { waitForSigners } from './gate/back.ts';
+import { waitForSigners } from './gate/wait-for-signers.ts';
 import { faults, listPhases, type Phase } from './gate/faults.ts';
 import { names, nodeUnit, startWorld, type World } from './gate/world.ts';
 

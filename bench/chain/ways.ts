@@ -11,7 +11,7 @@ import { until } from '../../local/until.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';
-import { waitForSigners } from '../gate/back.ts';
+import { waitForSigners } from '../gate/wait-for-signers.ts';
 import { faults } from '../gate/faults.ts';
 import { names, nodeUnit, startWorld } from '../gate/world.ts';
 import type { Sample } from './report.ts';

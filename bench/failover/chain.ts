@@ -3,7 +3,7 @@ import { toAddress } from '../../chains/cometbft/probe.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { listen } from '../../local/loopback.ts';
 import { chainId } from './guard-socket.ts';
-import { tickMs } from './judge.ts';
+import { tickMs } from './evaluate.ts';
 import type { LineRecord } from './record.ts';
 
 /**

@@ -28,7 +28,7 @@ import {
   install,
   buildRootfs,
   readPackageVersions,
-} from './systems.ts';
+} from './install.ts';
 import type { Tool } from './tool.ts';
 import { atDefaults, tools } from './tools.ts';
 

@@ -1,5 +1,5 @@
 import { existsSync, openSync, readSync } from 'node:fs';
-import { parseLine, type Line } from './judge.ts';
+import { parseLine, type Line } from './evaluate.ts';
 
 /**
  * The lines of all nodes, read from their disks, so that they survive power loss, freezing and

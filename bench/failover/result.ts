@@ -1,4 +1,4 @@
-import type { Evaluation } from './judge.ts';
+import type { Evaluation } from './evaluate.ts';
 import type { Step } from './tool.ts';
 
 /** The result of one run. */

@@ -1,8 +1,8 @@
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { runFault } from '../../local/fault-run.ts';
-import { isSigningSteadily } from './held.ts';
-import { evaluateLines, type Evaluation } from './judge.ts';
+import { isSigningSteadily } from './steady.ts';
+import { evaluateLines, type Evaluation } from './evaluate.ts';
 import type { Running } from './tool.ts';
 import { pidPath, signerProgram, type Bench } from './world.ts';
 

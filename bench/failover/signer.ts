@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { GuardSocket } from './guard-socket.ts';
-import { tickMs } from './judge.ts';
+import { tickMs } from './evaluate.ts';
 
 /**
  * The dummy signer that every tool runs. It writes a line every 100 ms. With `--socket` it first

@@ -13,7 +13,7 @@ import {
 } from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
-import { nextMessage } from '../answered.ts';
+import { nextMessage } from '../next-message.ts';
 import type { Counted, Ready } from './table.ts';
 
 /** An arbiter for the benchmark. */

@@ -25,7 +25,7 @@ import {
   type ChainName,
   type Signers,
 } from './signers.ts';
-import { measureTogether, type Together } from './together.ts';
+import { measureTogether, type Together } from './concurrent.ts';
 
 /**
  * Measures signatures per second and signing latency in custody `gate` (active-active), compared

@@ -2,7 +2,7 @@ import type { Range } from '../figures.ts';
 import { renderPlot } from '../plot.ts';
 import { maxConcurrentKeys } from './rate.ts';
 import type { ChainName } from './signers.ts';
-import type { Together } from './together.ts';
+import type { Together } from './concurrent.ts';
 
 /** Formats the results of bench/gate for docs/performance.md and as a plot. */
 

@@ -4,7 +4,7 @@ import { once, on } from 'node:events';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { nextMessage } from '../answered.ts';
+import { nextMessage } from '../next-message.ts';
 import { getRange } from '../figures.ts';
 import { writeSection, writePlot } from '../page.ts';
 import { formatSection, plot, slopes, formatTable, type Row } from './report.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { evaluateLines, parseLine, type Line } from '../../../bench/failover/judge.ts';
+import { evaluateLines, parseLine, type Line } from '../../../bench/failover/evaluate.ts';
 
 /** The failover benchmark's checker must detect gaps, late signatures and double signing. */
 

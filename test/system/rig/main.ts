@@ -9,7 +9,7 @@ import { cleanUpOnSignal, runIsolated } from './isolate.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
-import { foundTwoSigners, formatResult, buildSummary, formatTable, type Result } from './table.ts';
+import { foundTwoSigners, formatResult, buildSummary, formatTable, type Result } from './report.ts';
 
 /**
  * `npm run rig` runs every scenario on real machines in separate namespaces, and then again without
