@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { loadDefinition, type Definition } from '../../local/asl/definition.ts';
 import { functionNames, topic } from '../safety/sim/lambda.ts';
-import { live } from '../safety/sim/life.ts';
-import { scenarioNamed } from '../safety/sim/scenarios.ts';
+import { simulate } from '../safety/sim/life.ts';
+import { getScenario } from '../safety/sim/scenarios.ts';
 import { swarmOptions } from '../safety/sim/swarm.ts';
 import { definition } from '../safety/sim/workflow.ts';
 import { sampleFile } from './stored.ts';
@@ -54,14 +54,14 @@ describe.each(releases)('an execution that %s started ends correctly', (release)
     'reinstated',
     'denied',
   ])('%s', async (name) => {
-    const { violations, events } = await live({ seed: 1, scenario: scenarioNamed(name) });
+    const { violations, events } = await simulate({ seed: 1, scenario: getScenario(name) });
     expect(violations).toEqual([]);
     expect(events).toBeGreaterThan(100);
   });
   test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
     'under the faults of seed %i',
     async (seed) => {
-      expect((await live(swarmOptions(seed))).violations).toEqual([]);
+      expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
     },
   );
 });

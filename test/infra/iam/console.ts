@@ -6,11 +6,11 @@ import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import { defaultFilter } from '../../../functions/console/fleet.ts';
 import { readPage, type PageRequest } from '../../../functions/operators/console-read.ts';
-import { clientsFor, observed, type OnCall } from '../../safety/sim/clients.ts';
+import { createClients, observeServices, type OnCall } from '../../safety/sim/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { stateMachine } from '../../safety/sim/lambda.ts';
-import { scenarioNamed } from '../../safety/sim/scenarios.ts';
+import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { fencing, makeApproval, run } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -23,7 +23,7 @@ import { directWire, nobody, buildServices } from './operators.ts';
 
 /** @throws Error unless every page was rendered. */
 export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
+  const world = new World({ seed: 1, scenario: getScenario('switchover') });
   const put = (pk: string, value: Record<string, unknown>): void => {
     world.table.items.set(pk, toItem({ ...value, pk }));
   };
@@ -37,7 +37,7 @@ export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
     actor: 'Console',
     arn: 'arn:aws:sts::123456789012:assumed-role/baton-Console/lambda',
   };
-  const clients = clientsFor(directWire, observed(buildServices(world), onCall), caller);
+  const clients = createClients(directWire, observeServices(buildServices(world), onCall), caller);
   const table = { client: clients.dynamo, table: tableName };
   const workflow = new Workflow({ client: clients.sfn, stateMachine });
   const clock = new VirtualClock();

@@ -10,9 +10,14 @@ import { hashJson } from '../../../core/canonical.ts';
 import { fenceTest } from '../../../functions/drills/fence-test.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../../adapters/power/webhook.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import { clientsFor, observed, type OnCall, type Services } from '../../safety/sim/clients.ts';
+import {
+  createClients,
+  observeServices,
+  type OnCall,
+  type Services,
+} from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
-import { scenarioNamed } from '../../safety/sim/scenarios.ts';
+import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
 import { PowerHook, secretOne } from '../../support/power-hook.ts';
@@ -28,7 +33,7 @@ const never = new AbortController().signal;
 
 /** @throws Error unless every fence passed its test and the power was cut. */
 export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
+  const world = new World({ seed: 1, scenario: getScenario('switchover') });
   const hook = new PowerHook();
   await hook.start();
   hook.nowSeconds = Math.floor(systemClock.epochMs() / 1_000);
@@ -97,7 +102,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
       actor: name,
       arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
     };
-    const clients = clientsFor(directWire, observed(services, onCall), caller);
+    const clients = createClients(directWire, observeServices(services, onCall), caller);
     const table = { client: clients.dynamo, table: tableName };
     const secret = new SecretParameter({
       client: clients.ssm,

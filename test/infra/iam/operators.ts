@@ -47,13 +47,18 @@ import type { Context } from '../../../cli/shared/context.ts';
 import { createStackReader, type ReaderClients } from '../../../cli/doctor/stack-reader-aws.ts';
 import { ServiceError } from '../../../local/aws/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { clientsFor, observed, type OnCall, type Services } from '../../safety/sim/clients.ts';
+import {
+  createClients,
+  observeServices,
+  type OnCall,
+  type Services,
+} from '../../safety/sim/clients.ts';
 import { validator, seed } from '../../safety/sim/enrolment.ts';
 import { keyId, tableName } from '../../safety/sim/guard-run.ts';
 import { stateMachine, topic } from '../../safety/sim/lambda.ts';
-import { requestsBy } from '../../safety/sim/people.ts';
-import { scenarioNamed } from '../../safety/sim/scenarios.ts';
-import { named, whole, type Wire } from '../../safety/sim/wire.ts';
+import { createRequestsAs } from '../../safety/sim/people.ts';
+import { getScenario } from '../../safety/sim/scenarios.ts';
+import { namedError, connected, type Wire } from '../../safety/sim/wire.ts';
 import { World } from '../../safety/sim/world.ts';
 import {
   alex,
@@ -74,7 +79,7 @@ export const directWire = {
     try {
       return request.effect(0);
     } catch (error) {
-      throw error instanceof ServiceError ? named(error.code, error.message) : error;
+      throw error instanceof ServiceError ? namedError(error.code, error.message) : error;
     }
   },
 } as unknown as Wire;
@@ -136,7 +141,7 @@ export const nobody = {
   actor: 'cli',
   arn: 'nobody',
   timeoutMs: 1,
-  line: () => whole,
+  line: () => connected,
 };
 
 /** A fake approvals endpoint that reports the decision as counted. */
@@ -158,7 +163,7 @@ const endpoint = async (
 
 const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
   const { scheduler } = world;
-  const { clock } = world.people.contextOf(arn);
+  const { clock } = world.operators.createContext(arn);
   const caller = { ...nobody, arn };
   const served = {
     ...buildServices(world),
@@ -167,11 +172,11 @@ const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
     sts: empty,
     lambda: empty,
   };
-  const clients = clientsFor(
+  const clients = createClients(
     directWire,
-    observed(served, onCall),
+    observeServices(served, onCall),
     caller,
-  ) as unknown as ReaderClients & ReturnType<typeof clientsFor> & { lambda: LambdaClient };
+  ) as unknown as ReaderClients & ReturnType<typeof createClients> & { lambda: LambdaClient };
   const table = { client: clients.dynamo, table: tableName };
   return {
     stackReader: createStackReader({ clients, stack: 'baton', keyId, topic, clock: systemClock }),
@@ -187,8 +192,11 @@ const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
     fenceTests: new FenceTests(table),
     fenceTester: new FenceTester({ client: clients.lambda, name: 'baton-fence-test' }),
     tableCheck: new TableCheck(table),
-    requests: requestsBy(
-      clientsFor(directWire, observed(served, onCall), { ...caller, actor: 'TakeRequest' }),
+    requests: createRequestsAs(
+      createClients(directWire, observeServices(served, onCall), {
+        ...caller,
+        actor: 'TakeRequest',
+      }),
       arn,
       systemClock,
     ),
@@ -311,8 +319,8 @@ export const recordOperatorCalls = async (
   onCall: OnCall,
   onRequest: (method: string, path: string) => void,
 ): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
-  await runSeal(new World({ seed: 2, scenario: scenarioNamed('switchover') }), onCall);
+  const world = new World({ seed: 1, scenario: getScenario('switchover') });
+  await runSeal(new World({ seed: 2, scenario: getScenario('switchover') }), onCall);
   const record = makeApproval({ validator, expiresAtMs: 1e12 });
   const put = (pk: string, value: Record<string, unknown>): void => {
     world.table.items.set(pk, toItem({ ...value, pk }));
@@ -377,7 +385,7 @@ export const recordOperatorCalls = async (
   }
   await explain(approver, 'hub-1.t1.by-hand-1');
   const sent = await new AlertTests({
-    client: clientsFor(directWire, world.services, nobody).dynamo,
+    client: createClients(directWire, world.services, nobody).dynamo,
     table: tableName,
   }).read();
   for (const context of [approver, requester]) await alertTest(context, { ack: sent?.code ?? '' });

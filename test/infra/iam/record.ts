@@ -2,9 +2,9 @@ import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
-import { live } from '../../safety/sim/life.ts';
-import { manyAsk, played } from '../../safety/sim/on-call.ts';
-import { scenarioNamed, scenarios } from '../../safety/sim/scenarios.ts';
+import { simulate } from '../../safety/sim/life.ts';
+import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
+import { getScenario, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/swarm.ts';
 import { World } from '../../safety/sim/world.ts';
 import { makeApproval } from '../../support/core.ts';
@@ -223,7 +223,7 @@ export class Recorder {
 const recordWatchOnly = async (onCall: OnCall): Promise<void> => {
   const world = new World({
     seed: 1,
-    scenario: { ...scenarioNamed('watched'), mode: 'watch' as 'auto' },
+    scenario: { ...getScenario('watched'), mode: 'watch' as 'auto' },
     onCall,
   });
   for (const machine of world.machines.values()) machine.boot();
@@ -242,7 +242,7 @@ const [likelySeed, maxSeeds] = [24, 2_000];
 const recordRecovery = async (onCall: OnCall): Promise<void> => {
   for (let seed = likelySeed; seed <= maxSeeds; seed += 1) {
     const calls: Call[] = [];
-    await live({ seed, scenario: scenarioNamed('watched'), onCall: (call) => calls.push(call) });
+    await simulate({ seed, scenario: getScenario('watched'), onCall: (call) => calls.push(call) });
     const forgot = new Set(
       calls.flatMap(({ actor, action, input }) =>
         actor === 'Watch' && action === 'DeleteItem' ? keysIn(input) : [],
@@ -259,7 +259,7 @@ const recordRecovery = async (onCall: OnCall): Promise<void> => {
  * The functions that run alongside a failover: the survey, and an alarm that requests a failover.
  */
 const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('unreachable'), onCall });
+  const world = new World({ seed: 1, scenario: getScenario('unreachable'), onCall });
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
   world.scheduler.after(11_000, 'fault', () => {
@@ -293,7 +293,7 @@ const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
 
 /** A quiet fleet in which a drill is due. */
 const recordDrill = async (onCall: OnCall): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('switchover'), onCall });
+  const world = new World({ seed: 1, scenario: getScenario('switchover'), onCall });
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
   const config = {
@@ -344,7 +344,7 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
  * term.
  */
 const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed(name), onCall });
+  const world = new World({ seed: 1, scenario: getScenario(name), onCall });
   world.table.restore(world.table.copy(), 1);
   const adopted = {
     table: 'table-2',
@@ -360,7 +360,7 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
     void world.lambda.invoke('Survey', {}, undefined);
   };
   world.scheduler.after(1_000, 'schedule', survey);
-  world.startByPerson('failover', 5_000);
+  world.startByOperator('failover', 5_000);
   await world.scheduler.run(
     90_000,
     () => false,
@@ -372,13 +372,16 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
 /** @param seeds The number of runs with random faults, in addition to one run of each scenario. */
 export const record = async (seeds: number): Promise<Recorder> => {
   const recorder = new Recorder(stacksForCalls());
-  for (const scenario of scenarios) await live({ seed: 1, scenario, onCall: recorder.onCall });
+  for (const scenario of scenarios) await simulate({ seed: 1, scenario, onCall: recorder.onCall });
   await recordRecovery(recorder.onCall);
   for (let seed = 1; seed <= seeds; seed += 1) {
-    await live({ ...swarmOptions(seed), onCall: recorder.onCall });
+    await simulate({ ...swarmOptions(seed), onCall: recorder.onCall });
   }
   await recordWatchOnly(recorder.onCall);
-  await played({ seed: 1, scenario: manyAsk, onCall: recorder.onCall }, 200_000);
+  await runWithoutRepair(
+    { seed: 1, scenario: concurrentRequests, onCall: recorder.onCall },
+    200_000,
+  );
   await recordBackgroundCalls(recorder.onCall);
   await recordDrill(recorder.onCall);
   for (const name of ['switchover', 'reinstated'])

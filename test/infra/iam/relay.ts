@@ -6,10 +6,15 @@ import { alertTest } from '../../../functions/drills/alert-test.ts';
 import { relay } from '../../../functions/operators/relay.ts';
 import { relaySettings } from '../../../adapters/alerts/index.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import { clientsFor, observed, type OnCall, type Services } from '../../safety/sim/clients.ts';
+import {
+  createClients,
+  observeServices,
+  type OnCall,
+  type Services,
+} from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { topic } from '../../safety/sim/lambda.ts';
-import { scenarioNamed } from '../../safety/sim/scenarios.ts';
+import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
 import { Receivers } from '../../support/relay.ts';
@@ -26,7 +31,7 @@ const never = new AbortController().signal;
 
 /** @throws Error unless every destination accepted the test and its record shows that. */
 export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
+  const world = new World({ seed: 1, scenario: getScenario('switchover') });
   const receivers = new Receivers();
   await receivers.start();
   const services: Services = {
@@ -45,7 +50,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
       actor: name,
       arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
     };
-    const clients = clientsFor(directWire, observed(services, onCall), caller);
+    const clients = createClients(directWire, observeServices(services, onCall), caller);
     const table = { client: clients.dynamo, table: tableName };
     const schema = relaySettings('loopback');
     const settings = new SecretParameter({
@@ -73,7 +78,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
   try {
     await alertTest({}, buildDependencies('AlertTest'), never, () => 10_000);
     const stored = new AlertTests({
-      client: clientsFor(directWire, world.services, nobody).dynamo,
+      client: createClients(directWire, world.services, nobody).dynamo,
       table: tableName,
     });
     const Sns = makeSnsMessage({}, { kind: 'test', test: (await stored.read())?.id ?? '' });

@@ -15,11 +15,16 @@ import { requestApproval } from '../../../functions/failover/request-approval.ts
 import { announce } from '../../../functions/operators/announce.ts';
 import { parseEvent, slack } from '../../../functions/operators/slack.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import { clientsFor, observed, type OnCall, type Services } from '../../safety/sim/clients.ts';
+import {
+  createClients,
+  observeServices,
+  type OnCall,
+  type Services,
+} from '../../safety/sim/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { stateMachine, topic } from '../../safety/sim/lambda.ts';
-import { scenarioNamed } from '../../safety/sim/scenarios.ts';
+import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { amber, birch, robin, run, t } from '../../support/core.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
@@ -69,7 +74,7 @@ const buildDependencies = (
     actor: name,
     arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
   };
-  const clients = clientsFor(directWire, observed(buildServices(world), onCall), caller);
+  const clients = createClients(directWire, observeServices(buildServices(world), onCall), caller);
   const table = { client: clients.dynamo, table: tableName };
   const slackSettings = new SlackParameter({
     client: clients.ssm,
@@ -111,7 +116,7 @@ const plan: Plan = {
 
 /** @throws Error unless the message was posted and the button press was counted. */
 export const recordSlackCalls = async (onCall: OnCall): Promise<void> => {
-  const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
+  const world = new World({ seed: 1, scenario: getScenario('switchover') });
   const fakeSlack = new FakeSlack();
   await fakeSlack.start();
   const api = `${fakeSlack.url}/api`;

@@ -23,9 +23,9 @@ import { getNodeId, getNodeIndex, getNodeName, nodeNames } from './fence/world.t
 import { replaceAt } from './intern.ts';
 
 /**
- * Who signed which duty. Here the fence works (the other scope shows it): only the holder signs,
- * and it is asked for any duty near the head, in any content, as a lagging node asks. What must
- * hold is that no later holder signs a duty that an earlier one may have signed.
+ * Which node signs which duty. This model assumes that the fence works, which the fence scopes
+ * show. Only the holder signs, and its node requests any duty near the head, with any content, as a
+ * lagging node does. No holder may sign a duty that an earlier one may have signed.
  */
 
 export interface WatermarkScope {
@@ -34,23 +34,24 @@ export interface WatermarkScope {
   readonly heights: number;
   readonly chain: 'cometbft' | 'systemd';
   /**
-   * How far the vantages may be behind the head, and what the policy adds to what they show. In
-   * heights.
+   * How many heights the vantages may lag behind the head. `margin` is what the policy adds to
+   * their head.
    */
   readonly lag: number;
   readonly margin: number;
   /**
-   * `floor`: a new term has none. `record-lost`: a holder whose record is gone goes on in the same
-   * term.
+   * The rule to break.
+   * - `floor`: a new term has no starting watermark.
+   * - `record-lost`: a holder that lost its record continues in the same term.
    */
   readonly broken: 'floor' | 'record-lost' | null;
 }
 
 interface Signer {
-  /** The last duty as the disk has it; null when nothing is there. */
+  /** The last duty on disk, or null. */
   readonly disk: LastDuty | null;
   readonly open: boolean;
-  /** It has signed in the present term. */
+  /** True if it has signed in the current term. */
   readonly began: boolean;
 }
 
@@ -59,21 +60,21 @@ interface World {
   readonly signers: readonly Signer[];
   /** The highest height that has a block. */
   readonly head: number;
-  /** Who signed each height, in which content. */
+  /** The signer and content of each signed height. */
   readonly signed: Readonly<Record<number, string>>;
 }
 
-const first = 10;
-const markOf = (scope: WatermarkScope, height: number): Watermark =>
+const firstHeight = 10;
+const watermarkAt = (scope: WatermarkScope, height: number): Watermark =>
   scope.chain === 'cometbft'
     ? { kind: 'consensus', height, round: 0, step: 3 }
     : { kind: 'slot', slot: height };
 
-const one = run('one');
-const named = (lease: Lease, what: string) => attempt(`one/${what}/${lease.term}`);
-const drivenOf = (lease: Lease) => ({ validator: lease.validator, term: lease.term, claim: one });
+const claim = run('one');
+const attemptFor = (lease: Lease, transition: string) => attempt(`one/${transition}/${lease.term}`);
+const getOwner = (lease: Lease) => ({ validator: lease.validator, term: lease.term, claim });
 
-const written = (world: World, write: LeaseWrite): { lease: Lease; wrong: string | null } => {
+const applyChecked = (world: World, write: LeaseWrite): { lease: Lease; wrong: string | null } => {
   const outcome = applyWrite(world.lease, write);
   if (outcome.outcome !== 'done') {
     throw new Error(`${write.transition} was refused: the model sends only what the lease allows`);
@@ -88,13 +89,13 @@ const written = (world: World, write: LeaseWrite): { lease: Lease; wrong: string
   };
 };
 
-/** What a new term may be given as its floor: one for each head that the vantages may show. */
-const floors = (world: World, scope: WatermarkScope): (Watermark | null)[] => {
+/** The possible starting watermarks of a new term: one for each head that the vantages may show. */
+const listStartingWatermarks = (world: World, scope: WatermarkScope): (Watermark | null)[] => {
   if (scope.broken === 'floor') return [null];
-  // The last: too few vantages answer.
+  // Null means that too few vantages responded.
   const heads = [...Array.from({ length: scope.lag + 1 }, (_, lag) => world.head - lag), null];
   const before = world.lease.watermark ?? null;
-  const made = heads.map((head) =>
+  const candidates = heads.map((head) =>
     computeStartingWatermark({
       before,
       duty: { kind: scope.chain === 'cometbft' ? 'consensus' : 'slot' },
@@ -103,22 +104,28 @@ const floors = (world: World, scope: WatermarkScope): (Watermark | null)[] => {
       margin: scope.margin,
     }),
   );
-  return made.filter(
-    (mark, at) =>
-      mark !== null &&
-      made.findIndex((other) => other !== null && compareWatermarks(other, mark) === 0) === at,
+  return candidates.filter(
+    (candidate, index) =>
+      candidate !== null &&
+      candidates.findIndex(
+        (other) => other !== null && compareWatermarks(other, candidate) === 0,
+      ) === index,
   );
 };
 
-const closedAll = (world: World): readonly Signer[] =>
+const closeGates = (world: World): readonly Signer[] =>
   world.signers.map((signer) => ({ ...signer, open: false, began: false }));
 
 const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   const { lease } = world;
   const steps: Step<World>[] = [];
-  const add = (say: string, write: LeaseWrite, signers = world.signers): void => {
-    const { lease: after, wrong } = written(world, write);
-    steps.push({ describe: () => say, to: { ...world, lease: after, signers }, wrong });
+  const add = (description: string, write: LeaseWrite, signers = world.signers): void => {
+    const { lease: after, wrong: violation } = applyChecked(world, write);
+    steps.push({
+      describe: () => description,
+      to: { ...world, lease: after, signers },
+      wrong: violation,
+    });
   };
   if (lease.phase !== 'FENCING' && lease.phase !== 'FENCED' && lease.term < scope.terms) {
     for (const index of world.signers.keys()) {
@@ -126,7 +133,7 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
       if (candidate === lease.holder) continue;
       add(
         `Term ${lease.term + 1} is taken: from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}.`,
-        takeTerm(lease, { claim: one, candidate, attempt: named(lease, 'TakeTerm') }),
+        takeTerm(lease, { claim, candidate, attempt: attemptFor(lease, 'TakeTerm') }),
       );
     }
   }
@@ -134,56 +141,56 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     const holder = getNodeIndex(lease.holder);
     const own = world.signers[holder]?.disk?.watermark ?? null;
     const exact = own === null ? null : maxWatermark(own, lease.watermark ?? null);
-    const closed = closedAll(world);
+    const closed = closeGates(world);
     const fenced = { node: lease.holder, term: lease.term };
-    const by = (watermark: Watermark | null) => ({
+    const proofWith = (watermark: Watermark | null) => ({
       evidence: proof({ ...fenced, ...(watermark === null ? {} : { watermark }) }),
-      attempt: named(lease, 'RecordProof'),
+      attempt: attemptFor(lease, 'RecordProof'),
     });
-    // While a daemon signs by itself its guard has no record of the last duty; under CometBFT the
-    // record is the guard's own.
+    // A daemon's guard has no record of the last duty. On CometBFT the guard keeps that record
+    // itself.
     if (exact !== null && scope.chain === 'cometbft') {
       add(
         `${getNodeName(lease.holder)} is fenced, and tells its last duty: ${getHeight(exact)}.`,
-        recordProof(drivenOf(lease), by(exact)),
+        recordProof(getOwner(lease), proofWith(exact)),
         closed,
       );
     }
     add(
       `${getNodeName(lease.holder)} is fenced; nobody knows its last duty.`,
-      recordProof(drivenOf(lease), by(null)),
+      recordProof(getOwner(lease), proofWith(null)),
       closed,
     );
   }
-  for (const floor of lease.phase === 'FENCED' || lease.phase === 'FENCING'
-    ? floors(world, scope)
+  for (const startingWatermark of lease.phase === 'FENCED' || lease.phase === 'FENCING'
+    ? listStartingWatermarks(world, scope)
     : []) {
-    const shown = floor === null ? 'no floor' : `floor ${getHeight(floor)}`;
-    const mark = floor === null ? {} : { watermark: floor };
+    const label = startingWatermark === null ? 'no floor' : `floor ${getHeight(startingWatermark)}`;
+    const fields = startingWatermark === null ? {} : { watermark: startingWatermark };
     if (lease.phase === 'FENCED') {
       add(
-        `The key is released to ${getNodeName(lease.candidate)} with ${shown}.`,
-        release(drivenOf(lease), {
+        `The key is released to ${getNodeName(lease.candidate)} with ${label}.`,
+        release(getOwner(lease), {
           candidate: lease.candidate,
-          ...mark,
-          attempt: named(lease, 'Release'),
+          ...fields,
+          attempt: attemptFor(lease, 'Release'),
         }),
       );
     }
     if (lease.term < scope.terms) {
       add(
-        `${getNodeName(lease.holder)} is reinstated with ${shown}.`,
-        reinstate(drivenOf(lease), {
+        `${getNodeName(lease.holder)} is reinstated with ${label}.`,
+        reinstate(getOwner(lease), {
           holder: lease.holder,
-          ...mark,
-          attempt: named(lease, 'Reinstate'),
+          ...fields,
+          attempt: attemptFor(lease, 'Reinstate'),
         }),
-        closedAll(world),
+        closeGates(world),
       );
     }
   }
   if (lease.phase === 'RELEASED' && lease.term > 1) {
-    add('The lease is settled.', settle(drivenOf(lease), { attempt: named(lease, 'Settle') }));
+    add('The lease is settled.', settle(getOwner(lease), { attempt: attemptFor(lease, 'Settle') }));
   }
   return steps;
 };
@@ -196,12 +203,12 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   const name = nodeNames[index] ?? '';
   const steps: Step<World>[] = [];
   const withSigner = (after: Signer): readonly Signer[] => replaceAt(world.signers, index, after);
-  const floor = lease.watermark ?? null;
-  // A daemon keeps no record that outlives its stop: only the floor holds it back.
+  const startingWatermark = lease.watermark ?? null;
+  // A daemon's record does not outlive its stop, so only the starting watermark restrains it.
   const known = scope.chain === 'systemd' && !signer.began ? null : signer.disk;
-  const refusesAnew = signer.began && signer.disk === null && scope.broken !== 'record-lost';
-  if (!signer.open && !refusesAnew) {
-    const raised = maxWatermark(known?.watermark ?? null, floor);
+  const refusesToReopen = signer.began && signer.disk === null && scope.broken !== 'record-lost';
+  if (!signer.open && !refusesToReopen) {
+    const raised = maxWatermark(known?.watermark ?? null, startingWatermark);
     const disk =
       raised === null
         ? null
@@ -214,12 +221,19 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     });
   }
   if (signer.open) {
-    for (let height = Math.max(first, world.head - 1); height <= world.head + 1; height += 1) {
+    for (
+      let height = Math.max(firstHeight, world.head - 1);
+      height <= world.head + 1;
+      height += 1
+    ) {
       for (const content of ['x', 'y']) {
-        const duty: LastDuty = { watermark: markOf(scope, height), content: `${name} ${content}` };
-        if (checkDuty({ last: signer.disk, startingWatermark: floor, duty }) !== 'sign') continue;
+        const duty: LastDuty = {
+          watermark: watermarkAt(scope, height),
+          content: `${name} ${content}`,
+        };
+        if (checkDuty({ last: signer.disk, startingWatermark, duty }) !== 'sign') continue;
         const before = world.signed[height];
-        const wrong =
+        const violation =
           before !== undefined && before !== duty.content
             ? `Height ${height} is signed twice: ${before}, and now ${duty.content}.`
             : null;
@@ -231,7 +245,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
             signers: withSigner(after),
             signed: { ...world.signed, [height]: duty.content },
           },
-          wrong,
+          wrong: violation,
         });
       }
     }
@@ -240,7 +254,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
       to: { ...world, signers: withSigner({ ...signer, open: false }) },
     });
   }
-  // A daemon keeps its own record; that it keeps it is an assumption about the daemon.
+  // A daemon keeps its own record. The model assumes that it does not lose it.
   if (signer.disk !== null && scope.chain === 'cometbft') {
     steps.push({
       describe: () => `${name} loses its record of the last duty.`,
@@ -253,15 +267,15 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
 export const watermarkModel = (name: string, scope: WatermarkScope): Model<World> => ({
   name,
   initial: {
-    lease: makeLease({ phase: 'RELEASED', watermark: markOf(scope, first + 1) }),
+    lease: makeLease({ phase: 'RELEASED', watermark: watermarkAt(scope, firstHeight + 1) }),
     signers: Array.from({ length: scope.nodes }, () => ({ disk: null, open: false, began: false })),
-    head: first,
+    head: firstHeight,
     signed: {},
   },
   steps: (world) => [
     ...leaseSteps(world, scope),
     ...signSteps(world, scope),
-    ...(world.head < first + scope.heights
+    ...(world.head < firstHeight + scope.heights
       ? [{ say: () => `Block ${world.head + 1} is made.`, to: { ...world, head: world.head + 1 } }]
       : []),
   ],

@@ -2,9 +2,9 @@ import { SimDisk } from './disk.ts';
 import type { Member } from './active-active-member.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { whole } from './wire.ts';
+import { connected } from './wire.ts';
 
-/** What happens to a member's process, line, disk and membership, and when it is over. */
+/** Faults of a member's process, network, disk and membership, and their repair. */
 
 export const hostKinds = [
   'crash',
@@ -21,51 +21,51 @@ export const hostKinds = [
 ] as const;
 export type HostKind = (typeof hostKinds)[number];
 
-/** Does it when the fault is over. */
-export type After = (act: () => void) => void;
+/** Runs the action when the fault is over. */
+export type After = (action: () => void) => void;
 
-export interface Struck {
+export interface FaultContext {
   readonly scheduler: Scheduler;
   readonly random: Prng;
-  readonly say: (sentence: string) => void;
-  /** A copy of the machine runs beside it until then. */
+  readonly log: (message: string) => void;
+  /** Runs a clone of the machine until the fault is over. */
   readonly clone: (member: Member, after: After) => void;
 }
 
-/** The machine comes back with the disk of some seconds ago. */
+/** The machine restarts from a disk snapshot that is a few seconds old. */
 const restore = (member: Member, after: After, random: Prng): void => {
-  const kept = new SimDisk({ random, onTear: () => undefined, onDurable: () => undefined });
-  kept.copyOf(member.disk);
+  const snapshot = new SimDisk({ random, onTear: () => undefined, onDurable: () => undefined });
+  snapshot.copyFrom(member.disk);
   after(() => {
     member.crash();
-    member.disk.copyOf(kept);
+    member.disk.copyFrom(snapshot);
     member.boot();
   });
 };
 
-export const strikeMember = (
+export const injectMemberFault = (
   member: Member,
   kind: HostKind,
-  { scheduler, random, say, clone }: Struck,
+  { scheduler, random, log, clone }: FaultContext,
 ): void => {
   const lengthMs = random.between(300, 15_000);
   const { name } = member.options;
-  const after: After = (act) => {
-    scheduler.after(lengthMs, `${name} heals`, act);
+  const after: After = (action) => {
+    scheduler.after(lengthMs, `${name} heals`, action);
   };
   const cut = (out: boolean, back: boolean): void => {
     Object.assign(member.line, { out: !out, back: !back });
     after(() => {
-      Object.assign(member.line, whole);
+      Object.assign(member.line, connected);
     });
   };
-  const down = (act: () => void): void => {
-    act();
+  const down = (action: () => void): void => {
+    action();
     after(() => {
       member.boot();
     });
   };
-  const strikes: Readonly<Record<HostKind, () => void>> = {
+  const injectors: Readonly<Record<HostKind, () => void>> = {
     crash: () => down(() => member.crash()),
     kill: () => down(() => member.kill()),
     tear: () => down(() => void (member.disk.tearAfter = 1 + random.int(8))),
@@ -84,6 +84,6 @@ export const strikeMember = (
       after(() => void (member.isMember = true));
     },
   };
-  say(`${name}: ${kind} for ${Math.round(lengthMs)} ms.`);
-  strikes[kind]();
+  log(`${name}: ${kind} for ${Math.round(lengthMs)} ms.`);
+  injectors[kind]();
 };

@@ -9,7 +9,7 @@ import type { MemberKey } from '../../../chains/member-driver.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { nodeId, type NodeId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { kmsKeyArn } from '../../../core/config/kms-key.ts';
-import { clientsFor, type Services } from './clients.ts';
+import { createClients, type Services } from './clients.ts';
 import { SimDisk } from './disk.ts';
 import type { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
@@ -17,8 +17,8 @@ import type { Scheduler } from './scheduler.ts';
 import type { Wire } from './wire.ts';
 
 /**
- * One member of custody gate: the real signer, its state on a simulated disk, its way to the
- * arbiter and to KMS through the simulated wire.
+ * One active-active member: the real signer, with its state on a simulated disk. It reaches the
+ * arbiter and KMS through the simulated network.
  */
 
 export const chainId = 'hub';
@@ -37,11 +37,11 @@ export interface MemberOptions {
   readonly wire: Wire;
   readonly services: Services;
   readonly publicKey: Buffer;
-  /** The key itself, or null when it lies in KMS. */
+  /** The private key, or null if it is in KMS. */
   readonly seed: Buffer | null;
-  /** Replaces the way to the arbiter: for negative controls. */
-  readonly plant: (ask: ClaimDuty) => ClaimDuty;
-  readonly say: (sentence: string) => void;
+  /** Wraps the call to the arbiter, to plant a bug for a negative control. */
+  readonly plant: (claimDuty: ClaimDuty) => ClaimDuty;
+  readonly log: (message: string) => void;
 }
 
 export class Member {
@@ -57,7 +57,7 @@ export class Member {
   constructor(options: MemberOptions) {
     this.options = options;
     this.id = nodeId.parse(options.id);
-    this.#proc = this.#fresh();
+    this.#proc = this.#createProcess();
     this.disk = new SimDisk({
       random: options.random,
       onTear: () => {
@@ -67,7 +67,7 @@ export class Member {
     });
   }
 
-  #fresh(): Proc {
+  #createProcess(): Proc {
     const { scheduler, name, random } = this.options;
     return new Proc(scheduler, name, {
       rate: 1 + random.between(-0.05, 0.05),
@@ -75,10 +75,10 @@ export class Member {
     });
   }
 
-  /** A new life, with what the disk holds. */
+  /** Starts a new process, with the state on disk. */
   boot(): void {
     if (this.up) return;
-    this.#proc = this.#fresh();
+    this.#proc = this.#createProcess();
     this.#signer = this.#build(this.#proc);
     this.up = true;
     this.reopen();
@@ -86,7 +86,7 @@ export class Member {
 
   #build(proc: Proc): MemberSigner {
     const { wire, services, name, validator, publicKey, plant } = this.options;
-    const clients = clientsFor(wire, services, {
+    const clients = createClients(wire, services, {
       proc,
       actor: name,
       arn: name,
@@ -102,25 +102,26 @@ export class Member {
       state: new StateFile(file, this.disk.asDisk()),
       isOpen: () => this.isMember,
       claim: plant((claim, signal) => arbiter.claim(claim, signal)),
-      readArbiter: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
+      readArbiter: ({ validator: validatorId, lane }, signal) =>
+        arbiter.read(validatorId, signal, lane),
       clock: proc.clock,
     });
   }
 
-  /** As the guard does when the signer has dropped its key. */
+  /** Reloads the key if the signer has dropped it, as the guard does. */
   reopen(): void {
     if (!this.up || this.#signer === null || this.#signer.loaded) return;
     try {
       this.#signer.load(this.#key());
     } catch {
-      this.options.say(`${this.options.name} cannot read its state.`);
+      this.options.log(`${this.options.name} cannot read its state.`);
     }
   }
 
   #key(): MemberKey {
     const { seed, wire, services, name, publicKey } = this.options;
     if (seed !== null) return Buffer.from(seed);
-    const clients = clientsFor(wire, services, {
+    const clients = createClients(wire, services, {
       proc: this.#proc,
       actor: name,
       arn: name,
@@ -130,14 +131,18 @@ export class Member {
     return new KmsKey({ client: clients.kms, arn, publicKey: publicKey.toString('base64') });
   }
 
-  /** What left for this vote, if anything did. A process that died meanwhile gives nothing. */
-  ask(vote: Vote, onLeft: (signed: Signed) => void, onRefused: (reason: string) => void): void {
+  /** Requests a signature for this vote. Neither callback is called if the process dies first. */
+  requestSignature(
+    vote: Vote,
+    onSigned: (signed: Signed) => void,
+    onRefused: (reason: string) => void,
+  ): void {
     const [signer, proc] = [this.#signer, this.#proc];
     if (!this.up || signer === null) return;
     proc.deliver(() => {
       void signer.sign(vote, chainId).then((outcome) => {
         if (proc.dead) return;
-        if (outcome.ok) onLeft(outcome.signed);
+        if (outcome.ok) onSigned(outcome.signed);
         else onRefused(outcome.reason);
       });
     });
@@ -151,14 +156,14 @@ export class Member {
     });
   }
 
-  /** The process is gone; the disk stays as it is. */
+  /** Kills the process. The disk is unaffected. */
   kill(): void {
     this.up = false;
     this.#proc.kill();
     this.#signer = null;
   }
 
-  /** The power goes. */
+  /** Simulates a power loss. */
   crash(): void {
     this.kill();
     this.disk.crash();

@@ -1,27 +1,25 @@
 import type { Plant } from './active-active-world.ts';
 
-/**
- * Mistakes that a signer could make with what the arbiter answers: the simulator must find each.
- */
+/** Bugs in how a signer handles the arbiter's response. The simulator must find each. */
 export const plants: Readonly<Record<string, Plant>> = {
-  /** The claim is on its way, and will surely win. */
-  'publish-first': (ask) => async (claim, signal) => {
-    void ask(claim, signal);
+  /** Assumes that the claim in flight will win. */
+  'publish-first': (claimDuty) => async (claim, signal) => {
+    void claimDuty(claim, signal);
     return { outcome: 'repeat', claimed: claim.claimed };
   },
-  /** Refused means that it was claimed before, so the signature must be known already. */
-  'ignore-refusal': (ask) => async (claim, signal) => {
-    const outcome = await ask(claim, signal);
+  /** Assumes that a refused claim's signature is already known. */
+  'ignore-refusal': (claimDuty) => async (claim, signal) => {
+    const outcome = await claimDuty(claim, signal);
     return outcome.outcome === 'refused' ? { outcome: 'repeat', claimed: claim.claimed } : outcome;
   },
-  /** The same message was claimed, so one's own signature of it is as good. */
-  'own-signature': (ask) => async (claim, signal) => {
-    const outcome = await ask(claim, signal);
+  /** Assumes that its own signature of an already claimed message is equivalent. */
+  'own-signature': (claimDuty) => async (claim, signal) => {
+    const outcome = await claimDuty(claim, signal);
     return outcome.outcome === 'repeat' ? { outcome: 'repeat', claimed: claim.claimed } : outcome;
   },
-  /** No answer is a table that is slow; the duty is lost if nothing leaves. */
-  'silence-is-consent': (ask) => async (claim, signal) => {
-    const outcome = await ask(claim, signal);
+  /** Assumes that no response only means a slow table. */
+  'silence-is-consent': (claimDuty) => async (claim, signal) => {
+    const outcome = await claimDuty(claim, signal);
     return outcome.outcome === 'unknown' ? { outcome: 'repeat', claimed: claim.claimed } : outcome;
   },
 };

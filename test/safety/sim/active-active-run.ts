@@ -1,38 +1,42 @@
 import { plants } from './active-active-plants.ts';
-import { liveGate, type GateOutcome } from './active-active-world.ts';
+import { simulateActiveActive, type ActiveActiveOutcome } from './active-active-world.ts';
 
 /**
- * `npm run sim -- --gate`: seeds of custody gate, each by itself; a violation prints the command
- * that replays it.
+ * `npm run sim -- --gate`: independent active-active runs. A violation prints the command that
+ * replays it.
  */
 
 export interface ActiveActiveRun {
-  /** One seed, with its lines; else so many from `from` on. */
+  /** Runs this one seed and prints its log. Otherwise runs `seeds` seeds, starting at `from`. */
   readonly seed: number | undefined;
   readonly seeds: number;
   readonly from: number;
-  /** A mistake that must be found. */
+  /** The name of a planted bug that must be found. */
   readonly plant: string | undefined;
   readonly faults: readonly string[];
   readonly nowMs: () => number;
 }
 
-const plantOf = (name: string | undefined) => {
+const getPlant = (name: string | undefined) => {
   if (name === undefined) return {};
   const plant = plants[name];
   if (plant) return { plant };
   throw new Error(`there is no plant ${name}: ${Object.keys(plants).join(', ')}`);
 };
 
-const show = ({ lines, violations }: GateOutcome, seed: number, more: string): void => {
+const printOutcome = (
+  { lines, violations }: ActiveActiveOutcome,
+  seed: number,
+  flags: string,
+): void => {
   for (const [index, line] of lines.slice(-80).entries()) {
     console.log(`${String(index + 1).padStart(4)}. ${line}`);
   }
   for (const violation of violations) console.log(`Violated: ${violation}.`);
-  console.log(`SEED=${seed} npm run sim -- --gate --seed ${seed}${more}`);
+  console.log(`SEED=${seed} npm run sim -- --gate --seed ${seed}${flags}`);
 };
 
-/** False when something was violated. */
+/** Resolves with false if there was a violation. */
 export const runActiveActive = async ({
   seed,
   seeds,
@@ -42,7 +46,7 @@ export const runActiveActive = async ({
   nowMs,
 }: ActiveActiveRun): Promise<boolean> => {
   const startMs = nowMs();
-  const all = {
+  const totals = {
     seeds: 0,
     violations: 0,
     events: 0,
@@ -51,22 +55,27 @@ export const runActiveActive = async ({
     seedsWithKeyInKms: 0,
   };
   const last = seed ?? from + seeds - 1;
-  for (let one = seed ?? from; one <= last; one += 1) {
-    const outcome = await liveGate({ seed: one, planned: faults, ...plantOf(plant) });
-    all.seeds += 1;
-    all.violations += outcome.violations.length;
-    all.events += outcome.events;
-    all.signatures += outcome.left;
-    all.faults += outcome.struck.length;
-    all.seedsWithKeyInKms += outcome.inKms ? 1 : 0;
-    const named = [
+  for (let current = seed ?? from; current <= last; current += 1) {
+    const outcome = await simulateActiveActive({
+      seed: current,
+      planned: faults,
+      ...getPlant(plant),
+    });
+    totals.seeds += 1;
+    totals.violations += outcome.violations.length;
+    totals.events += outcome.events;
+    totals.signatures += outcome.left;
+    totals.faults += outcome.struck.length;
+    totals.seedsWithKeyInKms += outcome.inKms ? 1 : 0;
+    const replayFlags = [
       ...faults.map((fault) => ` --fault '${fault}'`),
       ...(plant === undefined ? [] : [` --plant ${plant}`]),
     ].join('');
-    if (seed !== undefined || outcome.violations.length > 0) show(outcome, one, named);
+    if (seed !== undefined || outcome.violations.length > 0)
+      printOutcome(outcome, current, replayFlags);
   }
   console.log(
-    JSON.stringify({ gate: true, ...all, seconds: Math.round((nowMs() - startMs) / 100) / 10 }),
+    JSON.stringify({ gate: true, ...totals, seconds: Math.round((nowMs() - startMs) / 100) / 10 }),
   );
-  return all.violations === 0;
+  return totals.violations === 0;
 };

@@ -10,32 +10,36 @@ import { attemptId, validatorId } from '../../../core/safety/ids.ts';
 import { compareWatermarks, formatDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { toPrivateKey, toPublicKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../support/privval.ts';
-import { clientsFor, type Services } from './clients.ts';
-import { familyKinds, Faults, readPlanned } from './faults.ts';
-import { hostKinds, strikeMember, type After } from './active-active-faults.ts';
+import { createClients, type Services } from './clients.ts';
+import { familyKinds, Faults, parsePlannedFault } from './faults.ts';
+import { hostKinds, injectMemberFault, type After } from './active-active-faults.ts';
 import { Member } from './active-active-member.ts';
 import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
 import { Scheduler } from './scheduler.ts';
 import { Table } from './table.ts';
-import { whole, Wire } from './wire.ts';
+import { connected, Wire } from './wire.ts';
 
 /**
- * Active-active in the simulator: three members with one key, in memory or in KMS, ask one arbiter
- * on the simulated table, while requests and replies are lost, doubled and late, processes are
- * paused and killed, disks are torn, filled and restored from an earlier day, and a copied machine
- * signs along. What must hold: one signature for one duty; the closed arbiter's watermark covers
- * all that left; and with one member down and the rest healed, every height is signed.
+ * Active-active signing in the simulator. Three members share one key, in memory or in KMS, and one
+ * arbiter on the simulated table. Requests and responses are lost, duplicated and delayed.
+ * Processes are paused and killed. Disks are torn, filled and restored from snapshots, and a cloned
+ * machine signs too.
+ *
+ * The invariants:
+ * - Each duty has at most one signature.
+ * - The closed arbiter's watermark covers every signature that left.
+ * - With one member down and the rest healthy, every height is signed.
  */
 
-export type Plant = (ask: ClaimDuty) => ClaimDuty;
-export interface GateOptions {
+export type Plant = (claimDuty: ClaimDuty) => ClaimDuty;
+export interface ActiveActiveOptions {
   readonly seed: number;
-  /** Requests that go wrong, beside what is drawn from the seed. */
+  /** Faults to inject in addition to those drawn from the seed. */
   readonly planned?: readonly string[];
   readonly plant?: Plant;
 }
-export interface GateOutcome {
+export interface ActiveActiveOutcome {
   readonly violations: readonly string[];
   readonly lines: readonly string[];
   readonly struck: readonly string[];
@@ -46,7 +50,12 @@ export interface GateOutcome {
 }
 
 const validator = validatorId.parse('hub-1');
-const floor: Watermark = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 };
+const startingWatermark: Watermark = {
+  kind: 'consensus',
+  height: 3,
+  round: 2_147_483_647,
+  step: 3,
+};
 const ids = {
   amber: 'i-0a11ce0000000001',
   birch: 'i-0b0b000000000002',
@@ -55,7 +64,7 @@ const ids = {
 const blockMs = 1_000;
 const stormMs = 60_000;
 const calmMs = 40_000;
-/** After that what hung before the calm has ended: from then on every height must be signed. */
+/** By then, everything that hung during the faults has ended, and every height must be signed. */
 const settledMs = 20_000;
 const firstHeight = 4;
 const steps = [1, 2] as const;
@@ -75,7 +84,7 @@ class ActiveActiveWorld {
   readonly violations: string[] = [];
   readonly inKms: boolean;
   readonly #plant: Plant;
-  /** What left, by duty: the signatures in hex. */
+  /** The signatures that left, in hex, by duty. */
   readonly #left = new Map<string, Set<string>>();
   readonly #signedHeights = new Set<number>();
   #highest: Watermark | null = null;
@@ -83,7 +92,7 @@ class ActiveActiveWorld {
   #calm = false;
   left = 0;
 
-  constructor({ seed, planned = [], plant = (ask) => ask }: GateOptions) {
+  constructor({ seed, planned = [], plant = (claimDuty) => claimDuty }: ActiveActiveOptions) {
     this.random = new Prng(seed);
     this.#plant = plant;
     this.inKms = this.random.chance(0.5);
@@ -92,9 +101,13 @@ class ActiveActiveWorld {
         this.random.chance(0.5) ? [[`sdk.${kind}`, 0.12 * this.random.next() ** 2]] : [],
       ),
     );
-    this.faults = new Faults({ planned: planned.map(readPlanned), chances, random: this.random });
+    this.faults = new Faults({
+      planned: planned.map(parsePlannedFault),
+      chances,
+      random: this.random,
+    });
     this.wire = new Wire({ scheduler: this.scheduler, random: this.random, faults: this.faults });
-    const none = (): never => {
+    const unavailable = (): never => {
       throw new Error('it is not asked here');
     };
     this.services = {
@@ -102,10 +115,10 @@ class ActiveActiveWorld {
       kms: (_action, input) => ({
         Signature: sign(null, input['Message'] as Uint8Array, toPrivateKey(seedOfKey)),
       }),
-      ssm: none,
-      ec2: none,
-      sfn: none,
-      sns: none,
+      ssm: unavailable,
+      ec2: unavailable,
+      sfn: unavailable,
+      sns: unavailable,
     };
     this.members = Object.entries(ids).map(([name, id]) => this.#member(name, id));
   }
@@ -123,40 +136,46 @@ class ActiveActiveWorld {
       publicKey,
       seed: this.inKms ? null : seedOfKey,
       plant: this.#plant,
-      say: (sentence) => {
-        this.say(sentence);
+      log: (message) => {
+        this.log(message);
       },
     });
   }
 
-  say(sentence: string): void {
-    this.scheduler.mix(sentence);
-    this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${sentence}`);
+  log(message: string): void {
+    this.scheduler.mix(message);
+    this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${message}`);
   }
 
-  violate(sentence: string): void {
-    this.violations.push(sentence);
-    this.say(`Violated: ${sentence}.`);
+  violate(message: string): void {
+    this.violations.push(message);
+    this.log(`Violated: ${message}.`);
   }
 
-  /** By a person whose line is whole. */
+  /** The arbiter, as an operator with a working network reaches it. */
   arbiter(): ArbiterStore {
     const proc = new Proc(this.scheduler, 'person', { rate: 1, aheadMs: 0 });
-    const caller = { proc, actor: 'person', arn: 'person', timeoutMs: 2_000, line: () => whole };
+    const caller = {
+      proc,
+      actor: 'person',
+      arn: 'person',
+      timeoutMs: 2_000,
+      line: () => connected,
+    };
     return new ArbiterStore({
-      client: clientsFor(this.wire, this.services, caller).dynamo,
+      client: createClients(this.wire, this.services, caller).dynamo,
       table: 'baton',
     });
   }
 
   /**
-   * What a node of CometBFT asks its signer for at this height: its own view of the block, at its
-   * own time, sometimes again, sometimes for a round more.
+   * What a CometBFT node requests from its signer at this height: its own view of the block, with
+   * its own timestamp, sometimes twice, and sometimes for another round.
    */
-  #askFor(member: Member, height: number): void {
+  #requestVotes(member: Member, height: number): void {
     const { random } = this;
     const round = !this.#calm && random.chance(0.1) ? 1 : 0;
-    // Nodes may be led to two blocks: that is when a second signature would be a double one.
+    // Nodes may see different blocks, and a second signature would then be a double signature.
     const fill = random.chance(0.25) ? 2 : 1;
     for (const type of steps) {
       const seconds = BigInt(
@@ -174,13 +193,13 @@ class ActiveActiveWorld {
           again + random.between(0, 120) + (type === 2 ? 150 : 0),
           `${member.options.name} is asked`,
           () => {
-            member.ask(
+            member.requestSignature(
               duty,
               (signed) => {
-                this.#onLeft(member, duty, signed);
+                this.#onSigned(member, duty, signed);
               },
               (reason) => {
-                this.say(
+                this.log(
                   `${member.options.name} refuses ${formatDuty(toWatermark(duty))}: ${reason}.`,
                 );
               },
@@ -191,28 +210,29 @@ class ActiveActiveWorld {
     }
   }
 
-  #onLeft(member: Member, duty: Vote, { signature, timestamp }: Signed): void {
+  #onSigned(member: Member, duty: Vote, { signature, timestamp }: Signed): void {
     this.left += 1;
-    const mark = toWatermark(duty);
-    const what = formatDuty(mark);
+    const watermark = toWatermark(duty);
+    const dutyText = formatDuty(watermark);
     const hex = Buffer.from(signature).toString('hex');
-    this.say(`${member.options.name} signs ${what}: ${hex.slice(0, 8)}.`);
+    this.log(`${member.options.name} signs ${dutyText}: ${hex.slice(0, 8)}.`);
     if (!verify(null, signBytes(duty, 'hub', timestamp), verifier, signature)) {
-      this.violate(`what left for ${what} is no signature of it`);
+      this.violate(`what left for ${dutyText} is no signature of it`);
     }
-    const known = this.#left.get(what) ?? new Set<string>();
+    const known = this.#left.get(dutyText) ?? new Set<string>();
     known.add(hex);
-    this.#left.set(what, known);
-    if (known.size === 2) this.violate(`two signatures left for ${what}`);
-    if (this.#highest === null || compareWatermarks(mark, this.#highest) > 0) this.#highest = mark;
+    this.#left.set(dutyText, known);
+    if (known.size === 2) this.violate(`two signatures left for ${dutyText}`);
+    if (this.#highest === null || compareWatermarks(watermark, this.#highest) > 0)
+      this.#highest = watermark;
     if (duty.type === 2) this.#signedHeights.add(Number(duty.height));
   }
 
-  /** A copy of the machine runs beside it, with the same identity. */
+  /** Runs a clone of the machine, with the same identity. */
   #clone(member: Member, after: After): void {
     if (this.#copy !== null) return;
     const copy = this.#member(`copy of ${member.options.name}`, member.options.id);
-    copy.disk.copyOf(member.disk);
+    copy.disk.copyFrom(member.disk);
     copy.boot();
     this.#copy = copy;
     after(() => {
@@ -226,9 +246,9 @@ class ActiveActiveWorld {
     const all = this.#copy === null ? this.members : [...this.members, this.#copy];
     for (const member of all) {
       member.reopen();
-      // One that lags asks for what the others had long ago.
+      // A lagging node requests heights that the others have long passed.
       const behind = !this.#calm && this.random.chance(0.1) ? this.random.int(4) : 0;
-      this.#askFor(member, Math.max(firstHeight, height - behind));
+      this.#requestVotes(member, Math.max(firstHeight, height - behind));
     }
     this.scheduler.after(blockMs, 'a block', () => {
       this.#blocks(height + 1, untilMs);
@@ -237,11 +257,11 @@ class ActiveActiveWorld {
 
   #storm(): void {
     if (this.scheduler.nowMs > stormMs) return;
-    strikeMember(this.random.pick(this.members), this.random.pick(hostKinds), {
+    injectMemberFault(this.random.pick(this.members), this.random.pick(hostKinds), {
       scheduler: this.scheduler,
       random: this.random,
-      say: (sentence) => {
-        this.say(sentence);
+      log: (message) => {
+        this.log(message);
       },
       clone: (member, after) => {
         this.#clone(member, after);
@@ -252,12 +272,12 @@ class ActiveActiveWorld {
     });
   }
 
-  /** Everything is mended but one member, which stays down. */
+  /** Repairs everything except one member, which stays down. */
   #heal(): void {
     this.#calm = true;
     this.faults.enabled = false;
     const down = this.random.pick(this.members);
-    this.say(`All is mended but ${down.options.name}, which is down.`);
+    this.log(`All is mended but ${down.options.name}, which is down.`);
     for (const member of this.members) {
       if (member !== down) continue;
       down.kill();
@@ -265,12 +285,12 @@ class ActiveActiveWorld {
     }
   }
 
-  async live(): Promise<void> {
+  async run(): Promise<void> {
     const arbiter = this.arbiter();
     this.faults.enabled = false;
     let opened = false;
     void arbiter
-      .open({ validator, startingWatermark: floor, attempt: attemptId.parse('open') })
+      .open({ validator, startingWatermark, attempt: attemptId.parse('open') })
       .then(() => (opened = true));
     await this.scheduler.run(
       5_000,
@@ -319,10 +339,12 @@ class ActiveActiveWorld {
   }
 }
 
-/** One run, named by its seed. */
-export const liveGate = async (options: GateOptions): Promise<GateOutcome> => {
+/** One run, determined by its seed. */
+export const simulateActiveActive = async (
+  options: ActiveActiveOptions,
+): Promise<ActiveActiveOutcome> => {
   const world = new ActiveActiveWorld(options);
-  await world.live();
+  await world.run();
   const { violations, lines, faults, scheduler, left, inKms } = world;
   return {
     violations,

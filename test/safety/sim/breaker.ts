@@ -2,21 +2,25 @@ import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { breaker } from '../../../cli/breaker/breaker.ts';
 import { findFreeze } from '../../../core/failover/breaker.ts';
-import { clientsFor } from './clients.ts';
+import { createClients } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';
 import { Proc } from './proc.ts';
 import type { TableWrite } from './table.ts';
-import { whole, type Caller } from './wire.ts';
+import { connected, type Caller } from './wire.ts';
 import type { World } from './world.ts';
 
 /**
- * The circuit breaker: who freezes the fleet, who clears it, and what must not happen in between.
+ * The circuit breaker in the simulator: freezing the fleet, clearing it, and tracking how long it
+ * is frozen.
  */
 
 const retryMs = 500;
 
-/** The survey sees a slashing. It tries until the table has it, as the next survey would. */
+/**
+ * The survey detects a slashing. It retries until the table has the record, as the next survey
+ * would.
+ */
 export const suspectAfter = (world: World, afterMs: number): void => {
   const { scheduler, wire, services } = world;
   const caller: Caller = {
@@ -24,21 +28,21 @@ export const suspectAfter = (world: World, afterMs: number): void => {
     actor: 'Survey',
     arn: 'arn:aws:sts::123456789012:assumed-role/baton-Survey/lambda',
     timeoutMs: 3_000,
-    line: () => whole,
+    line: () => connected,
   };
   const records = createRecords({
-    client: clientsFor(wire, services, caller).dynamo,
+    client: createClients(wire, services, caller).dynamo,
     table: tableName,
   });
   const suspect = (): void => {
-    const seen = {
+    const suspicion = {
       kind: 'slashed' as const,
       validator,
       what: 'Evidence of two votes at one height.',
       by: 'survey',
       atMs: 0,
     };
-    records.suspect(seen).catch(() => {
+    records.suspect(suspicion).catch(() => {
       scheduler.after(retryMs, 'survey', suspect);
     });
   };
@@ -46,10 +50,11 @@ export const suspectAfter = (world: World, afterMs: number): void => {
 };
 
 /**
- * A person has looked on the chain, and clears what is open; what fails is left to the next time.
+ * An operator has checked the chain and clears the open suspicions. A failure is left to the next
+ * try.
  */
 export const clearBreaker = async (world: World, by: string): Promise<void> => {
-  const context = world.people.contextOf(by);
+  const context = world.operators.createContext(by);
   try {
     const frozen = findFreeze(await context.records.readBreaker());
     if (frozen?.last === undefined || frozen.last === null) return;
@@ -58,11 +63,11 @@ export const clearBreaker = async (world: World, by: string): Promise<void> => {
       reason: 'The evidence is of another validator.',
     });
   } catch (error) {
-    world.say(`The breaker stays as it is: ${(error as Error).name}.`);
+    world.log(`The breaker stays as it is: ${(error as Error).name}.`);
   }
 };
 
-/** Since when the fleet is frozen, by what the table holds. */
+/** Tracks since when the fleet is frozen, from the writes to the table. */
 export class Freeze {
   #last = 0;
   #through = 0;
@@ -77,7 +82,7 @@ export class Freeze {
     this.#sinceMs = frozen ? (this.#sinceMs ?? nowMs) : null;
   }
 
-  /** How long it is frozen, or null. */
+  /** How long it has been frozen, or null. */
   forMs(nowMs: number): number | null {
     return this.#sinceMs === null ? null : nowMs - this.#sinceMs;
   }

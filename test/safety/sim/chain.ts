@@ -11,17 +11,17 @@ import type { Scheduler } from './scheduler.ts';
 import type { Caller, Wire } from './wire.ts';
 
 /**
- * A chain that goes on with or without the validator, asks every node's signer for every duty, and
- * is seen from vantages. From `need` on it makes no block without the validator's votes, and a node
- * asks for each vote once in its life.
+ * A chain that advances with or without the validator, requests every duty from every node's
+ * signer, and is observed from vantages. After `requireValidator` it makes no block without the
+ * validator's votes, and each node process requests each vote only once.
  */
 
 export const blockMs = 2_000;
 const maxCommits = 5;
 const keptHeights = 40;
-const askEveryMs = 300;
-const outMs = 100;
-/** As chains/cometbft/probe.ts has it. */
+const requestIntervalMs = 300;
+const broadcastMs = 100;
+/** The same as in chains/cometbft/probe.ts. */
 const stuckMs = 5_000;
 
 interface View {
@@ -34,10 +34,10 @@ export interface ChainOptions {
   readonly random: Prng;
   readonly wire: Wire;
   readonly machines: () => readonly Machine[];
-  /** How many blocks a vantage may lag: the margin of the watermark covers 1. */
+  /** How many blocks a vantage may lag. The watermark's margin covers 1. */
   readonly maxViewLag: number;
-  /** Nodes may want to sign different contents for one duty. */
-  readonly quarrel: number;
+  /** The chance that a node requests different content for a duty. */
+  readonly forkChance: number;
   /** The public key whose signatures a validator's probes count. Defaults to the enrolled key. */
   readonly watchedKey?: (config: ValidatorConfig) => string;
 }
@@ -59,18 +59,18 @@ const addVote = (votes: Votes, height: number, key: string, node: string): void 
 
 export class Chain {
   head = 100;
-  /** Every vantage is wrong in the same way: none shows a signature that landed. */
+  /** All vantages share one fault: none shows the signatures that landed. */
   blindToSignatures = false;
   readonly #options: ChainOptions;
   readonly #commits: Votes = new Map();
   readonly #precommits: Votes = new Map();
-  /** The vote that the round in progress waits for; null while no block needs one. */
+  /** The vote that the current round waits for, or null while no block needs one. */
   #awaited: { readonly height: number; readonly step: number } | null = null;
   #needed = false;
-  /** When the last block was made that needed the validator. */
-  #madeMs = 0;
-  /** Nodes that have asked for what is awaited. */
-  readonly #asked = new Set<Machine>();
+  /** When the last block that needed the validator was made. */
+  #lastBlockMs = 0;
+  /** The nodes that have requested the awaited vote. */
+  readonly #requested = new Set<Machine>();
 
   constructor(options: ChainOptions) {
     this.#options = options;
@@ -80,14 +80,13 @@ export class Chain {
     this.#height(this.head + 1);
   }
 
-  /** From the next height on. */
-  need(): void {
+  /** Takes effect at the next height. */
+  requireValidator(): void {
     this.#needed = true;
   }
 
   /**
-   * `/consensus_state` of a node: the votes of two others, and the validator's where it has given
-   * it.
+   * A node's `/consensus_state`: the votes of two other validators, and this one's if it has voted.
    */
   round(): unknown {
     const { height, step } = this.#awaited ?? { height: this.head + 1, step: voteTypes.prevote };
@@ -103,7 +102,7 @@ export class Chain {
     });
   }
 
-  /** `/commit` of a node. */
+  /** A node's `/commit`. */
   commit(height: number): unknown {
     const signatures = [...(this.#commits.get(height)?.keys() ?? [])].map((key) => ({
       block_id_flag: 2,
@@ -114,20 +113,21 @@ export class Chain {
 
   #await(height: number, step: number): void {
     this.#awaited = { height, step };
-    this.#asked.clear();
+    this.#requested.clear();
   }
 
   /**
-   * Each node asks when it comes to the vote, and when it has started anew: it replays the round.
+   * Each node requests the vote when it reaches that step, and again after a restart, when it
+   * replays the round.
    */
-  #askOnce(): void {
+  #requestAwaitedVote(): void {
     const awaited = this.#awaited;
     if (awaited === null) return;
     for (const machine of this.#options.machines()) {
-      if (!machine.synced || machine.chainCut) this.#asked.delete(machine);
-      else if (!this.#asked.has(machine)) {
-        this.#asked.add(machine);
-        machine.ask(
+      if (!machine.synced || machine.chainCut) this.#requested.delete(machine);
+      else if (!this.#requested.has(machine)) {
+        this.#requested.add(machine);
+        machine.requestSignature(
           this.#duty(
             { kind: 'vote', type: awaited.step, height: awaited.height, round: 0 },
             1 + (awaited.height % 250),
@@ -135,15 +135,15 @@ export class Chain {
         );
       }
     }
-    this.#options.scheduler.after(askEveryMs, 'round', () => {
-      this.#askOnce();
+    this.#options.scheduler.after(requestIntervalMs, 'round', () => {
+      this.#requestAwaitedVote();
     });
   }
 
-  /** A vote gets out when its node lives a little longer. */
+  /** A vote reaches the network if its node survives a little longer. */
   #onVote(node: string, duty: Vote | Proposal): void {
     const { scheduler, machines } = this.#options;
-    scheduler.after(outMs, 'vote', () => {
+    scheduler.after(broadcastMs, 'vote', () => {
       const awaited = this.#awaited;
       const isOut = machines().some((machine) => machine.name === node && machine.nodeUp);
       if (
@@ -159,7 +159,7 @@ export class Chain {
         return;
       }
       this.head = awaited.height;
-      this.#madeMs = scheduler.nowMs;
+      this.#lastBlockMs = scheduler.nowMs;
       addVote(this.#commits, awaited.height, publicKey, node);
       this.#await(awaited.height + 1, voteTypes.prevote);
     });
@@ -176,45 +176,60 @@ export class Chain {
     const { scheduler, random } = this.#options;
     if (this.#needed) {
       this.#await(height, voteTypes.prevote);
-      this.#askOnce();
+      this.#requestAwaitedVote();
       return;
     }
     const rounds = random.chance(0.05) ? 2 : 1;
     for (let round = 0; round < rounds; round += 1) {
-      const at = 100 + round * 600;
+      const offsetMs = 100 + round * 600;
       if (random.chance(0.25)) {
-        this.#askAll(at, { kind: 'proposal', type: voteTypes.proposal, height, round });
+        this.#requestFromAll(offsetMs, {
+          kind: 'proposal',
+          type: voteTypes.proposal,
+          height,
+          round,
+        });
       }
-      this.#askAll(at + 200, { kind: 'vote', type: voteTypes.prevote, height, round });
-      this.#askAll(at + 600, { kind: 'vote', type: voteTypes.precommit, height, round });
+      this.#requestFromAll(offsetMs + 200, {
+        kind: 'vote',
+        type: voteTypes.prevote,
+        height,
+        round,
+      });
+      this.#requestFromAll(offsetMs + 600, {
+        kind: 'vote',
+        type: voteTypes.precommit,
+        height,
+        round,
+      });
     }
     scheduler.after(blockMs, 'block', () => {
       this.head = height;
-      const by = this.#precommits.get(height);
-      if (by !== undefined) this.#commits.set(height, new Map(by));
+      const signers = this.#precommits.get(height);
+      if (signers !== undefined) this.#commits.set(height, new Map(signers));
       for (const map of [this.#commits, this.#precommits]) map.delete(height - keptHeights);
       this.#height(height + 1);
     });
   }
 
-  #askAll(
+  #requestFromAll(
     atMs: number,
-    of: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
+    duty: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
   ): void {
-    const { scheduler, random, quarrel } = this.#options;
+    const { scheduler, random, forkChance: quarrel } = this.#options;
     for (const machine of this.#options.machines()) {
-      const fill = random.chance(quarrel) ? 1 + random.int(250) : 1 + (of.height % 250);
-      // Sometimes a node is slow, and asks for a duty of a height that is over.
+      const fill = random.chance(quarrel) ? 1 + random.int(250) : 1 + (duty.height % 250);
+      // Sometimes a node is slow, and requests a duty of a past height.
       const lateMs = random.chance(0.03) ? random.between(1_000, 4_000) : random.between(0, 150);
       scheduler.after(atMs + lateMs, `${machine.name} duty`, () => {
         if (!machine.synced || machine.chainCut) return;
-        machine.ask(this.#duty(of, fill));
+        machine.requestSignature(this.#duty(duty, fill));
       });
     }
   }
 
   #duty(
-    of: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
+    duty: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
     fill: number,
   ): Vote | Proposal {
     const timestamp = {
@@ -222,46 +237,52 @@ export class Chain {
       nanos: 0,
     };
     const common = {
-      type: of.type,
-      height: BigInt(of.height),
-      round: of.round,
+      type: duty.type,
+      height: BigInt(duty.height),
+      round: duty.round,
       blockId: block(fill),
       timestamp,
     };
-    if (of.kind === 'proposal') return { ...common, kind: 'proposal', polRound: -1 };
+    if (duty.kind === 'proposal') return { ...common, kind: 'proposal', polRound: -1 };
     return { ...common, kind: 'vote', address, index: 0, extension: new Uint8Array() };
   }
 
-  /** Who signed the newest commit, if anybody within the last heights. */
-  signerOf(height: number): string | undefined {
+  /** The node that signed the commit at this height, if it is a recent one. */
+  getSigner(height: number): string | undefined {
     return this.#commits.get(height)?.get(publicKey);
   }
 
   #view(staleMs: number, key: string): View {
     const { maxViewLag, random, scheduler } = this.#options;
-    // What has stood for a while is known everywhere.
-    const most =
-      this.#awaited !== null && scheduler.nowMs - this.#madeMs > blockMs ? 0 : maxViewLag;
-    const lag = staleMs > 0 ? most : random.int(most + 1);
+    // A head that has not moved for a while is known everywhere.
+    const maxLag =
+      this.#awaited !== null && scheduler.nowMs - this.#lastBlockMs > blockMs ? 0 : maxViewLag;
+    const lag = staleMs > 0 ? maxLag : random.int(maxLag + 1);
     return {
       head: this.head - lag,
       signed: (height) => !this.blindToSignatures && this.#commits.get(height)?.has(key) === true,
     };
   }
 
-  /** The chain as a function's probes see it, from vantages that can be slow, stale or silent. */
-  asSeenBy(caller: Caller): Chains {
+  /**
+   * The chain as a function's probes see it, from vantages that can be slow, stale or unresponsive.
+   */
+  getProbes(caller: Caller): Chains {
     const { watchedKey = () => publicKey } = this.#options;
-    const see = (config: ValidatorConfig, vantage: string, signal: AbortSignal): Promise<View> =>
+    const observe = (
+      config: ValidatorConfig,
+      vantage: string,
+      signal: AbortSignal,
+    ): Promise<View> =>
       this.#options.wire.call(caller, {
         site: `Probe ${vantage}`,
         kind: 'staleRead',
         signal,
         effect: (staleMs) => this.#view(staleMs, watchedKey(config)),
       }) as Promise<View>;
-    const landed: Chains['findSignature'] = async (config, vantage, above, signal) => {
+    const findLanded: Chains['findSignature'] = async (config, vantage, above, signal) => {
       try {
-        const { head, signed } = await see(config, vantage, signal);
+        const { head, signed } = await observe(config, vantage, signal);
         for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
           if (signed(height)) return { signed: true, head, whole: true };
         }
@@ -273,7 +294,7 @@ export class Chain {
     return {
       probe: async (config, vantage, before, signal) => {
         try {
-          const { head, signed } = await see(config, vantage, signal);
+          const { head, signed } = await observe(config, vantage, signal);
           const known = before?.memory.head ?? null;
           if (before !== null && known !== null && head <= known) {
             const still = unchangedHead(before, known, config.policy.haltAfterMs);
@@ -298,18 +319,18 @@ export class Chain {
           return unobservable('No answer.', before);
         }
       },
-      findSignature: landed,
+      findSignature: findLanded,
       hasSignedAbove: async (config, above, signal) => {
-        const seen = await Promise.all(
-          config.vantages.map(({ name }) => landed(config, name, above, signal)),
+        const results = await Promise.all(
+          config.vantages.map(({ name }) => findLanded(config, name, above, signal)),
         );
-        if (seen.some(({ signed }) => signed)) return true;
-        return seen.filter(({ whole }) => whole).length * 2 > seen.length ? false : null;
+        if (results.some(({ signed }) => signed)) return true;
+        return results.filter(({ whole }) => whole).length * 2 > results.length ? false : null;
       },
       getHead: async (config, signal) => {
         const heads = await Promise.all(
           config.vantages.map(({ name }) =>
-            see(config, name, signal).then(
+            observe(config, name, signal).then(
               ({ head }) => head,
               () => null,
             ),
@@ -329,10 +350,10 @@ export class Chain {
           }
         );
       },
-      // At every third height something is due for six seconds.
+      // At every third height, duties are due for the next six seconds.
       getQuietDelay: async (config, _within, signal) => {
         try {
-          const { head } = await see(config, config.vantages[0]?.name ?? '', signal);
+          const { head } = await observe(config, config.vantages[0]?.name ?? '', signal);
           return head % 3 === 0 ? 6_000 : 0;
         } catch {
           return null;

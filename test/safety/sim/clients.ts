@@ -8,14 +8,14 @@ import type { SiteKind } from './faults.ts';
 import type { Caller, Wire } from './wire.ts';
 
 /**
- * SDK clients whose `send` reaches a simulated service: the adapters above them are the real ones.
+ * SDK clients whose `send` reaches a simulated service. The adapters above them are the real ones.
  */
 
 export type Input = Record<string, unknown>;
 
 /**
- * One service: what a command does, seen `staleMs` ago when the read may be stale. Errors are
- * thrown by the service's own names.
+ * Handles one command of a service. A stale read sees the state of `staleMs` ago. Errors are thrown
+ * under the service's own names.
  */
 export type Serve = (action: string, input: Input, caller: Caller, staleMs: number) => unknown;
 
@@ -29,20 +29,20 @@ export interface Services {
 }
 
 export interface Call {
-  /** `approvals` is the endpoint where people answer; no function calls the last three. */
+  /** `approvals` is the approvers' endpoint. No function calls the last three. */
   readonly service: keyof Services | 'approvals' | 'cloudwatch' | 'scheduler' | 'lambda';
   readonly action: string;
   readonly input: Input;
-  /** As Caller names it. */
+  /** See `Caller.actor`. */
   readonly actor: string;
   readonly arn: string;
 }
 export type OnCall = (call: Call) => void;
 
-/** The same services; `onCall` sees each request as the service would, before it is served. */
-export const observed = (services: Services, onCall: OnCall | undefined): Services => {
+/** Wraps the services so that `onCall` sees each request before it is served. */
+export const observeServices = (services: Services, onCall: OnCall | undefined): Services => {
   if (!onCall) return services;
-  const seen = Object.entries(services).map(
+  const wrapped = Object.entries(services).map(
     ([service, serve]: [string, Serve]): [string, Serve] => [
       service,
       (action, input, caller, staleMs) => {
@@ -57,7 +57,7 @@ export const observed = (services: Services, onCall: OnCall | undefined): Servic
       },
     ],
   );
-  return Object.fromEntries(seen) as unknown as Services;
+  return Object.fromEntries(wrapped) as unknown as Services;
 };
 
 export interface Clients {
@@ -93,11 +93,11 @@ export const keysIn = (input: Input): string[] => {
     (input['RequestItems'] ?? {}) as Record<string, { Keys: Keyed[] }>,
   ).flatMap(({ Keys: keys }) => keys);
   return [...batches, (input['Key'] ?? input['Item']) as Keyed | undefined].flatMap(
-    (one) => one?.pk?.S ?? [],
+    (item) => item?.pk?.S ?? [],
   );
 };
 
-const aboutOf = (input: Input): string => {
+const describeItem = (input: Input): string => {
   const [pk] = keysIn(input);
   return pk === undefined ? '' : ` ${pk.split('#')[0] ?? ''}`;
 };
@@ -106,11 +106,11 @@ interface Command {
   readonly input: Input;
 }
 
-const clientOf = (wire: Wire, caller: Caller, serve: Serve) => ({
+const createClient = (wire: Wire, caller: Caller, serve: Serve) => ({
   send: (command: Command, options: { abortSignal?: AbortSignal } = {}): Promise<unknown> => {
     const action = command.constructor.name.replace(/Command$/, '');
     return wire.call(caller, {
-      site: `${action}${aboutOf(command.input)}`,
+      site: `${action}${describeItem(command.input)}`,
       kind: kinds[action] ?? 'write',
       signal: options.abortSignal,
       effect: (staleMs) => serve(action, command.input, caller, staleMs),
@@ -118,9 +118,12 @@ const clientOf = (wire: Wire, caller: Caller, serve: Serve) => ({
   },
 });
 
-export const clientsFor = (wire: Wire, services: Services, caller: Caller): Clients => {
-  const made = Object.fromEntries(
-    Object.entries(services).map(([name, serve]) => [name, clientOf(wire, caller, serve as Serve)]),
+export const createClients = (wire: Wire, services: Services, caller: Caller): Clients => {
+  const clients = Object.fromEntries(
+    Object.entries(services).map(([name, serve]) => [
+      name,
+      createClient(wire, caller, serve as Serve),
+    ]),
   );
-  return made as unknown as Clients;
+  return clients as unknown as Clients;
 };

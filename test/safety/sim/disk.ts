@@ -3,13 +3,13 @@ import type { Disk } from '../../../chains/watermark-file.ts';
 import type { Prng } from './prng.ts';
 
 /**
- * A disk in memory. What was not synced is there until the power goes; then each such change is
- * lost or kept by chance. A folder is an entry that holds the time of its making.
+ * An in-memory disk. Unsynced changes are visible until a power loss, and each is then lost or kept
+ * at random. A folder is an entry that holds its creation time.
  */
 
 /**
- * A change whose folder is not synced yet: what will stand there, null for nothing, and the durable
- * name that goes with it.
+ * A change whose folder has not been synced: the new content, or null for a deletion, and the
+ * durable name that a rename removes.
  */
 interface Pending {
   readonly text: string | null;
@@ -24,11 +24,11 @@ interface Handle {
   readonly folder: boolean;
 }
 
-const failed = (code: string): Error => Object.assign(new Error(code), { code });
+const errnoError = (code: string): Error => Object.assign(new Error(code), { code });
 
 export class SimDisk {
   full = false;
-  /** Counts down with each call; the power goes at 0. */
+  /** Counts down with each call. The power is lost at 0. */
   tearAfter: number | null = null;
   readonly #visible = new Map<string, string>();
   readonly #durable = new Map<string, string>();
@@ -41,41 +41,41 @@ export class SimDisk {
   #next = 3;
   #births = 0;
 
-  constructor(of: {
+  constructor(options: {
     random: Prng;
     onTear: () => void;
     onDurable: (file: string, text: string) => void;
   }) {
-    this.#random = of.random;
-    this.#onTear = of.onTear;
-    this.#onDurable = of.onDurable;
+    this.#random = options.random;
+    this.#onTear = options.onTear;
+    this.#onDurable = options.onDurable;
   }
 
   read(file: string): string | undefined {
     return this.#visible.get(file);
   }
 
-  /** A person writes a file. */
+  /** An operator writes a file. */
   put(file: string, text: string): void {
     this.#durable.set(file, text);
     this.#visible.set(file, text);
   }
 
-  /** It becomes another disk as that stands now, down to the last block. */
-  copyOf(other: SimDisk): void {
+  /** Becomes a block-level copy of another disk. */
+  copyFrom(other: SimDisk): void {
     this.#visible.clear();
     this.#durable.clear();
     this.#unsynced.clear();
     for (const [file, text] of other.#durable) this.put(file, text);
   }
 
-  /** A person puts this one file back from a backup of an earlier time. */
-  putBack(file: string): void {
+  /** An operator restores this one file from an earlier backup. */
+  restoreFile(file: string): void {
     const copies = this.#copies.get(file) ?? [];
     if (copies.length > 0) this.put(file, this.#random.pick(copies));
   }
 
-  /** The power goes. */
+  /** Simulates a power loss. */
   crash(): void {
     for (const [file, pending] of this.#unsynced) {
       if (this.#random.chance(0.5)) this.#settle(file, pending);
@@ -107,22 +107,22 @@ export class SimDisk {
     if (this.tearAfter > 0) return;
     this.tearAfter = null;
     this.#onTear();
-    throw failed('EIO');
+    throw errnoError('EIO');
   }
 
   #handle(fd: number): Handle {
     const found = this.#handles.get(fd);
-    if (!found) throw failed('EBADF');
+    if (!found) throw errnoError('EBADF');
     return found;
   }
 
-  /** The calls as chains/watermark-file.ts makes them. */
+  /** Implements the calls that chains/watermark-file.ts makes. */
   asDisk(): Disk {
     const disk: Record<keyof Disk, unknown> = {
       openSync: (file: string, flags: string): number => {
         this.#step();
         if (flags === 'w') {
-          if (this.full) throw failed('ENOSPC');
+          if (this.full) throw errnoError('ENOSPC');
           this.#visible.set(file, '');
         }
         this.#next += 1;
@@ -131,7 +131,7 @@ export class SimDisk {
       },
       writeSync: (fd: number, text: string): number => {
         this.#step();
-        if (this.full) throw failed('ENOSPC');
+        if (this.full) throw errnoError('ENOSPC');
         this.#visible.set(this.#handle(fd).file, text);
         return Buffer.byteLength(text);
       },
@@ -151,7 +151,7 @@ export class SimDisk {
       renameSync: (from: string, to: string): void => {
         this.#step();
         const text = this.#visible.get(from);
-        if (text === undefined) throw failed('ENOENT');
+        if (text === undefined) throw errnoError('ENOENT');
         this.#visible.set(to, text);
         this.#visible.delete(from);
         const pending = this.#unsynced.get(from);
@@ -161,7 +161,7 @@ export class SimDisk {
       },
       readFileSync: (file: string): string => {
         const found = this.#visible.get(file);
-        if (found === undefined) throw failed('ENOENT');
+        if (found === undefined) throw errnoError('ENOENT');
         return found;
       },
       rmSync: (file: string): void => {
@@ -175,8 +175,8 @@ export class SimDisk {
       mkdirSync: (folder: string, options?: { recursive?: boolean }): undefined => {
         if (options?.recursive === true) return;
         this.#step();
-        if (this.full) throw failed('ENOSPC');
-        if (this.#visible.has(folder)) throw failed('EEXIST');
+        if (this.full) throw errnoError('ENOSPC');
+        if (this.#visible.has(folder)) throw errnoError('EEXIST');
         this.#births += 1;
         const text = `made ${this.#births}`;
         this.#visible.set(folder, text);
@@ -186,7 +186,8 @@ export class SimDisk {
         [...this.#visible.keys()]
           .filter((name) => dirname(name) === folder)
           .map((name) => basename(name)),
-      getBirthTime: (folder: string): string => (this.#visible.get(folder) ?? '').replace('made ', ''),
+      getBirthTime: (folder: string): string =>
+        (this.#visible.get(folder) ?? '').replace('made ', ''),
     };
     return disk as Disk;
   }

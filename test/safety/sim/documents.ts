@@ -1,76 +1,77 @@
 import type { Machine } from './machine.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
-import { markFile, termFile } from './guard-run.ts';
+import { watermarkFile, termFile } from './guard-run.ts';
 
 /**
- * What infra/documents/fence.yaml and infra/documents/rejoin.yaml do to a machine, step by step, and what they
- * print.
+ * Simulates what infra/documents/fence.yaml and infra/documents/rejoin.yaml do to a machine, step
+ * by step, and what they print.
  */
 
 type Parameters = Readonly<Record<string, string>>;
 type Done = (exitCode: number, stdout: string) => void;
 
-const markShape = /^\{"kind":"consensus","height":[0-9]{1,15},"round":[0-9]{1,10},"step":[0-3]\}$/;
+const watermarkPattern =
+  /^\{"kind":"consensus","height":[0-9]{1,15},"round":[0-9]{1,10},"step":[0-3]\}$/;
 const unit = 'gaiad.service';
 
-const writerOn = (machine: Machine): string | null =>
+const readWriterId = (machine: Machine): string | null =>
   /"writer":"([0-9a-f]{32})"/.exec(
-    machine.disk.read(markFile.replace(/[^/]+$/, 'writer.json')) ?? '',
+    machine.disk.read(watermarkFile.replace(/[^/]+$/, 'writer.json')) ?? '',
   )?.[1] ?? null;
 
-const printed = (value: Record<string, unknown>): string => `${JSON.stringify(value)}\n`;
+const toOutputLine = (value: Record<string, unknown>): string => `${JSON.stringify(value)}\n`;
 
-const fenceProof = (machine: Machine, given: Parameters): string => {
-  // A file that is behind its tag is no evidence.
+const fenceProof = (machine: Machine, parameters: Parameters): string => {
+  // A file that is behind its tag is not evidence.
   const last = JSON.stringify(
-    new StateFile(markFile, machine.disk.asDisk()).load()?.watermark ?? null,
+    new StateFile(watermarkFile, machine.disk.asDisk()).load()?.watermark ?? null,
   );
-  const [first = ''] = (machine.disk.read(markFile) ?? '').split('\n');
+  const [first = ''] = (machine.disk.read(watermarkFile) ?? '').split('\n');
   const line = first === last ? first : '';
-  return printed({
+  return toOutputLine({
     baton: 'fence',
-    validator: given['Validator'],
-    term: Number(given['Term']),
-    nonce: given['Nonce'],
+    validator: parameters['Validator'],
+    term: Number(parameters['Term']),
+    nonce: parameters['Nonce'],
     unit,
     unitActive: 'inactive',
     unitMasked: true,
     guardActive: 'inactive',
     tasks: 0,
     keyFiles: 0,
-    watermark: markShape.test(line) ? (JSON.parse(line) as unknown) : null,
-    writer: writerOn(machine),
+    watermark: watermarkPattern.test(line) ? (JSON.parse(line) as unknown) : null,
+    writer: readWriterId(machine),
     ok: true,
   });
 };
 
-/** The highest term that a command or the guard saw here, and what became of it. */
-const seenOn = (machine: Machine): { term: number; state: string } => {
+/** The highest term that a command or the guard has seen on this machine, and its state. */
+const readTermFile = (machine: Machine): { term: number; state: string } => {
   const [, term = '0', state = 'fenced'] =
     /^(\d+) (fenced|rejoined|held)/.exec(machine.disk.read(termFile) ?? '') ?? [];
   return { term: Number(term), state };
 };
-const oldTerm = (document: string): string =>
-  printed({
+const oldTermOutput = (document: string): string =>
+  toOutputLine({
     baton: document,
     ok: false,
     code: 'OldTerm',
     reason: 'this node has seen a newer term',
   });
 
-const fence = (machine: Machine, given: Parameters, done: Done): void => {
+const fence = (machine: Machine, parameters: Parameters, done: Done): void => {
   const agent = machine.program('agent');
   if (machine.liesAboutStop) {
-    done(0, fenceProof(machine, given));
+    done(0, fenceProof(machine, parameters));
     return;
   }
-  const [term, seen] = [Number(given['Term']), seenOn(machine)];
-  if (seen.term > term || (seen.term === term && seen.state !== 'fenced')) {
-    done(1, oldTerm('fence'));
+  const [term, highest] = [Number(parameters['Term']), readTermFile(machine)];
+  if (highest.term > term || (highest.term === term && highest.state !== 'fenced')) {
+    done(1, oldTermOutput('fence'));
     return;
   }
   machine.disk.put(termFile, `${term} fenced\n`);
-  machine.options.say(`SSM fences ${machine.name} in term ${term}.`);
+  machine.options.log(`SSM fences ${machine.name} in term ${term}.`);
   machine.guardMasked = true;
   machine.stopGuard(agent, () => {
     machine.nodeMasked = true;
@@ -80,24 +81,24 @@ const fence = (machine: Machine, given: Parameters, done: Done): void => {
       agent.deliver(() => {
         const survives = machine.daemon?.fence() === false;
         if (survives || machine.guard || machine.nodeUp || !machine.nodeMasked) {
-          done(1, printed({ baton: 'fence', ok: false, reason: 'something still runs' }));
+          done(1, toOutputLine({ baton: 'fence', ok: false, reason: 'something still runs' }));
         } else {
-          done(0, fenceProof(machine, given));
+          done(0, fenceProof(machine, parameters));
         }
       });
     });
   });
 };
 
-const rejoin = (machine: Machine, given: Parameters, done: Done): void => {
+const rejoin = (machine: Machine, parameters: Parameters, done: Done): void => {
   const agent = machine.program('agent');
-  const term = Number(given['Term']);
-  if (seenOn(machine).term > term) {
-    done(1, oldTerm('rejoin'));
+  const term = Number(parameters['Term']);
+  if (readTermFile(machine).term > term) {
+    done(1, oldTermOutput('rejoin'));
     return;
   }
   machine.disk.put(termFile, `${term} rejoined\n`);
-  machine.options.say(`SSM lets ${machine.name} rejoin.`);
+  machine.options.log(`SSM lets ${machine.name} rejoin.`);
   machine.guardMasked = false;
   machine.nodeMasked = false;
   machine.startGuard();
@@ -107,11 +108,11 @@ const rejoin = (machine: Machine, given: Parameters, done: Done): void => {
       const ok = machine.guard !== null;
       done(
         ok ? 0 : 1,
-        printed({
+        toOutputLine({
           baton: 'rejoin',
-          validator: given['Validator'],
+          validator: parameters['Validator'],
           term,
-          nonce: given['Nonce'],
+          nonce: parameters['Nonce'],
           ok,
         }),
       );
@@ -119,16 +120,13 @@ const rejoin = (machine: Machine, given: Parameters, done: Done): void => {
   });
 };
 
-/**
- * The lock of the validator on each machine: one command waits for the other. It is gone with the
- * power.
- */
+/** The validator's lock on each machine, which serializes commands. A power loss releases it. */
 const locks = new WeakMap<Machine, { readonly place: string; readonly waiting: (() => void)[] }>();
 
 export const runDocument = (
   machine: Machine,
   document: string,
-  given: Parameters,
+  parameters: Parameters,
   done: Done,
 ): void => {
   const run = document === 'baton-fence' ? fence : rejoin;
@@ -136,7 +134,7 @@ export const runDocument = (
   const lock = known?.place === machine.place ? known : { place: machine.place, waiting: [] };
   locks.set(machine, lock);
   const begin = (): void => {
-    run(machine, given, (exitCode, stdout) => {
+    run(machine, parameters, (exitCode, stdout) => {
       lock.waiting.shift();
       done(exitCode, stdout);
       lock.waiting[0]?.();

@@ -1,54 +1,58 @@
 import { describe, expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../../core/safety/power-proof.ts';
 import type { Action } from '../../../functions/middleware/handler.ts';
-import { live } from './life.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { simulate } from './life.ts';
+import { getScenario } from './scenarios.ts';
 import type { Scenario } from './world.ts';
 
 /**
- * EC2 as it is drawn: with old views, with instances that are hibernated, and with others that are
- * started again.
+ * EC2 with random faults: stale descriptions, hibernated instances, and instances that are started
+ * again.
  */
 
-/** Draws are on, and no other fault is. */
+/** Enables EC2's random faults, and no others. */
 const chances = { 'sdk.slow': 0 };
-const scenario: Scenario = { ...scenarioNamed('freeze'), evidence: ['powered-off'] };
+const scenario: Scenario = { ...getScenario('freeze'), evidence: ['powered-off'] };
 
 type Change = (of: { shown: Ec2InstanceState; answer: string }) => {
   shown: Ec2InstanceState;
   answer: string;
 };
 
-/** Fence with another idea of what EC2 says. */
-const believing =
+/** Plants a Fence that misreads EC2's responses. */
+const withDistortedEc2 =
   (change: Change) =>
   (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
     name !== 'Fence'
       ? act
       : async (input, deps, ...rest) => {
           const { power } = deps;
-          const look = async (...asked: Parameters<typeof power.describe>) =>
-            change({ shown: await power.describe(...asked), answer: '' }).shown;
-          const off = async (...asked: Parameters<typeof power.off>) => {
-            const answer = await power.off(...asked);
+          const describeInstance = async (...args: Parameters<typeof power.describe>) =>
+            change({ shown: await power.describe(...args), answer: '' }).shown;
+          const off = async (...args: Parameters<typeof power.off>) => {
+            const answer = await power.off(...args);
             return change({
               shown: { state: '', hibernates: false, reason: '', spot: false },
               answer,
             }).answer;
           };
-          return act(input, { ...deps, power: { ...power, describe: look, off } }, ...rest);
+          return act(
+            input,
+            { ...deps, power: { ...power, describe: describeInstance, off } },
+            ...rest,
+          );
         };
 
-const violationOf = async (
+const findViolation = async (
   change: Change | undefined,
   seeds: number,
 ): Promise<string | undefined> => {
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const { violations } = await live({
+    const { violations } = await simulate({
       seed,
       scenario,
       chances,
-      ...(change ? { plant: believing(change) } : {}),
+      ...(change ? { plant: withDistortedEc2(change) } : {}),
     });
     if (violations[0] !== undefined) return violations[0];
   }
@@ -56,11 +60,11 @@ const violationOf = async (
 };
 
 describe('a Fence', () => {
-  test('that asks EC2 again, and looks whether the memory was kept, is not deceived', async () => {
-    expect(await violationOf(undefined, 12)).toBeUndefined();
+  test('that confirms the stop and checks for hibernation is not deceived', async () => {
+    expect(await findViolation(undefined, 12)).toBeUndefined();
   });
-  test('that takes a hibernated machine for one that is off is found', async () => {
-    const found = await violationOf(
+  test('that treats a hibernated machine as powered off is caught', async () => {
+    const found = await findViolation(
       ({ shown, answer }) => ({ shown: { ...shown, hibernates: false, reason: '' }, answer }),
       40,
     );

@@ -5,13 +5,10 @@ import type { Machine, Power } from './machine.ts';
 import { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 
-/** How often what EC2 does by itself, or what others do with it, befalls an instance. */
+/** The chance of each event that EC2 or a third party causes. */
 const chances = { launchedToHibernate: 0.25, hibernated: 0.2, startedAgain: 0.3, lag: 0.3 };
-const mostLagMs = 6_000;
-/**
- * Another stream than the run's own, so that what is drawn here changes nothing that is drawn
- * there.
- */
+const maxLagMs = 6_000;
+/** A separate random stream, so that these draws do not change the rest of the run. */
 const ownStream = 0xec2;
 
 /** EC2 shows a hibernated instance as stopped. */
@@ -22,19 +19,19 @@ export interface SimEc2Options {
   readonly scheduler: Scheduler;
   readonly faults: Faults;
   readonly seed: number;
-  /** Whether anything is drawn at all. */
+  /** Whether random faults are enabled. */
   readonly draws: boolean;
 }
 
 /**
- * EC2: stops instances with a delay, and shows their state, perhaps as it was. Its answer to an
- * order is of now. Where faults are drawn its view lags, some instances were launched so that they
- * can hibernate, and are hibernated; others are started again after they were stopped.
+ * Stops instances after a delay, and describes their state, possibly stale. Its response to a stop
+ * request is current. With random faults, its descriptions lag, some instances are launched with
+ * hibernation and are hibernated, and others are started again after a stop.
  */
 export class SimEc2 {
   readonly #options: SimEc2Options;
   readonly #random: Prng;
-  /** Decided at the launch, for good. */
+  /** Decided once, at launch. */
   readonly #hibernates = new Map<string, boolean>();
 
   constructor(options: SimEc2Options) {
@@ -42,7 +39,7 @@ export class SimEc2 {
     this.#random = new Prng(options.seed + ownStream * 2 ** 32);
   }
 
-  #befalls(chance: number): boolean {
+  #happens(chance: number): boolean {
     return this.#options.draws && this.#random.chance(chance) && this.#options.faults.enabled;
   }
 
@@ -54,17 +51,17 @@ export class SimEc2 {
     return known;
   }
 
-  #later(machine: Machine, act: () => void): void {
+  #later(machine: Machine, action: () => void): void {
     this.#options.scheduler.after(
       this.#random.between(2_000, 15_000),
       `${machine.name} machine`,
-      act,
+      action,
     );
   }
 
   #stop(machine: Machine): ReturnType<Instances['stop']> {
     const previous = toState(machine.power);
-    if (machine.power === 'running' && this.#befalls(chances.startedAgain)) {
+    if (machine.power === 'running' && this.#happens(chances.startedAgain)) {
       this.#later(machine, () => {
         if (machine.power === 'stopped') machine.boot();
       });
@@ -73,12 +70,12 @@ export class SimEc2 {
     return { previous, current: toState(machine.power) };
   }
 
-  /** By a person, or by EC2 itself, just before it is looked at. */
-  #perhapsHibernate(machine: Machine): void {
+  /** An operator or EC2 hibernates the instance just before it is described. */
+  #maybeHibernate(machine: Machine): void {
     if (
       machine.power !== 'running' ||
       !this.#canHibernate(machine.id) ||
-      !this.#befalls(chances.hibernated)
+      !this.#happens(chances.hibernated)
     ) {
       return;
     }
@@ -89,8 +86,8 @@ export class SimEc2 {
   }
 
   #view(machine: Machine, staleMs: number): ReturnType<Instances['view']> {
-    this.#perhapsHibernate(machine);
-    const lagMs = this.#befalls(chances.lag) ? this.#random.between(0, mostLagMs) : 0;
+    this.#maybeHibernate(machine);
+    const lagMs = this.#happens(chances.lag) ? this.#random.between(0, maxLagMs) : 0;
     const power = machine.powerAt(Math.max(staleMs, lagMs));
     return {
       state: toState(power),

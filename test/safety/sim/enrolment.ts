@@ -11,7 +11,7 @@ import { amber, proof, t } from '../../support/core.ts';
 import type { Table } from './table.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 
-/** A validator as `baton seal` and `baton apply` leave it, with a key that everybody may know. */
+/** A validator as `baton seal` and `baton apply` leave it, with a well-known test key. */
 
 export const validator = validatorId.parse('hub-1');
 export const seed = Buffer.alloc(32, 3);
@@ -26,7 +26,7 @@ const box = ((): string => {
   );
 })();
 
-/** What may never be logged or sent to people. */
+/** Strings that must never be logged or sent to operators. */
 export const secrets = [
   'task-token-',
   'grant-token-',
@@ -36,7 +36,7 @@ export const secrets = [
   box,
 ];
 
-export const enrolIn = (table: Table, config: ValidatorConfig, kms: LocalKms): void => {
+export const enrolValidator = (table: Table, config: ValidatorConfig, kms: LocalKms): void => {
   const put = (pk: string, value: Record<string, unknown>): void => {
     table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
   };

@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module';
 
 /**
- * dynalite's parse of a request's expressions. Each text is parsed once for each set of value
- * types; later requests only bring other values.
+ * Caches dynalite's parse of a request's expressions. Each text is parsed once for each set of
+ * value types, and later requests only substitute their values.
  */
 
 const require = createRequire(import.meta.url);
@@ -20,13 +20,13 @@ export const { validateExpressions } = require('dynalite/validations') as {
 interface Parsed {
   readonly condition: unknown;
   readonly updates: unknown;
-  /** Which value stood where, by identity. */
+  /** The placeholder of each value, by identity. */
   readonly names: ReadonlyMap<unknown, string>;
 }
 
-const known = new Map<string, Parsed>();
+const cache = new Map<string, Parsed>();
 
-const keyOf = (data: Data): string => {
+const getCacheKey = (data: Data): string => {
   const types = Object.entries(data.ExpressionAttributeValues ?? {}).map(([name, value]) => [
     name,
     Object.keys(value)[0],
@@ -39,23 +39,30 @@ const keyOf = (data: Data): string => {
   ]);
 };
 
-const filled = (tree: unknown, parsed: Parsed, values: Record<string, object>): unknown => {
+const substituteValues = (
+  tree: unknown,
+  parsed: Parsed,
+  values: Record<string, object>,
+): unknown => {
   const name = parsed.names.get(tree);
   if (name !== undefined) return values[name];
-  if (Array.isArray(tree)) return tree.map((one) => filled(one, parsed, values));
+  if (Array.isArray(tree)) return tree.map((child) => substituteValues(child, parsed, values));
   if (tree === null || typeof tree !== 'object') return tree;
   const copy: Record<string, unknown> = {};
-  for (const [field, one] of Object.entries(tree)) copy[field] = filled(one, parsed, values);
+  for (const [field, child] of Object.entries(tree))
+    copy[field] = substituteValues(child, parsed, values);
   return copy;
 };
 
-/** Adds what dynalite's judges need. Gives what is wrong with the expressions, or null. */
+/**
+ * Adds the parsed expressions that dynalite's actions need. Returns the validation error, or null.
+ */
 export const parseExpressions = (data: Data): string | null => {
-  const key = keyOf(data);
-  let parsed = known.get(key);
+  const key = getCacheKey(data);
+  let parsed = cache.get(key);
   if (!parsed) {
-    const wrong = validateExpressions(data);
-    if (wrong !== undefined && wrong !== null) return wrong;
+    const problem = validateExpressions(data);
+    if (problem !== undefined && problem !== null) return problem;
     const names = new Map(
       Object.entries(data.ExpressionAttributeValues ?? {}).map(([name, value]) => [
         value as unknown,
@@ -63,10 +70,12 @@ export const parseExpressions = (data: Data): string | null => {
       ]),
     );
     parsed = { condition: data._condition, updates: data._updates, names };
-    known.set(key, parsed);
+    cache.set(key, parsed);
   }
   const values = data.ExpressionAttributeValues ?? {};
-  if (parsed.condition !== undefined) data._condition = filled(parsed.condition, parsed, values);
-  if (parsed.updates !== undefined) data._updates = filled(parsed.updates, parsed, values);
+  if (parsed.condition !== undefined)
+    data._condition = substituteValues(parsed.condition, parsed, values);
+  if (parsed.updates !== undefined)
+    data._updates = substituteValues(parsed.updates, parsed, values);
   return null;
 };

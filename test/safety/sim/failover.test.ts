@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { live } from './life.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { simulate } from './life.ts';
+import { getScenario } from './scenarios.ts';
 
 /** One whole failover for `npm test`: the real workflow, functions and guards on a virtual clock. */
 
 test('after the holder crashes, a standby takes over and no duty is signed twice', async () => {
-  const { ends, violations, signatures } = await live({
+  const { ends, violations, signatures } = await simulate({
     seed: 1,
-    scenario: scenarioNamed('crash'),
+    scenario: getScenario('crash'),
   });
   expect(violations).toEqual([]);
   expect(ends).toEqual(['SUCCEEDED']);

@@ -1,8 +1,8 @@
 import type { Prng } from './prng.ts';
 
 /**
- * Which calls go wrong, and how. A site is a kind of call (`Fence UpdateItem lease`); its calls are
- * counted from 1.
+ * Decides which calls fail, and how. A site is a kind of call, such as `Fence UpdateItem lease`.
+ * Its calls are counted from 1.
  */
 
 export const writeFaults = ['refuse', 'throttle', 'lose', 'late', 'twice', 'echo', 'slow'] as const;
@@ -32,61 +32,56 @@ export const hostFaults = [
   'putBack',
   'powerOff',
 ] as const;
-export const personFaults = ['stop', 'stopAndRedrive', 'second'] as const;
+export const operatorFaults = ['stop', 'stopAndRedrive', 'second'] as const;
 
 export type SdkFault = (typeof writeFaults)[number] | (typeof readFaults)[number];
 export type TaskFault = (typeof taskFaults)[number];
 export type HostFault = (typeof hostFaults)[number];
-export type PersonFault = (typeof personFaults)[number];
+export type OperatorFault = (typeof operatorFaults)[number];
 
-export interface Planned {
+export interface PlannedFault {
   readonly site: string;
-  /**
-   * The how-manieth call; 0 for every one. A site that ends in `*` stands for all that begin so.
-   */
+  /** Which call fails, or 0 for all of them. A site that ends in `*` is a prefix. */
   readonly nth: number;
   readonly kind: string;
 }
 
-export const writePlanned = ({ site, nth, kind }: Planned): string =>
+export const formatPlannedFault = ({ site, nth, kind }: PlannedFault): string =>
   `${site}#${nth === 0 ? 'all' : nth}=${kind}`;
 
-export const readPlanned = (text: string): Planned => {
-  const found = /^(.+)#(all|\d+)=(\w+)$/.exec(text);
-  if (!found) throw new Error(`not a fault: ${text}`);
+export const parsePlannedFault = (text: string): PlannedFault => {
+  const match = /^(.+)#(all|\d+)=(\w+)$/.exec(text);
+  if (!match) throw new Error(`not a fault: ${text}`);
   return {
-    site: found[1] ?? '',
-    nth: found[2] === 'all' ? 0 : Number(found[2]),
-    kind: found[3] ?? '',
+    site: match[1] ?? '',
+    nth: match[2] === 'all' ? 0 : Number(match[2]),
+    kind: match[3] ?? '',
   };
 };
 
-/**
- * Sites that were met, and whether each is a read that may be stale, a write, a task, or the begin
- * of a state.
- */
+/** A site is a read, a read that may be stale, a write, a task, or the entry into a state. */
 export type SiteKind = 'read' | 'staleRead' | 'write' | 'task' | 'state';
 
 export class Faults {
   readonly seen = new Map<string, { kind: SiteKind; count: number }>();
   readonly struck: string[] = [];
   enabled = true;
-  readonly #planned: readonly Planned[];
+  readonly #planned: readonly PlannedFault[];
   readonly #random: Prng;
-  readonly #counts = new Map<Planned, number>();
-  /** Chance of each kind, for swarms; empty when faults are planned one by one. */
+  readonly #counts = new Map<PlannedFault, number>();
+  /** The chance of each kind of fault, for swarm runs. Empty if all faults are planned. */
   readonly #drawn: Readonly<Record<SiteKind, readonly (readonly [string, number])[]>>;
 
-  constructor(of: {
-    planned: readonly Planned[];
+  constructor(options: {
+    planned: readonly PlannedFault[];
     chances: Readonly<Record<string, number>>;
     random: Prng;
   }) {
-    this.#planned = of.planned;
+    this.#planned = options.planned;
     const drawn = (kind: SiteKind): readonly (readonly [string, number])[] =>
-      kindsOf(kind).flatMap((one) => {
-        const chance = of.chances[`${familyOf(kind)}.${one}`];
-        return chance === undefined ? [] : [[one, chance] as const];
+      listFaultKinds(kind).flatMap((fault) => {
+        const chance = options.chances[`${getFamily(kind)}.${fault}`];
+        return chance === undefined ? [] : [[fault, chance] as const];
       });
     this.#drawn = {
       read: drawn('read'),
@@ -95,50 +90,59 @@ export class Faults {
       task: drawn('task'),
       state: drawn('state'),
     };
-    this.#random = of.random;
+    this.#random = options.random;
   }
 
-  /** The faults that strike this call; at most one of a chance, every one that is planned. */
-  strike(site: string, kind: SiteKind): string[] {
+  /**
+   * The faults to inject into this call: all that are planned, or else at most one random fault.
+   */
+  draw(site: string, kind: SiteKind): string[] {
     const known = this.seen.get(site) ?? { kind, count: 0 };
     known.count += 1;
     this.seen.set(site, known);
     if (!this.enabled) return [];
-    const found = this.#planned.filter((one) => this.#meets(one, site)).map((one) => one.kind);
-    if (found.length === 0) found.push(...this.#byChance(kind));
-    for (const one of found) this.struck.push(`${site}#${known.count}=${one}`);
-    return found;
+    const faults = this.#planned
+      .filter((planned) => this.#matches(planned, site))
+      .map((planned) => planned.kind);
+    if (faults.length === 0) faults.push(...this.#byChance(kind));
+    for (const fault of faults) this.struck.push(`${site}#${known.count}=${fault}`);
+    return faults;
   }
 
-  #meets(one: Planned, site: string): boolean {
-    if (one.site.endsWith('*') ? !site.startsWith(one.site.slice(0, -1)) : one.site !== site) {
+  #matches(planned: PlannedFault, site: string): boolean {
+    if (
+      planned.site.endsWith('*')
+        ? !site.startsWith(planned.site.slice(0, -1))
+        : planned.site !== site
+    ) {
       return false;
     }
-    const count = (this.#counts.get(one) ?? 0) + 1;
-    this.#counts.set(one, count);
-    return one.nth === 0 || one.nth === count;
+    const count = (this.#counts.get(planned) ?? 0) + 1;
+    this.#counts.set(planned, count);
+    return planned.nth === 0 || planned.nth === count;
   }
 
   #byChance(kind: SiteKind): string[] {
-    for (const [one, chance] of this.#drawn[kind]) if (this.#random.chance(chance)) return [one];
+    for (const [fault, chance] of this.#drawn[kind])
+      if (this.#random.chance(chance)) return [fault];
     return [];
   }
 }
 
-const familyOf = (kind: SiteKind): string => (kind === 'task' || kind === 'state' ? kind : 'sdk');
+const getFamily = (kind: SiteKind): string => (kind === 'task' || kind === 'state' ? kind : 'sdk');
 
 export const nodeNames = ['amber', 'birch', 'cedar'] as const;
 
 const stateKinds = [
-  ...hostFaults.flatMap((one) => [`amber_${one}`, `birch_${one}`]),
-  ...personFaults,
+  ...hostFaults.flatMap((fault) => [`amber_${fault}`, `birch_${fault}`]),
+  ...operatorFaults,
 ];
 
-export const kindsOf = (kind: SiteKind): readonly string[] => {
+export const listFaultKinds = (kind: SiteKind): readonly string[] => {
   if (kind === 'write') return writeFaults;
   if (kind === 'task') return taskFaults;
   if (kind === 'state') return stateKinds;
-  return kind === 'staleRead' ? readFaults : readFaults.filter((one) => one !== 'stale');
+  return kind === 'staleRead' ? readFaults : readFaults.filter((fault) => fault !== 'stale');
 };
 
 export const familyKinds: Readonly<Record<'sdk' | 'task' | 'state', readonly string[]>> = {

@@ -26,22 +26,22 @@ import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { Reporter } from '../../../guard/reporter.ts';
 import { persistTerm, readHighestTerm } from '../../../guard/term-file.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
-import { clientsFor, type Clients, type Services } from './clients.ts';
+import { createClients, type Clients, type Services } from './clients.ts';
 import { createMemberGuard, createMemberTable } from './member-guard.ts';
 import { Proc } from './proc.ts';
-import type { Caller, Wire, whole } from './wire.ts';
+import type { Caller, Wire, connected } from './wire.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimDisk } from './disk.ts';
 
 /**
- * One run of the real guard, with the real driver, signer, reporter and state file, on a simulated
- * machine.
+ * One process of the real guard, with the real driver, signer, reporter and state file, on a
+ * simulated machine.
  */
 
-export const markFile = '/var/lib/baton/hub-1/watermark.json';
-/** As guard/term-file.ts and the documents keep it. */
+export const watermarkFile = '/var/lib/baton/hub-1/watermark.json';
+/** The file that guard/term-file.ts and the SSM documents share. */
 export const termFile = '/var/lib/baton/hub-1/term';
 export const statementFile = '/var/lib/baton/hub-1/ended';
 export const chainId = 'hub';
@@ -64,15 +64,15 @@ export interface MachineOptions {
   readonly wire: Wire;
   readonly services: () => Services;
   readonly head: () => number;
-  readonly say: (sentence: string) => void;
-  /** What its node tells of the round in progress. */
+  readonly log: (message: string) => void;
+  /** Its node's view of the current consensus round. */
   readonly round: () => unknown;
   readonly commit: (height: number) => unknown;
   readonly onSigned: (duty: Vote | Proposal, signature: string, publicKey: string) => void;
   readonly onDurable: (text: string) => void;
 }
 
-/** A validator that holds the key itself. Without one, the guard is a CometBFT signer. */
+/** A validator that holds the key itself. Without a daemon, the guard is a CometBFT signer. */
 export interface Daemon {
   /** Its part of the guard's file. */
   readonly guardFile: Readonly<Record<string, unknown>>;
@@ -82,7 +82,7 @@ export interface Daemon {
   openUnit(config: GuardConfig, clock: Clock): ValidatorUnit;
   /** Programs that `guard` starts run on this daemon's machine, as children of `proc`. */
   hostGuard<T>(proc: Proc, guard: () => T): T;
-  ask(duty: Vote | Proposal): void;
+  requestSignature(duty: Vote | Proposal): void;
   /** What the fence document does to it. False when the stop cannot be verified. */
   fence(): boolean;
   onBoot(): void;
@@ -97,17 +97,17 @@ interface GuardHost {
   readonly daemon: Daemon | null;
   readonly name: string;
   readonly place: string;
-  readonly line: typeof whole;
+  readonly line: typeof connected;
   readonly nodeUp: boolean;
   readonly synced: boolean;
   killNode(downMs: number): void;
 }
 
-const guardConfigOf = (machine: GuardHost): GuardConfig => {
+const getGuardConfig = (machine: GuardHost): GuardConfig => {
   const { config, node, keyId } = machine.options;
   const known = configs.get(node);
   if (known) return known;
-  const made = guardConfig.parse({
+  const parsed = guardConfig.parse({
     validator: config.id,
     node: node.id,
     table: tableName,
@@ -128,8 +128,8 @@ const guardConfigOf = (machine: GuardHost): GuardConfig => {
       },
     }),
   });
-  configs.set(node, made);
-  return made;
+  configs.set(node, parsed);
+  return parsed;
 };
 
 export const derivePublicKey = (seed: Buffer): string =>
@@ -137,7 +137,8 @@ export const derivePublicKey = (seed: Buffer): string =>
 
 const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
 /**
- * A duty below every floor: asked for only to see whether the gate is open. It can never be signed.
+ * A duty below every starting watermark. It can never be signed, and is requested only to see
+ * whether the gate is open.
  */
 const probeDuty: Vote = {
   kind: 'vote',
@@ -157,18 +158,18 @@ const restartMs = 500;
 export class GuardRun {
   readonly proc: Proc;
   maySign: () => boolean = () => false;
-  /** It stays closed until it is started anew. */
+  /** It stays closed until it is restarted. */
   displaced = false;
-  /** The guard before it, which has not provably ended. */
+  /** The previous guard's id, if that guard has not provably exited. */
   unproven: string | null = null;
-  /** Of the key that it opened last. */
+  /** The public key of the key that it opened last. */
   publicKey = '';
   readonly #machine: GuardHost;
   readonly #stopper = new AbortController();
   #signer: ConnectionOptions['signer'] | null = null;
   #beforeDuty: ConnectionOptions['beforeDuty'];
-  /** A node asks for one duty after the other. */
-  #answered = Promise.resolve();
+  /** A node requests one duty at a time. */
+  #pendingRequests = Promise.resolve();
 
   constructor(machine: GuardHost) {
     this.#machine = machine;
@@ -177,18 +178,18 @@ export class GuardRun {
   }
 
   /**
-   * The gate itself is asked, with a duty that it can only refuse. False for an active-active
-   * member: the arbiter decides for it.
+   * Probes the real gate with a duty that it can only refuse. False for an active-active member,
+   * for which the arbiter decides.
    */
   canSign(): boolean {
     if (!this.maySign() || !(this.#signer instanceof Signer)) return false;
-    const asked = this.#signer.sign(probeDuty, chainId);
-    if (asked.ok) throw new Error('a duty below the floor was signed');
-    return asked.code === refusalCodes.watermark;
+    const result = this.#signer.sign(probeDuty, chainId);
+    if (result.ok) throw new Error('a duty below the floor was signed');
+    return result.code === refusalCodes.watermark;
   }
 
-  ask(duty: Vote | Proposal, onSigned: (signature: string) => void): void {
-    const answer = async (): Promise<void> => {
+  requestSignature(duty: Vote | Proposal, onSigned: (signature: string) => void): void {
+    const respond = async (): Promise<void> => {
       await this.#beforeDuty?.(Number(duty.height));
       if (this.proc.dead) return;
       const outcome = await this.#signer?.sign(duty, chainId);
@@ -197,7 +198,7 @@ export class GuardRun {
       }
     };
     this.proc.deliver(() => {
-      this.#answered = this.#answered.then(answer);
+      this.#pendingRequests = this.#pendingRequests.then(respond);
     });
   }
 
@@ -226,11 +227,11 @@ export class GuardRun {
       timeoutMs: config.timing.readTimeoutMs,
       line: () => this.#machine.line,
     };
-    return clientsFor(options.wire, options.services(), caller);
+    return createClients(options.wire, options.services(), caller);
   }
 
   #build(): Pick<Guard, 'run'> {
-    const config = guardConfigOf(this.#machine);
+    const config = getGuardConfig(this.#machine);
     const { clock } = this.proc;
     const clients = this.#clients(config);
     const table = { client: clients.dynamo, table: tableName };
@@ -252,22 +253,22 @@ export class GuardRun {
       clock,
       writer: this.#machine.options.random.hex(16),
       memory: new WriterFile({
-        stateDir: dirname(markFile),
+        stateDir: dirname(watermarkFile),
         place: this.#machine.place,
         disk: this.#machine.disk.asDisk(),
       }),
       deleteWatermark: () => {
-        new StateFile(markFile, this.#machine.disk.asDisk()).remove();
+        new StateFile(watermarkFile, this.#machine.disk.asDisk()).remove();
       },
       read: (signal) => records.readReport(config.validator, config.node, signal),
-      write: (report, over, signal) => records.writeReport(report, over, signal),
+      write: (report, condition, signal) => records.writeReport(report, condition, signal),
       markRival: (report, rival, signal) => records.markRival(report, rival, signal),
       diskFreeBytes: () => (this.#machine.disk.full ? 0 : 5_000_000_000),
       pause: (signal) => clock.sleep(durationMs(500), signal),
       timeout: () => clock.timeout(config.timing.readTimeoutMs),
       home: () =>
         identifyHomeTable({
-          stateDir: dirname(markFile),
+          stateDir: dirname(watermarkFile),
           disk: this.#machine.disk.asDisk(),
           identity: () =>
             new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
@@ -275,18 +276,18 @@ export class GuardRun {
             if (memberTable) {
               await memberTable.requireRecorded(id, clock.timeout(config.timing.readTimeoutMs));
             }
-            const where = {
+            const claim = {
               table: id,
-              term: readHighestTerm(dirname(markFile), this.#machine.disk.asDisk()),
+              term: readHighestTerm(dirname(watermarkFile), this.#machine.disk.asDisk()),
             };
-            return records.writeRest(config, where, clock.timeout(config.timing.readTimeoutMs));
+            return records.writeRest(config, claim, clock.timeout(config.timing.readTimeoutMs));
           },
-          log: (sentence) => {
-            this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
+          log: (message) => {
+            this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
           },
         }),
       readLease: (signal) => lease.read(config.validator, signal),
-      readHighestTerm: () => readHighestTerm(dirname(markFile), this.#machine.disk.asDisk()),
+      readHighestTerm: () => readHighestTerm(dirname(watermarkFile), this.#machine.disk.asDisk()),
       onTableRolledBack: restart,
     });
     const openKey = async (
@@ -302,19 +303,19 @@ export class GuardRun {
       this.publicKey = derivePublicKey(key);
       return key;
     };
-    const say = (sentence: string): void => {
-      if (sentence.startsWith('NodeCloned: another guard has this node identity')) {
+    const log = (message: string): void => {
+      if (message.startsWith('NodeCloned: another guard has this node identity')) {
         this.displaced = true;
       }
       this.unproven =
-        /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(sentence)?.[1] ?? this.unproven;
-      this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
+        /^NodeUnproven: .* the end of ([0-9a-f]{32}) here/.exec(message)?.[1] ?? this.unproven;
+      this.#machine.options.log(`Guard of ${this.#machine.name}: ${message}`);
     };
     if (memberTable) {
       const { folder } = this.#machine.options;
       if (folder === undefined) throw new TypeError('a member needs a real folder');
       const node = this.#connectNode();
-      return createMemberGuard(parts, { reporter, log: say, openKey, memberTable, folder, node });
+      return createMemberGuard(parts, { reporter, log, openKey, memberTable, folder, node });
     }
     return new Guard({
       config,
@@ -323,9 +324,9 @@ export class GuardRun {
       wakeWatch: (report) =>
         records.journal.sendWakeUp(report, clock.timeout(config.timing.readTimeoutMs)),
       deadlineTickMs,
-      log: say,
+      log,
       persistTerm: (term) => {
-        persistTerm(dirname(markFile), term, this.#machine.disk.asDisk());
+        persistTerm(dirname(watermarkFile), term, this.#machine.disk.asDisk());
       },
       driver: (maySign) => this.#driver(config, maySign, unit),
       unit,
@@ -345,8 +346,8 @@ export class GuardRun {
         check: undefined,
         launch: () => inspectLaunch(unit, config.unit),
         audit: () => unit.audit(),
-        write: (seen) =>
-          records.writeClient(config, seen, clock.timeout(config.timing.readTimeoutMs)),
+        write: (info) =>
+          records.writeClient(config, info, clock.timeout(config.timing.readTimeoutMs)),
       },
       this.#stopper.signal,
     );
@@ -378,7 +379,7 @@ export class GuardRun {
   > {
     const machine = this.#machine;
     return {
-      state: new StateFile(markFile, machine.disk.asDisk()),
+      state: new StateFile(watermarkFile, machine.disk.asDisk()),
       dial: ({ signer, beforeDuty, signal }) => {
         this.#signer = signer;
         this.#beforeDuty = beforeDuty;
@@ -401,8 +402,8 @@ export class GuardRun {
       fetchJson: async (_, path) => {
         if (!machine.nodeUp) throw new Error('the node is down');
         if (path === '/consensus_state') return machine.options.round();
-        const asked = /^\/commit\?height=(\d+)$/.exec(path)?.[1];
-        if (asked !== undefined) return machine.options.commit(Number(asked));
+        const commitHeight = /^\/commit\?height=(\d+)$/.exec(path)?.[1];
+        if (commitHeight !== undefined) return machine.options.commit(Number(commitHeight));
         const height = machine.synced
           ? machine.options.head()
           : Math.max(1, machine.options.head() - 10);

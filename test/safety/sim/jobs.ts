@@ -1,7 +1,7 @@
-import { live, replayFlags, type Outcome } from './life.ts';
+import { simulate, replayFlags, type Outcome } from './life.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
-import { pairs, singles } from './singles.ts';
+import { planFaultPairs, planSingleFaults } from './singles.ts';
 import { swarmOptions } from './swarm.ts';
 import type { WorldOptions } from './world.ts';
 
@@ -32,7 +32,7 @@ export interface Tally {
   events: number;
   virtualMs: number;
   signatures: number;
-  /** Faults that struck. */
+  /** The number of faults injected. */
   faults: number;
   /** How executions ended. */
   readonly ends: Record<string, number>;
@@ -80,8 +80,8 @@ export interface Share {
   readonly of: number;
 }
 
-// The event loop must turn now and then, so that what the promises left behind can be freed.
-const turn = (): Promise<void> =>
+// The event loop must run now and then, so that what promises left behind can be freed.
+const yieldToEventLoop = (): Promise<void> =>
   new Promise((resolve) => {
     setImmediate(resolve);
   });
@@ -94,20 +94,20 @@ const runAll = async (
 ): Promise<number> => {
   let ran = 0;
   for (
-    let at = share.index;
-    at < jobs.length && tally.failures.length < maxFailures;
-    at += share.of
+    let index = share.index;
+    index < jobs.length && tally.failures.length < maxFailures;
+    index += share.of
   ) {
-    const job = jobs[at];
+    const job = jobs[index];
     if (!job) break;
-    add(tally, await live(job), replayFlags(job), onFailure);
+    add(tally, await simulate(job), replayFlags(job), onFailure);
     ran += 1;
-    await turn();
+    await yieldToEventLoop();
   }
   return ran;
 };
 
-/** @param nowMs a real clock, for the figures. */
+/** @param nowMs a real clock, for the statistics. */
 export const runBatch = async (
   batch: Batch,
   share: Share,
@@ -116,12 +116,12 @@ export const runBatch = async (
 ): Promise<Tally> => {
   const tally = emptyTally();
   if (batch.singles) {
-    const { jobs, sites } = await singles();
+    const { jobs, sites } = await planSingleFaults();
     tally.sites = sites;
     tally.singles = await runAll(jobs, share, tally, onFailure);
   }
   if (batch.pairs) {
-    const { jobs, sites } = await pairs();
+    const { jobs, sites } = await planFaultPairs();
     tally.classes = sites;
     tally.pairs = await runAll(jobs, share, tally, onFailure);
   }
@@ -131,9 +131,9 @@ export const runBatch = async (
     seed < batch.from + batch.seeds && tally.failures.length < maxFailures;
     seed += share.of
   ) {
-    add(tally, await live(swarmOptions(seed)), `--seed ${seed}`, onFailure);
+    add(tally, await simulate(swarmOptions(seed)), `--seed ${seed}`, onFailure);
     tally.seeds += 1;
-    await turn();
+    await yieldToEventLoop();
   }
   tally.seedsMs = nowMs() - startMs;
   for (
@@ -145,7 +145,7 @@ export const runBatch = async (
     add(tally, outcome, `--operator --seed ${seed}`, onFailure);
     addCounts(tally.commands, outcome.commands);
     tally.operatorSeeds += 1;
-    await turn();
+    await yieldToEventLoop();
   }
   return tally;
 };

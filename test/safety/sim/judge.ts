@@ -13,73 +13,74 @@ import type { Scheduler } from './scheduler.ts';
 import type { Execution } from './states.ts';
 import type { TableWrite } from './table.ts';
 
-/** What must hold, whatever happens. It sees the whole world, and is asked after every event. */
+/** The invariants of a run. The checker sees the whole world, and runs after every event. */
 
-export interface JudgeOptions {
+export interface CheckerOptions {
   readonly scheduler: Scheduler;
   readonly config: () => ValidatorConfig;
   readonly machines: ReadonlyMap<string, Machine>;
   readonly endStates: ReadonlySet<string>;
   readonly secrets: readonly string[];
-  readonly say: (sentence: string) => void;
-  /** Whether a function went on after its time in this run. */
+  readonly log: (message: string) => void;
+  /** Whether a function kept running past its timeout in this run. */
   readonly hasZombies: () => boolean;
-  /** Whether the table is a copy: then the next term is above all that the nodes have seen. */
+  /**
+   * Whether the table was restored, in which case the next term is above all that the nodes have
+   * seen.
+   */
   readonly isRestored: () => boolean;
-  /** What the node's own item says. */
-  readonly reportOf: (node: string) => NodeReport | undefined;
+  /** A node's stored report. */
+  readonly getReport: (node: string) => NodeReport | undefined;
 }
 
 const maxViolations = 5;
-const lookEveryMs = 1_000;
-const mostMuteMs = 12_000;
+const silenceCheckMs = 1_000;
+const maxSilentMs = 12_000;
 /**
- * How long a function may have read the breaker before it writes: its requests, and what a zombie
- * sleeps.
+ * The maximum time between a function's read of the breaker and its write: its requests, plus a
+ * zombie's pause.
  */
-const mostFrozenMs = { usual: 12_000, zombie: 80_000 };
+const maxFrozenMs = { usual: 12_000, zombie: 80_000 };
 
-export class Judge {
+export class InvariantChecker {
   readonly violations: string[] = [];
-  /** The term for which each node was released last, and the terms in which it signed. */
+  /** The term of each node's last release. `#signedTerms` has the terms in which it signed. */
   readonly #releasedTerm = new Map<string, number>();
   readonly #signedTerms = new Set<string>();
-  /** When the present term was taken. */
+  /** When the current term was taken. */
   #takenMs = 0;
   signatures = 0;
-  readonly #options: JudgeOptions;
+  readonly #options: CheckerOptions;
   readonly #duties = new Map<string, { readonly signature: string; readonly said: string }>();
   readonly #published = new Set<string>();
-  readonly #marks = new Map<string, Watermark>();
+  readonly #watermarks = new Map<string, Watermark>();
   readonly #freeze = new Freeze();
   readonly #usedApprovals = new Map<string, string>();
-  /** Who truly answered yes to which record. */
-  readonly #yes = new Map<string, Set<string>>();
+  /** The operators who really approved each record. */
+  readonly #approvers = new Map<string, Set<string>>();
   readonly #records = new Map<string, ApprovalRecord>();
   #overlapped = false;
-  /** The recorded active, and whether it is proven fenced now. */
+  /** The holder. `#fenced` is whether it is currently proven fenced. */
   #holder = '';
   #fenced = false;
-  #lookedMs = 0;
-  /** Since when the holder believes that it signs, and does not. */
-  #muteSinceMs: number | null = null;
+  #lastSilenceCheckMs = 0;
+  /** Since when the holder believes that it can sign, but cannot. */
+  #silentSinceMs: number | null = null;
 
-  constructor(options: JudgeOptions) {
+  constructor(options: CheckerOptions) {
     this.#options = options;
   }
 
-  violate(what: string): void {
+  violate(description: string): void {
     if (this.violations.length >= maxViolations) return;
-    this.violations.push(what);
-    this.#options.say(`VIOLATION: ${what}`);
+    this.violations.push(description);
+    this.#options.log(`VIOLATION: ${description}`);
   }
 
-  /**
-   * Asked after every event: never two nodes whose gates are open, and never one that is proven
-   * fenced.
-   */
+  /** Checks that no two gates are open, and that a node that is proven fenced cannot sign. */
   afterEvent(): void {
-    if (this.#options.scheduler.nowMs - this.#lookedMs > lookEveryMs) this.#lookForSilence();
+    if (this.#options.scheduler.nowMs - this.#lastSilenceCheckMs > silenceCheckMs)
+      this.#checkSilentHolder();
     if (this.#fenced) {
       const proven = this.#options.machines.get(this.#holder);
       if (proven?.canSign() === true) {
@@ -87,11 +88,11 @@ export class Judge {
         this.violate(`${proven.name} is proven fenced and can sign`);
       }
     }
-    let may = 0;
+    let mayCount = 0;
     for (const machine of this.#options.machines.values()) {
-      if (machine.guard && machine.up && machine.guard.maySign()) may += 1;
+      if (machine.guard && machine.up && machine.guard.maySign()) mayCount += 1;
     }
-    if (may < 2) {
+    if (mayCount < 2) {
       this.#overlapped = false;
       return;
     }
@@ -104,21 +105,25 @@ export class Judge {
     }
   }
 
-  /** A holder that cannot sign although nothing holds it back must say so: else nobody knows. */
-  #lookForSilence(): void {
+  /**
+   * A holder that cannot sign although nothing blocks it must report distress, or no operator would
+   * know.
+   */
+  #checkSilentHolder(): void {
     const { nowMs } = this.#options.scheduler;
-    this.#lookedMs = nowMs;
+    this.#lastSilenceCheckMs = nowMs;
     const machine = this.#options.machines.get(this.#holder);
     const guard = machine?.guard;
-    const free = machine?.reachable === true && guard && !guard.proc.paused && guard.maySign();
-    if (!free || machine.canSign()) {
-      this.#muteSinceMs = null;
+    const isUnblocked =
+      machine?.reachable === true && guard && !guard.proc.paused && guard.maySign();
+    if (!isUnblocked || machine.canSign()) {
+      this.#silentSinceMs = null;
       return;
     }
-    this.#muteSinceMs ??= nowMs;
+    this.#silentSinceMs ??= nowMs;
     if (
-      nowMs - this.#muteSinceMs < mostMuteMs ||
-      this.#options.reportOf(machine.id)?.distress !== null
+      nowMs - this.#silentSinceMs < maxSilentMs ||
+      this.#options.getReport(machine.id)?.distress !== null
     ) {
       return;
     }
@@ -131,31 +136,31 @@ export class Judge {
     const key = `${duty.height}/${duty.round}/${step}`;
     const content = Buffer.from(duty.blockId.hash).toString('hex');
     const known = this.#duties.get(key);
-    // The very same signature is none of its own, whoever gives it again.
+    // Repeating an identical signature is harmless, on any node.
     if (known !== undefined && known.signature !== signature) {
       this.violate(`${node.name} signed ${key} with ${content}; before it was ${known.said}`);
     }
     this.#duties.set(key, { signature, said: `${node.name} ${content}` });
     if (node.id !== this.#holder) {
       this.violate(
-        `${node.name} signed ${key}, and ${this.#nameOf(this.#holder)} is the recorded active`,
+        `${node.name} signed ${key}, and ${this.#getName(this.#holder)} is the recorded active`,
       );
     }
     this.#signedTerms.add(`${node.id}/${this.#releasedTerm.get(node.id) ?? 1}`);
   }
 
   onDurable(node: string, text: string): void {
-    const mark = JSON.parse(text.split('\n')[0] ?? 'null') as Watermark;
-    const before = this.#marks.get(node);
-    if (before && compareWatermarks(mark, before) < 0) {
+    const watermark = JSON.parse(text.split('\n')[0] ?? 'null') as Watermark;
+    const before = this.#watermarks.get(node);
+    if (before && compareWatermarks(watermark, before) < 0) {
       this.violate(
-        `the durable watermark of ${node} fell from ${JSON.stringify(before)} to ${JSON.stringify(mark)}`,
+        `the durable watermark of ${node} fell from ${JSON.stringify(before)} to ${JSON.stringify(watermark)}`,
       );
     }
-    this.#marks.set(node, mark);
+    this.#watermarks.set(node, watermark);
   }
 
-  /** A node got the key. */
+  /** A node decrypted the key. */
   onDecrypt(arn: string, context: Readonly<Record<string, string>>): void {
     const node = this.#options.config().nodes.find(({ principal }) => principal === arn);
     if (
@@ -173,15 +178,15 @@ export class Judge {
     if (!write.pk.startsWith('lease#')) return;
     const before = write.before && (unmarshall(write.before) as Lease);
     const after = write.after && (unmarshall(write.after) as Lease);
-    // A call is no transition.
+    // A wake-up signal is not a transition.
     if (before && after && isDeepStrictEqual({ ...before, call: after.call }, after)) return;
     if (after) {
       this.#holder = after.holder;
       this.#fenced = after.phase === 'FENCED';
     }
     if (!before || !after) return;
-    this.#options.say(
-      `Lease: term ${after.term} ${after.phase}, holder ${this.#nameOf(after.holder)}, claim ${after.claim} (${write.by}).`,
+    this.#options.log(
+      `Lease: term ${after.term} ${after.phase}, holder ${this.#getName(after.holder)}, claim ${after.claim} (${write.by}).`,
     );
     if (after.version !== before.version + 1) {
       this.violate('the version of the lease did not rise by one');
@@ -203,7 +208,7 @@ export class Judge {
     }
   }
 
-  #nameOf(id: string): string {
+  #getName(id: string): string {
     return this.#options.machines.get(id)?.name ?? id;
   }
 
@@ -222,32 +227,35 @@ export class Judge {
       if (getPrincipalName(by) === getPrincipalName(now.requester)) {
         this.violate(`${by} approved what they asked for`);
       }
-      this.#yes.set(now.id, (this.#yes.get(now.id) ?? new Set()).add(getPrincipalName(by)));
+      this.#approvers.set(
+        now.id,
+        (this.#approvers.get(now.id) ?? new Set()).add(getPrincipalName(by)),
+      );
     }
   }
 
   /**
-   * Who is frozen takes no term and releases nobody. What was read before counts for a function
-   * that is on its way.
+   * No term is taken and no key released while the fleet is frozen, except by a function that read
+   * the breaker earlier.
    */
-  #mustBeThawed(what: string): void {
+  #requireNotFrozen(description: string): void {
     const forMs = this.#freeze.forMs(this.#options.scheduler.nowMs);
-    if (forMs !== null && forMs > mostFrozenMs[this.#options.hasZombies() ? 'zombie' : 'usual']) {
-      this.violate(`${what}, and the fleet is frozen for ${Math.floor(forMs)} ms`);
+    if (forMs !== null && forMs > maxFrozenMs[this.#options.hasZombies() ? 'zombie' : 'usual']) {
+      this.violate(`${description}, and the fleet is frozen for ${Math.floor(forMs)} ms`);
     }
   }
 
   #onTaken(after: Lease): void {
-    this.#mustBeThawed(`term ${after.term} was taken`);
+    this.#requireNotFrozen(`term ${after.term} was taken`);
     this.#takenMs = this.#options.scheduler.nowMs;
     const { policy } = this.#options.config();
     if (policy.mode === 'auto') return;
-    // An execution that goes on to another node asks again.
+    // An execution that moves on to another node requests approval again.
     const used = [...this.#records.values()].findLast(
       ({ purpose, execution, state }) =>
         purpose === 'approval' && execution === after.claim && state === 'approved',
     );
-    if (!used || (this.#yes.get(used.id)?.size ?? 0) < policy.quorum) {
+    if (!used || (this.#approvers.get(used.id)?.size ?? 0) < policy.quorum) {
       this.violate(`term ${after.term} was taken by ${after.claim} without approval`);
       return;
     }
@@ -258,7 +266,7 @@ export class Judge {
     this.#usedApprovals.set(used.id, `term ${after.term}`);
   }
 
-  /** The proof must be true in the world now. */
+  /** The proof must be true of the simulated machine. */
   #onFenced(before: Lease, after: Lease): void {
     const { evidence } = after;
     if (!evidence || evidence.term !== after.term || evidence.node !== before.holder) {
@@ -287,13 +295,13 @@ export class Judge {
         node === after.holder &&
         state === 'approved',
     );
-    if (!found || (this.#yes.get(found.id)?.size ?? 0) < found.quorum) {
+    if (!found || (this.#approvers.get(found.id)?.size ?? 0) < found.quorum) {
       this.violate('attested, but no quorum of others attested this term and node');
     }
   }
 
   #onReleased(before: Lease, after: Lease): void {
-    this.#mustBeThawed(`${after.holder} was released in term ${after.term}`);
+    this.#requireNotFrozen(`${after.holder} was released in term ${after.term}`);
     const reinstated = after.term === before.term + 1 && after.holder === before.holder;
     if (!reinstated) {
       if (
@@ -318,7 +326,7 @@ export class Judge {
     this.#releasedTerm.set(after.holder, after.term);
   }
 
-  /** Keys that were published before the world began. */
+  /** Registers a key that was released before the run began. */
   publish(node: string, term: number): void {
     this.#published.add(`${node}/${term}`);
   }
@@ -326,26 +334,26 @@ export class Judge {
   onEnd(execution: Execution, result: RunResult): void {
     if (result.status === 'SUCCEEDED') {
       const { holder, term } = result.output as { holder: string; term: number };
-      this.#options.say(`Execution ${execution.name} succeeds: ${this.#nameOf(holder)} signs.`);
+      this.#options.log(`Execution ${execution.name} succeeds: ${this.#getName(holder)} signs.`);
       if (!this.#signedTerms.has(`${holder}/${term}`)) {
         this.violate(
-          `${execution.name} succeeded, and ${this.#nameOf(holder)} has signed nothing in term ${term}`,
+          `${execution.name} succeeded, and ${this.#getName(holder)} has signed nothing in term ${term}`,
         );
       }
       return;
     }
-    this.#options.say(`Execution ${execution.name} ends: ${result.error}.`);
+    this.#options.log(`Execution ${execution.name} ends: ${result.error}.`);
     if (result.status === 'ABORTED') return;
     if (!this.#options.endStates.has(result.error)) {
       this.violate(
         `${execution.name} ended in ${result.error}, which is no named end: ${result.cause.slice(0, 300)}`,
       );
     }
-    this.onTold(result.cause);
+    this.onOutput(result.cause);
   }
 
-  /** Everything that is logged or sent to people. */
-  onTold(text: string): void {
+  /** Checks everything that is logged or sent to operators for secrets. */
+  onOutput(text: string): void {
     for (const secret of this.#options.secrets) {
       if (text.includes(secret)) this.violate(`a secret was told: …${secret.slice(0, 12)}…`);
     }

@@ -39,61 +39,65 @@ import { verify } from '../../../functions/failover/verify.ts';
 import { watch } from '../../../functions/watch/watch.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
 import { publicHosts } from '../../../adapters/alerts/index.ts';
-import { clientsFor, type Services } from './clients.ts';
+import { createClients, type Services } from './clients.ts';
 import type { Chain } from './chain.ts';
 import { tableName } from './guard-run.ts';
 import { functionArn } from './permissions.ts';
 import { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { whole, type Caller, type Wire } from './wire.ts';
+import { connected, type Caller, type Wire } from './wire.ts';
 import { conclude } from '../../../functions/failover/conclude.ts';
 
 // Injected faults make the functions log warnings, which would bury the simulator's own output.
 logger.setLogLevel('SILENT');
 
 /**
- * Lambda: each invocation is a process of its own, with a clock of its own; it can be slow,
- * doubled, killed, or go on after its time.
+ * Lambda. Each invocation is a separate process with its own clock. It can be slow, duplicated,
+ * killed, or keep running past its timeout.
  */
 
 export const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover';
 export const topic = 'arn:aws:sns:us-east-1:123456789012:baton';
 
-type AnyAct = Action<unknown, unknown>;
-interface Verb {
+type AnyAction = Action<unknown, unknown>;
+interface HandlerEntry {
   readonly name: string;
   readonly input: z.ZodType;
   readonly output: z.ZodType;
-  readonly act: AnyAct;
+  readonly act: AnyAction;
 }
 
-const verb = (name: string, of: { input: z.ZodType; output: z.ZodType }, act: unknown): Verb => ({
+const defineHandler = (
+  name: string,
+  schemas: { input: z.ZodType; output: z.ZodType },
+  action: unknown,
+): HandlerEntry => ({
   name,
-  ...of,
-  act: act as AnyAct,
+  ...schemas,
+  act: action as AnyAction,
 });
 
-const verbs: Readonly<Record<string, Verb>> = Object.fromEntries(
+const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
   [
-    verb('Assess', contract.assess, assess),
-    verb('RequestApproval', contract.requestApproval, requestApproval),
-    verb('TakeTerm', contract.takeTerm, takeTerm),
-    verb('Fence', contract.fence, fence),
-    verb('ReleaseKey', contract.releaseKey, releaseKey),
-    verb('Verify', contract.verify, verify),
-    verb('Settle', contract.settle, settle),
-    verb('Rejoin', contract.rejoin, rejoin),
-    verb('Reinstate', contract.reinstate, reinstate),
-    verb('Conclude', contract.conclude, conclude),
-    verb('Watch', contract.watch, watch),
-    verb('Answer', contract.answer, answer),
-    verb('Survey', contract.survey, survey),
-    verb('Drill', contract.drill, drill),
-    verb('StartOnAlarm', contract.startOnAlarm, startOnAlarm),
-  ].map((one) => [one.name, one]),
+    defineHandler('Assess', contract.assess, assess),
+    defineHandler('RequestApproval', contract.requestApproval, requestApproval),
+    defineHandler('TakeTerm', contract.takeTerm, takeTerm),
+    defineHandler('Fence', contract.fence, fence),
+    defineHandler('ReleaseKey', contract.releaseKey, releaseKey),
+    defineHandler('Verify', contract.verify, verify),
+    defineHandler('Settle', contract.settle, settle),
+    defineHandler('Rejoin', contract.rejoin, rejoin),
+    defineHandler('Reinstate', contract.reinstate, reinstate),
+    defineHandler('Conclude', contract.conclude, conclude),
+    defineHandler('Watch', contract.watch, watch),
+    defineHandler('Answer', contract.answer, answer),
+    defineHandler('Survey', contract.survey, survey),
+    defineHandler('Drill', contract.drill, drill),
+    defineHandler('StartOnAlarm', contract.startOnAlarm, startOnAlarm),
+  ].map((entry) => [entry.name, entry]),
 );
-export const functionNames = Object.keys(verbs);
+export const functionNames = Object.keys(handlers);
 
 export interface LambdaOptions {
   readonly scheduler: Scheduler;
@@ -106,8 +110,8 @@ export interface LambdaOptions {
   /** How fast the clock of the next invocation runs. */
   readonly rate: () => number;
   /** A planted bug, for negative controls. */
-  readonly plant?: ((name: string, act: AnyAct) => AnyAct) | undefined;
-  /** Told of everything that would be logged. */
+  readonly plant?: ((name: string, action: AnyAction) => AnyAction) | undefined;
+  /** Receives everything that would be logged. */
   readonly onLogged: (text: string) => void;
 }
 
@@ -136,9 +140,9 @@ export class Lambda {
       actor: name,
       arn: functionArn(name),
       timeoutMs: sdkTimeoutMs,
-      line: () => whole,
+      line: () => connected,
     };
-    const clients = clientsFor(wire, services(), caller);
+    const clients = createClients(wire, services(), caller);
     const table = { client: clients.dynamo, table: tableName };
     const read = name === 'Watch' ? { ...table, batch: new BatchReads(table) } : table;
     const command = (document: string): Command =>
@@ -176,10 +180,10 @@ export class Lambda {
       slackThreads: new SlackThreads({ table, randomHex: (bytes) => random.hex(bytes) }),
       stateMachine,
       slackSettings: { read: async () => null },
-      chains: chain.asSeenBy(caller),
+      chains: chain.getProbes(caller),
       tableCheck: new TableCheck(table),
       alertTests: new AlertTests(table),
-      // The simulator has no relay, as the template has none unless it is switched on.
+      // The simulator has no relay, like the template by default.
       relay: {
         stack: 'baton',
         hosts: publicHosts,
@@ -193,7 +197,7 @@ export class Lambda {
     };
   }
 
-  /** One invocation; `fault` as in faults.ts. */
+  /** One invocation. `fault` is one of `taskFaults` in faults.ts. */
   invoke(name: string, payload: unknown, fault: string | undefined): Promise<TaskReply> {
     const failed = (error: string): TaskReply => ({
       ok: false,
@@ -235,8 +239,8 @@ export class Lambda {
       const context = { getRemainingTimeInMillis: () => Math.max(0, endsMs - scheduler.nowMs) };
       handler(payload, context).then(
         (result) => {
-          const { sentence } = result as { sentence?: string };
-          this.#options.onLogged(sentence ?? '');
+          const { sentence: message } = result as { sentence?: string };
+          this.#options.onLogged(message ?? '');
           reply({ ok: true, result: { Payload: JSON.parse(JSON.stringify(result)) as unknown } });
         },
         (error: unknown) => {
@@ -267,10 +271,10 @@ export class Lambda {
   }
 
   #handler(name: string, proc: Proc): ReturnType<typeof withContract> {
-    const found = verbs[name];
-    if (!found) throw new Error(`there is no function ${name}`);
-    const act = this.#options.plant ? this.#options.plant(name, found.act) : found.act;
-    return withContract({ name, input: found.input, output: found.output }, act, () =>
+    const entry = handlers[name];
+    if (!entry) throw new Error(`there is no function ${name}`);
+    const action = this.#options.plant ? this.#options.plant(name, entry.act) : entry.act;
+    return withContract({ name, input: entry.input, output: entry.output }, action, () =>
       this.#deps(proc, name),
     );
   }

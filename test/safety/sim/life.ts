@@ -1,12 +1,15 @@
 import { clearBreaker } from './breaker.ts';
-import { writePlanned } from './faults.ts';
+import { formatPlannedFault } from './faults.ts';
 import { jo, robin } from './people.ts';
 import { adoptRestored } from './restore.ts';
 import { startRogue } from './rogue.ts';
 import { amber } from '../../support/core.ts';
 import { World, type WorldOptions } from './world.ts';
 
-/** A whole run: safety with faults, then everything is healed and progress is required. */
+/**
+ * One whole run. Safety is checked under faults. Then everything is repaired, and progress is
+ * required.
+ */
 
 export interface Outcome {
   readonly violations: readonly string[];
@@ -20,33 +23,33 @@ export interface Outcome {
   readonly signatures: number;
 }
 
-const leastSafetyMs = 7_000;
-/** How long the watchers may need until they start something. */
+const minSafetyMs = 7_000;
+/** How long the watchers may take to start an execution. */
 const unstartedMs = 40_000;
-const mostSafetyMs = 120_000;
-/** How long people may need, once everything is healed. */
+const maxSafetyMs = 120_000;
+/** How long operators may take, once everything is repaired. */
 const progressMs = 600_000;
-const lookMs = 4_000;
+const operatorPollMs = 4_000;
 const patienceMs = 20_000;
 const settleMs = 20_000;
 const longSettleMs = 36_000;
 const freshBlocks = 3;
 
-/** Exactly one node signs, the lease is HELD by it, and nothing is on its way. */
-const isWell = (world: World): boolean => {
+/** True if the lease is HELD, its holder signs, and no execution is running. */
+const isHealthy = (world: World): boolean => {
   if (world.states.running) return false;
   const { phase, holder } = world.lease();
   if (phase !== 'HELD') return false;
   const { head } = world.chain;
   const machine = world.machine(holder);
   const signs = Array.from({ length: freshBlocks }, (_, index) =>
-    world.chain.signerOf(head - index),
+    world.chain.getSigner(head - index),
   ).includes(machine.name);
   return signs && machine.canSign();
 };
 
 const heal = (world: World): void => {
-  world.say('Everything is healed.');
+  world.log('Everything is healed.');
   world.healing = true;
   world.faults.enabled = false;
   world.removeCopy();
@@ -54,21 +57,20 @@ const heal = (world: World): void => {
 };
 
 /**
- * The operator does what the runbook says: looks, and if nothing runs and nobody signs, asks for a
- * failover.
+ * An operator who follows the runbook: if no execution runs and no node signs, request a failover.
  */
 const operate = (world: World): void => {
   let idleMs = 0;
   let episode = 0;
-  const look = (): void => {
-    idleMs = world.states.running ? 0 : idleMs + lookMs;
-    if (idleMs > patienceMs && idleMs <= patienceMs + lookMs && !isWell(world)) {
-      // A command of before may have come late: they look at the machines again.
+  const poll = (): void => {
+    idleMs = world.states.running ? 0 : idleMs + operatorPollMs;
+    if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !isHealthy(world)) {
+      // An earlier command may have arrived late, so they check the machines again.
       for (const machine of world.machines.values()) machine.heal();
     }
-    // A guard that follows one on a copied machine needs its time; after some tries in vain they
-    // read in its log how much.
-    if (idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) && !isWell(world)) {
+    // A guard that takes over from a clone needs time. After a few failed tries they wait as long
+    // as its log says.
+    if (idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) && !isHealthy(world)) {
       idleMs = 0;
       episode += 1;
       const [abandoned] = [...world.states.executions.values()].filter(
@@ -77,20 +79,20 @@ const operate = (world: World): void => {
       if (abandoned && episode === 1) {
         world.states.redrive(abandoned);
       } else {
-        // They have looked at the machines, so a fenced one may take over again.
-        world.people
+        // They have checked the machines, so a fenced one may take over again.
+        world.operators
           .readmitAll(robin)
           .then(() => clearBreaker(world, robin))
           .then(() => adoptRestored(world, jo))
-          .then(() => world.people.failover('failover', robin, `runbook-${episode}`))
+          .then(() => world.operators.failover('failover', robin, `runbook-${episode}`))
           .catch((error: unknown) => {
-            world.say(`The failover by hand is refused: ${(error as Error).name}.`);
+            world.log(`The failover by hand is refused: ${(error as Error).name}.`);
           });
       }
     }
-    world.scheduler.after(lookMs, 'operator', look);
+    world.scheduler.after(operatorPollMs, 'operator', poll);
   };
-  look();
+  poll();
 };
 
 const begin = (world: World): void => {
@@ -105,44 +107,44 @@ const begin = (world: World): void => {
   }
 };
 
-export const live = async (options: WorldOptions): Promise<Outcome> => {
+export const simulate = async (options: WorldOptions): Promise<Outcome> => {
   const world = new World(options);
-  const { scheduler, judge, scenario } = world;
+  const { scheduler, checker, scenario } = world;
   const afterEach = (): void => {
-    judge.afterEvent();
+    checker.afterEvent();
   };
-  const broken = (): boolean => judge.violations.length > 0;
+  const hasViolation = (): boolean => checker.violations.length > 0;
   begin(world);
-  // A quiet start, so that the active signs before anything happens.
+  // A start without faults, so that the holder signs before anything happens.
   world.faults.enabled = false;
-  await scheduler.run(4_200, broken, afterEach);
+  await scheduler.run(4_200, hasViolation, afterEach);
   world.faults.enabled = true;
   scenario.begin(world);
   const startMs = scheduler.nowMs;
   let quietSinceMs: number | null = null;
   const quiet = (): boolean => {
-    const leastMs = world.states.executions.size > 0 ? leastSafetyMs : unstartedMs;
-    const still = !world.states.running && scheduler.nowMs - startMs > leastMs;
+    const minMs = world.states.executions.size > 0 ? minSafetyMs : unstartedMs;
+    const still = !world.states.running && scheduler.nowMs - startMs > minMs;
     quietSinceMs = still ? (quietSinceMs ?? scheduler.nowMs) : null;
-    return broken() || (quietSinceMs !== null && scheduler.nowMs - quietSinceMs > 2_000);
+    return hasViolation() || (quietSinceMs !== null && scheduler.nowMs - quietSinceMs > 2_000);
   };
-  await scheduler.run(startMs + mostSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
+  await scheduler.run(startMs + maxSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
   heal(world);
   operate(world);
   const progressed = await scheduler.run(
     scheduler.nowMs + progressMs,
-    () => broken() || isWell(world),
+    () => hasViolation() || isHealthy(world),
     afterEach,
   );
   if (!progressed) {
-    judge.violate(
+    checker.violate(
       `no progress: ${progressMs / 60_000} minutes after everything was healed nobody signs with the lease HELD`,
     );
   }
   scheduler.end();
-  scheduler.mix(`${judge.signatures} signatures, version ${world.lease().version}`);
+  scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);
   return {
-    violations: judge.violations,
+    violations: checker.violations,
     hash: scheduler.hash,
     events: scheduler.events,
     virtualMs: scheduler.nowMs,
@@ -152,7 +154,7 @@ export const live = async (options: WorldOptions): Promise<Outcome> => {
     ends: [...world.states.executions.values()].map(({ status, error }) =>
       status === 'SUCCEEDED' ? status : error,
     ),
-    signatures: judge.signatures,
+    signatures: checker.signatures,
   };
 };
 
@@ -161,5 +163,5 @@ export const replayFlags = ({ seed, scenario, planned = [] }: WorldOptions): str
   [
     `--seed ${seed}`,
     `--scenario ${scenario.name}`,
-    ...planned.map((one) => `--fault '${writePlanned(one)}'`),
+    ...planned.map((fault) => `--fault '${formatPlannedFault(fault)}'`),
   ].join(' ');

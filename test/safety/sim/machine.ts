@@ -2,17 +2,17 @@ import type { Proposal, Vote } from '../../../chains/cometbft/privval/read.ts';
 import { SimDisk } from './disk.ts';
 import {
   GuardRun,
-  markFile,
+  watermarkFile,
   statementFile,
   type Daemon,
   type MachineOptions,
 } from './guard-run.ts';
 import { Proc } from './proc.ts';
-import { whole } from './wire.ts';
+import { connected } from './wire.ts';
 
-/** One node: power, network, disk, the validator's process, its guard, and SSM's agent. */
+/** One node: its power, network and disk, the validator's process, its guard, and the SSM agent. */
 
-/** `hibernated`: off, with its memory on its disk. */
+/** `hibernated` means off, with its memory on disk. */
 export type Power = 'running' | 'stopping' | 'stopped' | 'hibernated' | 'pending';
 
 const restartMs = 1_000;
@@ -34,11 +34,11 @@ export class Machine {
   guardMasked = false;
   nodeMasked = false;
   /**
-   * The machine's owner has patched what it says about itself: only with the assumption switched
-   * off.
+   * The machine's owner has patched the fence to report a false stop. Only when that assumption is
+   * broken on purpose.
    */
   liesAboutStop = false;
-  line = whole;
+  line = connected;
   chainCut = false;
   #boots = 0;
   #power: { atMs: number; state: Power }[] = [{ atMs: -Infinity, state: 'stopped' }];
@@ -53,7 +53,7 @@ export class Machine {
         this.crash('its power went while it wrote');
       },
       onDurable: (file, text) => {
-        if (file === markFile) options.onDurable(text);
+        if (file === watermarkFile) options.onDurable(text);
       },
     });
   }
@@ -62,7 +62,7 @@ export class Machine {
     return this.options.node.name;
   }
 
-  /** This boot of it. */
+  /** Identifies the current boot. */
   get place(): string {
     return `${this.name} boot ${this.#boots}`;
   }
@@ -80,13 +80,13 @@ export class Machine {
   }
 
   powerAt(staleMs: number): Power {
-    const seenMs = this.options.scheduler.nowMs - staleMs;
-    return this.#power.findLast(({ atMs }) => atMs <= seenMs)?.state ?? 'stopped';
+    const viewMs = this.options.scheduler.nowMs - staleMs;
+    return this.#power.findLast(({ atMs }) => atMs <= viewMs)?.state ?? 'stopped';
   }
 
   /**
-   * Whether it was stopped at any instant since then. Once is enough: a machine that comes back
-   * holds nothing until it reads the lease.
+   * Whether it was stopped at any time since then. Once is enough: a machine that restarts holds no
+   * term until it reads the lease.
    */
   wasStoppedSince(sinceMs: number): boolean {
     return this.#power.some(
@@ -95,7 +95,7 @@ export class Machine {
     );
   }
 
-  /** Whether a signature would leave if the node asked for one now. */
+  /** Whether a signature would leave if the node requested one now. */
   canSign(): boolean {
     if (this.daemon) return this.daemon.publicKey !== null;
     return this.up && this.guard !== null && !this.guard.proc.dead && this.guard.canSign();
@@ -105,11 +105,11 @@ export class Machine {
     this.#power.push({ atMs: this.options.scheduler.nowMs, state });
   }
 
-  #after(lengthMs: number, act: () => void): void {
-    this.options.scheduler.after(lengthMs, `${this.name} machine`, act);
+  #after(lengthMs: number, action: () => void): void {
+    this.options.scheduler.after(lengthMs, `${this.name} machine`, action);
   }
 
-  /** Comes up with what its disk holds, and with nothing else. */
+  /** Starts with only what is on its disk. */
   boot(): void {
     if (this.up || this.destroyed) return;
     this.#setPower('running');
@@ -169,10 +169,10 @@ export class Machine {
     });
   }
 
-  /** Everything that ran is gone; EC2 still says running. */
-  crash(why: string): void {
+  /** All processes are gone, but EC2 still shows the instance as running. */
+  crash(reason: string): void {
     if (!this.up || this.power === 'hibernated') return;
-    this.options.say(`${this.name} crashes: ${why}.`);
+    this.options.log(`${this.name} crashes: ${reason}.`);
     this.#goDown();
   }
 
@@ -190,10 +190,12 @@ export class Machine {
     this.disk.crash();
   }
 
-  /** EC2 StopInstances: down after a while, shown as stopped a little later. */
+  /**
+   * EC2 StopInstances: the machine goes down after a delay, and is shown as stopped a little later.
+   */
   stopInstance(): void {
     if (this.power !== 'running') return;
-    this.options.say(`EC2 begins to stop ${this.name}.`);
+    this.options.log(`EC2 begins to stop ${this.name}.`);
     this.#setPower('stopping');
     this.#after(this.options.random.between(500, 4_000), () => {
       this.#goDown();
@@ -203,14 +205,14 @@ export class Machine {
     });
   }
 
-  /** A person pulls the plug. */
+  /** An operator cuts the power. */
   pullPlug(): void {
-    this.options.say(`A person cuts the power of ${this.name}.`);
+    this.options.log(`A person cuts the power of ${this.name}.`);
     this.#goDown();
     this.#setPower('stopped');
   }
 
-  #stand(): void {
+  #suspend(): void {
     this.frozen = true;
     this.guard?.proc.pause();
     for (const agent of this.#agents) agent.pause();
@@ -218,25 +220,25 @@ export class Machine {
 
   freeze(lengthMs: number): void {
     if (this.frozen || !this.up) return;
-    this.options.say(`${this.name} freezes for ${Math.round(lengthMs)} ms.`);
-    this.#stand();
+    this.options.log(`${this.name} freezes for ${Math.round(lengthMs)} ms.`);
+    this.#suspend();
     this.#after(lengthMs, () => {
       this.thaw();
     });
   }
 
-  /** It stands still as one that is frozen does, and EC2 calls it stopped. */
+  /** The machine is suspended as if frozen, and EC2 shows it as stopped. */
   hibernate(): void {
     if (!this.up || this.power !== 'running') return;
-    this.options.say(`${this.name} is hibernated.`);
-    if (!this.frozen) this.#stand();
+    this.options.log(`${this.name} is hibernated.`);
+    if (!this.frozen) this.#suspend();
     this.#setPower('hibernated');
   }
 
-  /** It goes on where it was. */
+  /** Resumes from hibernation. */
   wake(): void {
     if (this.power !== 'hibernated') return;
-    this.options.say(`${this.name} is started, with its memory.`);
+    this.options.log(`${this.name} is started, with its memory.`);
     this.#setPower('running');
     this.thaw();
   }
@@ -248,29 +250,29 @@ export class Machine {
     for (const agent of this.#agents) agent.resume();
     const waiting = this.#afterThaw;
     this.#afterThaw = [];
-    for (const act of waiting) act();
+    for (const action of waiting) action();
   }
 
   /**
-   * The node asks its signer. One that is frozen asks when it is thawed: its request was on the
-   * way.
+   * The node requests a signature. If it is frozen, the request was in flight and arrives when it
+   * thaws.
    */
-  ask(duty: Vote | Proposal): void {
+  requestSignature(duty: Vote | Proposal): void {
     if (!this.nodeUp) return;
     if (this.frozen) {
       if (this.#afterThaw.length < 2) {
         this.#afterThaw.push(() => {
-          this.ask(duty);
+          this.requestSignature(duty);
         });
       }
       return;
     }
     if (this.daemon) {
-      this.daemon.ask(duty);
+      this.daemon.requestSignature(duty);
       return;
     }
     const { guard } = this;
-    guard?.ask(duty, (signature) => {
+    guard?.requestSignature(duty, (signature) => {
       this.options.onSigned(duty, signature, guard.publicKey);
     });
   }
@@ -282,7 +284,7 @@ export class Machine {
     });
   }
 
-  /** A program of the machine's owner or of SSM's agent: frozen and gone with the machine. */
+  /** A process of the machine's owner or of the SSM agent. It freezes and dies with the machine. */
   program(name: string): Proc {
     const { scheduler, rate, aheadMs } = this.options;
     const proc = new Proc(scheduler, `${this.name} ${name}`, { rate, aheadMs });
@@ -290,7 +292,7 @@ export class Machine {
     return proc;
   }
 
-  /** Stops the guard as systemd does: asks, waits, kills. */
+  /** Stops the guard as systemd does: signals it, waits, then kills it. */
   stopGuard(agent: Proc, then: () => void): void {
     const running = this.guard;
     running?.stop();
@@ -304,7 +306,7 @@ export class Machine {
     });
   }
 
-  /** Repaired by people: power, network, disk, masks. */
+  /** Operators repair its power, network, disk and masked units. */
   heal(): void {
     this.wake();
     this.thaw();
@@ -315,7 +317,7 @@ export class Machine {
       this.killGuard();
     }
     Object.assign(this, {
-      line: whole,
+      line: connected,
       guardMasked: false,
       nodeMasked: false,
       liesAboutStop: false,

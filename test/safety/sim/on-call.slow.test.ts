@@ -1,41 +1,54 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar } from '../../support/core.ts';
-import { live } from './life.ts';
-import { attemptsIn, failsAsHolder, manyAsk, played, unanswered } from './on-call.ts';
+import { simulate } from './life.ts';
+import {
+  listAttempts,
+  failsAsHolder,
+  concurrentRequests,
+  runWithoutRepair,
+  unanswered,
+} from './on-call.ts';
 import { swarmOptions } from './swarm.ts';
 
 const seeds = (length: number): number[] => Array.from({ length }, (_, index) => index + 1);
 
 test.each(seeds(6))(
-  'people and watchers who ask at once leave one open question: seed %i',
+  'concurrent requests from operators and watchers leave one pending request: seed %i',
   async (seed) => {
-    const world = await played({ seed, scenario: manyAsk }, 29_000);
+    const world = await runWithoutRepair({ seed, scenario: concurrentRequests }, 29_000);
     const ends = [...world.states.executions.values()].map(({ error, status }) => error || status);
     expect(ends.toSorted()).toEqual(['Joined', 'RUNNING', 'Replaced']);
     expect(world.states.executions.get('hub-1.t1.other')?.status).toBe('RUNNING');
-    expect(world.judge.violations).toEqual([]);
+    expect(world.checker.violations).toEqual([]);
   },
 );
 
-test('two watchers repeat an unanswered question once, each time after twice the pause', async () => {
-  const world = await played({ seed: 1, scenario: unanswered }, 600_000);
-  const asked = attemptsIn(world).filter(({ end }) => end?.name !== 'Joined');
-  expect(asked.map(({ end }) => end?.name)).toEqual(['Expired', 'Expired', 'Expired', 'Expired']);
-  const pauses = asked.slice(1).map(({ startedMs }, index) => startedMs - asked[index]!.end!.atMs);
+test('two watchers repeat an expired request once, and the back-off doubles each time', async () => {
+  const world = await runWithoutRepair({ seed: 1, scenario: unanswered }, 600_000);
+  const attempts = listAttempts(world).filter(({ end }) => end?.name !== 'Joined');
+  expect(attempts.map(({ end }) => end?.name)).toEqual([
+    'Expired',
+    'Expired',
+    'Expired',
+    'Expired',
+  ]);
+  const pauses = attempts
+    .slice(1)
+    .map(({ startedMs }, index) => startedMs - attempts[index]!.end!.atMs);
   expect(pauses.map((ms) => Math.round(ms / 60_000))).toEqual([1, 2, 4]);
-  // The outage spans all three pauses.
-  expect(asked[3]?.end?.downMs).toBeGreaterThan((1 + 2 + 4) * 60_000);
+  // The outage spans all three back-offs.
+  expect(attempts[3]?.end?.downMs).toBeGreaterThan((1 + 2 + 4) * 60_000);
   expect(JSON.stringify(world.table.items.get('breaker#starts#cometbft hub'))).not.toContain(
-    asked[0]?.execution,
+    attempts[0]?.execution,
   );
 });
 
-test('a denied question is not repeated', async () => {
-  const world = await played(
+test('a denied request is not repeated', async () => {
+  const world = await runWithoutRepair(
     { seed: 1, scenario: { ...unanswered, answerers: ['denier'] } },
     300_000,
   );
-  expect(attemptsIn(world).filter(({ end }) => end?.name !== 'Joined')).toMatchObject([
+  expect(listAttempts(world).filter(({ end }) => end?.name !== 'Joined')).toMatchObject([
     {
       askedBy: 'watch',
       end: { name: 'Denied', answeredBy: ['nick'], what: 'nick denied the plan.' },
@@ -59,9 +72,9 @@ describe('a new holder that does not sign', () => {
       { holder: amber, term: 4, phase: 'RELEASED' },
     ],
   ])('hands the key to %s', async (_, scenario, name, lease) => {
-    const world = await played({ seed: 1, scenario }, 240_000);
-    expect(world.judge.violations).toEqual([]);
-    expect(attemptsIn(world)).toMatchObject([
+    const world = await runWithoutRepair({ seed: 1, scenario }, 240_000);
+    expect(world.checker.violations).toEqual([]);
+    expect(listAttempts(world)).toMatchObject([
       {
         end: {
           name,
@@ -74,7 +87,7 @@ describe('a new holder that does not sign', () => {
 });
 
 test.each(seeds(Number(process.env['SEEDS'] ?? 24)))(
-  'none of it lets two sign under the faults of seed %i',
+  'no such incident lets two nodes sign under the faults of seed %i',
   async (seed) => {
     const scenario = [
       failsAsHolder(3, [birch, cedar]),
@@ -84,8 +97,8 @@ test.each(seeds(Number(process.env['SEEDS'] ?? 24)))(
         power: false,
         evidence: ['relinquished', 'lapsed'],
       }),
-      { ...manyAsk, answerers: ['late', 'double'] as const },
+      { ...concurrentRequests, answerers: ['late', 'double'] as const },
     ][seed % 4]!;
-    expect((await live({ ...swarmOptions(seed), scenario })).violations).toEqual([]);
+    expect((await simulate({ ...swarmOptions(seed), scenario })).violations).toEqual([]);
   },
 );

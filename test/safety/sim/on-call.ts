@@ -2,17 +2,20 @@ import type { Attempt } from '../../../core/failover/attempts.ts';
 import { birch, cedar, run } from '../../support/core.ts';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { robin } from './people.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { getScenario } from './scenarios.ts';
 import { type Scenario, World, type WorldOptions } from './world.ts';
 
-/** Incidents in which people ask at once, nobody answers, or the new holder does not sign. */
+/**
+ * Incidents with concurrent requests, with no approver available, or with a new holder that does
+ * not sign.
+ */
 
-const every = (world: World, lengthMs: number, act: () => void): void => {
-  act();
-  world.scheduler.after(lengthMs, 'schedule', () => every(world, lengthMs, act));
+const every = (world: World, lengthMs: number, action: () => void): void => {
+  action();
+  world.scheduler.after(lengthMs, 'schedule', () => every(world, lengthMs, action));
 };
 
-/** The node runs until it gets the key. */
+/** The node dies as soon as it gets the key. */
 const dieAsHolder = (world: World, node: typeof birch): void => {
   every(world, 10, () => {
     const { holder, term } = world.lease();
@@ -21,53 +24,55 @@ const dieAsHolder = (world: World, node: typeof birch): void => {
   });
 };
 
-/** A planned move away from amber; each of these nodes fails once it has the key. */
+/** A planned move away from amber. Each of the `failing` nodes dies once it has the key. */
 export const failsAsHolder = (
   nodes: 2 | 3,
   failing: readonly (typeof birch)[],
-  more: Partial<Scenario> = {},
+  overrides: Partial<Scenario> = {},
 ): Scenario => ({
-  ...scenarioNamed('switchover'),
+  ...getScenario('switchover'),
   nodes,
-  ...more,
+  ...overrides,
   begin: (world) => {
     for (const node of failing) dieAsHolder(world, node);
-    ask(world, 100, 'first', { kind: 'switchover', to: birch });
+    requestMove(world, 100, 'first', { kind: 'switchover', to: birch });
   },
 });
 
-const ask = (world: World, afterMs: number, name: string, more: object): void => {
+const requestMove = (world: World, afterMs: number, name: string, overrides: object): void => {
   const input = {
     validator: 'hub-1',
     kind: 'failover',
     cause: { kind: 'operator', by: robin, reason: 'By hand.' },
-    ...more,
+    ...overrides,
   };
   world.scheduler.after(afterMs, 'start', () => {
-    void world.people
-      .contextOf(robin)
+    void world.operators
+      .createContext(robin)
       .workflow.start({ name: run(`hub-1.t1.${name}`), input })
       .catch(() => undefined);
   });
 };
 
-export const unanswered: Scenario = { ...scenarioNamed('watched'), mode: 'approve', answerers: [] };
+export const unanswered: Scenario = { ...getScenario('watched'), mode: 'approve', answerers: [] };
 
-/** Two people ask for one move, a third for another, and two watchers see the failure. */
-export const manyAsk: Scenario = {
+/**
+ * Two operators request one move, a third requests another, and two watchers detect the failure.
+ */
+export const concurrentRequests: Scenario = {
   ...unanswered,
   nodes: 3,
   begin: (world) => {
     world.scheduler.after(7_000, 'fault', () => unanswered.begin(world));
-    ask(world, 100, 'one', { to: birch });
-    ask(world, 100, 'two', { to: birch });
-    ask(world, 5_000, 'other', { to: cedar });
+    requestMove(world, 100, 'one', { to: birch });
+    requestMove(world, 100, 'two', { to: birch });
+    requestMove(world, 5_000, 'other', { to: cedar });
     every(world, 10_000, () => void world.lambda.invoke('Survey', {}, undefined));
   },
 };
 
-/** A run in which nobody heals anything. */
-export const played = async (options: WorldOptions, lengthMs: number): Promise<World> => {
+/** A run in which nothing is repaired. */
+export const runWithoutRepair = async (options: WorldOptions, lengthMs: number): Promise<World> => {
   const world = new World(options);
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
@@ -75,14 +80,14 @@ export const played = async (options: WorldOptions, lengthMs: number): Promise<W
   await world.scheduler.run(
     lengthMs,
     () => false,
-    () => world.judge.afterEvent(),
+    () => world.checker.afterEvent(),
   );
   world.scheduler.end();
   return world;
 };
 
 /** Oldest first. */
-export const attemptsIn = (world: World): Attempt[] =>
+export const listAttempts = (world: World): Attempt[] =>
   (
     unmarshall(world.table.items.get('history#hub-1#attempts') ?? {})['attempts'] as Attempt[]
   ).toReversed();

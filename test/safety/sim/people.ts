@@ -23,31 +23,31 @@ import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { clientsFor, type Services } from './clients.ts';
+import { createClients, type Services } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';
 import { stateMachine, topic, type Lambda } from './lambda.ts';
 import { Proc } from './proc.ts';
-import type { Answerer, Setup } from './setup.ts';
-import { named, whole, type Caller, type Wire } from './wire.ts';
+import type { ApproverKind, Setup } from './setup.ts';
+import { namedError, connected, type Caller, type Wire } from './wire.ts';
 import { failoverName } from '../../../core/failover/execution-names.ts';
 import type { Cause } from '../../../core/failover/plan.ts';
 import type { Chain } from './chain.ts';
 import type { Faults } from './faults.ts';
-import type { Judge } from './judge.ts';
+import type { InvariantChecker } from './judge.ts';
 import type { Machine } from './machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 import { createRequestClient } from '../../support/request-client.ts';
 
-/** People: who asks for a failover, who approves and attests, each with the real commands. */
+/** The operators who request failovers, approve and attest, each with the real commands. */
 
 const arn = (role: string, session: string): string =>
   `arn:aws:sts::123456789012:assumed-role/${role}/${session}`;
 export const robin = arn('requester', 'robin');
 export const jo = arn('custodian', 'jo');
 
-const who: Readonly<Record<Answerer, string>> = {
+const approverArns: Readonly<Record<ApproverKind, string>> = {
   honest: arn('approver', 'alex'),
   late: arn('approver', 'lou'),
   double: arn('approver', 'dana'),
@@ -57,21 +57,22 @@ const who: Readonly<Record<Answerer, string>> = {
   denier: arn('approver', 'nick'),
 };
 
-const toldIn = (result: unknown): DecisionResponse => {
-  const { sentence: _sentence, ...told } = (result as { Payload: Record<string, unknown> }).Payload;
-  return decisionResponse.parse(told);
+const parseResponse = (result: unknown): DecisionResponse => {
+  const { sentence: _sentence, ...response } = (result as { Payload: Record<string, unknown> })
+    .Payload;
+  return decisionResponse.parse(response);
 };
 
-/** As the endpoint's client tells it. */
-const failureIn = ({ error, cause }: { error: string; cause: string }): BatonError => {
-  const code = errorCodes.find((one) => one === error) ?? 'LeaseUnreachable';
+/** Converts a failure as the endpoint's client does. */
+const toFailure = ({ error, cause }: { error: string; cause: string }): BatonError => {
+  const code = errorCodes.find((known) => known === error) ?? 'LeaseUnreachable';
   const { errorMessage } = JSON.parse(cause) as { errorMessage: string };
   return new BatonError(code, errorMessage, { fix: 'Answer again.' });
 };
 
-/** @param clients those of the function TakeRequest. */
-export const requestsBy = (
-  clients: ReturnType<typeof clientsFor>,
+/** @param clients the clients of the function TakeRequest. */
+export const createRequestsAs = (
+  clients: ReturnType<typeof createClients>,
   by: string,
   clock: Context['clock'],
 ): Context['requests'] => {
@@ -88,8 +89,8 @@ export const requestsBy = (
   );
 };
 
-/** What people see of the world, and do to it. */
-interface Surroundings {
+/** The part of the world that operators see and act on. */
+interface OperatorWorld {
   readonly scheduler: Scheduler;
   readonly random: Prng;
   readonly wire: Wire;
@@ -98,18 +99,18 @@ interface Surroundings {
   readonly lambda: Lambda;
   readonly faults: Faults;
   readonly keyId: string;
-  readonly judge: Pick<Judge, 'onTold'>;
+  readonly checker: Pick<InvariantChecker, 'onOutput'>;
   readonly machines: ReadonlyMap<string, Machine>;
   readonly scenario: Pick<Setup, 'attests' | 'answerers'>;
   readonly switches: { readonly falseAttestation: boolean };
   readonly healing: boolean;
-  say(sentence: string): void;
+  log(message: string): void;
 }
 
-export class People {
-  readonly #world: Surroundings;
+export class Operators {
+  readonly #world: OperatorWorld;
 
-  constructor(world: Surroundings) {
+  constructor(world: OperatorWorld) {
     this.#world = world;
   }
 
@@ -119,11 +120,17 @@ export class People {
     return new Proc(scheduler, 'person', { rate: 1, aheadMs: random.between(-2_000, 2_000) });
   }
 
-  contextOf(by: string, proc: Proc = this.newProcess()): Context {
+  createContext(by: string, proc: Proc = this.newProcess()): Context {
     const { wire, services, chain, keyId } = this.#world;
-    const caller: Caller = { proc, actor: 'person', arn: by, timeoutMs: 4_000, line: () => whole };
-    const clients = clientsFor(wire, services, caller);
-    const starter = clientsFor(wire, services, { ...caller, actor: 'TakeRequest' });
+    const caller: Caller = {
+      proc,
+      actor: 'person',
+      arn: by,
+      timeoutMs: 4_000,
+      line: () => connected,
+    };
+    const clients = createClients(wire, services, caller);
+    const starter = createClients(wire, services, { ...caller, actor: 'TakeRequest' });
     const table = { client: clients.dynamo, table: tableName };
     return {
       table,
@@ -134,7 +141,7 @@ export class People {
       arbiter: new ArbiterStore(table),
       members: new MemberStore(table),
       approvals: new Approvals(table),
-      answers: { submit: (request) => this.#give(proc, by, request) },
+      answers: { submit: (request) => this.#submit(proc, by, request) },
       alertTests: new AlertTests(table),
       fenceTests: new FenceTests(table),
       fenceTester: {
@@ -144,9 +151,9 @@ export class People {
           ),
       },
       tableCheck: new TableCheck(table),
-      requests: requestsBy(starter, by, proc.clock),
+      requests: createRequestsAs(starter, by, proc.clock),
       secrets: {} as Context['secrets'],
-      chains: chain.asSeenBy(caller),
+      chains: chain.getProbes(caller),
       keys: new Keys({ client: clients.kms, keyId }),
       kmsKeys: {} as Context['kmsKeys'],
       // Scenarios also start executions under names and causes that no request may have.
@@ -161,24 +168,24 @@ export class People {
   }
 
   /**
-   * API Gateway, which knows by the signature who calls, and the function behind it. What it
-   * answers reaches the person's own process.
+   * API Gateway, which identifies the caller by the signature, and the function behind it. The
+   * response is delivered to the operator's own process.
    */
-  #give(proc: Proc, by: string, request: DecisionRequest): Promise<DecisionResponse> {
+  #submit(proc: Proc, by: string, request: DecisionRequest): Promise<DecisionResponse> {
     const { lambda, faults } = this.#world;
-    const fault = faults.strike('task Answer', 'task')[0];
+    const fault = faults.draw('task Answer', 'task')[0];
     return new Promise((resolve, reject) => {
       void lambda.invoke('Answer', { by, request }, fault).then((reply) => {
         proc.deliver(() => {
-          if (reply.ok) resolve(toldIn(reply.result));
-          else reject(failureIn(reply));
+          if (reply.ok) resolve(parseResponse(reply.result));
+          else reject(toFailure(reply));
         });
       });
     });
   }
 
-  /** A record waits: everybody who means to answers, each in their time. */
-  onAsked(record: ApprovalRecord): void {
+  /** Each approver of the scenario decides a new pending request, after their own delay. */
+  onPendingRequest(record: ApprovalRecord): void {
     const { random, scenario, healing, scheduler } = this.#world;
     if (record.purpose === 'attestation') {
       if (scenario.attests || healing) this.#attest(record);
@@ -189,49 +196,49 @@ export class People {
       const times = kind === 'double' ? 2 : 1;
       for (let time = 0; time < times; time += 1) {
         scheduler.after(waitMs + time * random.between(0, 400), 'person', () => {
-          void this.#answer(record, kind, kind === 'denier' ? 'deny' : 'approve');
+          void this.#decide(record, kind, kind === 'denier' ? 'deny' : 'approve');
         });
       }
     }
   }
 
-  async #answer(
+  async #decide(
     record: ApprovalRecord,
-    kind: Answerer,
-    said: 'approve' | 'deny',
+    kind: ApproverKind,
+    decision: 'approve' | 'deny',
     statement?: string,
   ): Promise<void> {
-    const context = this.contextOf(who[kind]);
+    const context = this.createContext(approverArns[kind]);
     const options: {
-      answer: typeof said;
+      answer: typeof decision;
       purpose: ApprovalRecord['purpose'];
       plan: string;
       statement?: string;
     } = {
-      answer: said,
+      answer: decision,
       purpose: record.purpose,
       plan: record.planHash.slice(0, 12),
       ...(statement === undefined ? {} : { statement }),
     };
-    // As a person would: what fails is typed again a few times, and the chain is given time to go
-    // on without the node.
-    for (let tries = 0, looks = 0; tries < 3 && looks < 6; tries += 1) {
+    // Like a real operator, retry a failed command a few times, and give the chain time to advance
+    // without the node.
+    for (let tries = 0, waits = 0; tries < 3 && waits < 6; tries += 1) {
       try {
         const { lines } = await submitDecision(context, record.validator, options);
-        this.#world.say(`${kind} answers ${said}: ${lines[0] ?? ''}`);
-        for (const line of lines) this.#world.judge.onTold(line);
+        this.#world.log(`${kind} answers ${decision}: ${lines[0] ?? ''}`);
+        for (const line of lines) this.#world.checker.onOutput(line);
         return;
       } catch (error) {
         const { name, message } = error as Error;
-        this.#world.judge.onTold(message);
-        this.#world.say(`${kind} answers ${said} and is refused: ${name}.`);
+        this.#world.checker.onOutput(message);
+        this.#world.log(`${kind} answers ${decision} and is refused: ${name}.`);
         if (name === 'HolderSigns') {
-          [tries, looks] = [tries - 1, looks + 1];
+          [tries, waits] = [tries - 1, waits + 1];
           await context.clock.sleep(durationMs(2_000));
           continue;
         }
         if (name === 'ProbeFailed' && options.statement?.endsWith(chainNotSeenPhrase) === false) {
-          // Told that no vantage sees the chain: the plug is out, and they know it.
+          // No vantage sees the chain, but the operator knows that the power is cut.
           options.statement = `${options.statement}; ${chainNotSeenPhrase}`;
           continue;
         }
@@ -247,7 +254,7 @@ export class People {
     scheduler.after(random.between(500, 3_000), 'person', () => {
       if (!switches.falseAttestation && machine.power !== 'stopped') machine.pullPlug();
       scheduler.after(500, 'person', () => {
-        void this.#answer(
+        void this.#decide(
           record,
           'honest',
           'approve',
@@ -257,13 +264,13 @@ export class People {
     });
   }
 
-  /** Ends the quarantine of every machine; what fails is left to the next time. */
+  /** Ends the quarantine of every machine. A failure is left to the next try. */
   async readmitAll(by: string): Promise<void> {
-    const context = this.contextOf(by);
+    const context = this.createContext(by);
     for (const node of this.#world.machines.keys()) {
       await readmit(context, validator, node, { reason: 'It is well again.' }).catch(
         (error: unknown) => {
-          this.#world.say(`${node} stays in quarantine: ${(error as Error).name}.`);
+          this.#world.log(`${node} stays in quarantine: ${(error as Error).name}.`);
         },
       );
     }
@@ -271,13 +278,13 @@ export class People {
 
   /** The runbook's command, under a name that can be replayed. */
   async failover(kind: 'failover' | 'switchover', by: string, episode: string): Promise<void> {
-    const context = this.contextOf(by);
+    const context = this.createContext(by);
     const cause: Cause =
       by === 'watch'
         ? { kind: 'verdict', by, reason: 'Failing.' }
         : { kind: 'operator', by, reason: 'By hand.' };
     const lease = await context.lease.read(validator);
-    if (!lease) throw named('LeaseMissing');
+    if (!lease) throw namedError('LeaseMissing');
     await context.workflow.start({
       name: failoverName({ validator, term: lease.term, episode }),
       input: { validator, kind, cause },

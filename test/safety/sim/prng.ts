@@ -1,6 +1,6 @@
 import { Sfc32 } from '../../support/sfc32.ts';
 
-/** One seeded source of chance (sfc32) for a whole run. */
+/** The seeded random source (sfc32) of a whole run. */
 export class Prng {
   readonly #source: Sfc32;
 

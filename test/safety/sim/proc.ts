@@ -5,9 +5,9 @@ const timedOut = new DOMException('timed out', 'TimeoutError');
 const epochAtStartMs = 1_700_000_000_000;
 
 /**
- * A process: code that can be paused and killed, with its own view of time. Everything that reaches
- * it comes through `deliver`; a paused one gets it when it goes on, a dead one never. Its steady
- * clock goes on while it is paused, as a machine's does.
+ * A process: code that can be paused and killed, with its own clock. Everything reaches it through
+ * `deliver`: a paused process gets it when it resumes, and a dead one never. Its monotonic clock
+ * keeps running while it is paused, as a real machine's does.
  */
 export class Proc {
   dead = false;
@@ -17,22 +17,25 @@ export class Proc {
   readonly name: string;
   readonly #scheduler: Scheduler;
 
-  /** @param of.rate how fast its clock runs; 1 is true. `aheadMs`: how wrong its wall clock is. */
+  /**
+   * @param options `rate` is the speed of its clock, where 1 is correct. `aheadMs` is the error of
+   * its wall clock.
+   */
   constructor(
     scheduler: Scheduler,
     name: string,
-    of: { readonly rate: number; readonly aheadMs: number },
+    options: { readonly rate: number; readonly aheadMs: number },
   ) {
     this.#scheduler = scheduler;
     this.name = name;
-    const localMs = (): number => scheduler.nowMs * of.rate;
+    const localMs = (): number => scheduler.nowMs * options.rate;
     this.clock = {
-      epochMs: () => epochMs(Math.round(epochAtStartMs + of.aheadMs + localMs())),
+      epochMs: () => epochMs(Math.round(epochAtStartMs + options.aheadMs + localMs())),
       monotonicMs: () => monotonicMs(localMs()),
-      sleep: (length, signal) => this.#sleep(length / of.rate, signal),
+      sleep: (length, signal) => this.#sleep(length / options.rate, signal),
       timeout: (length: DurationMs) => {
         const controller = new AbortController();
-        scheduler.after(length / of.rate, name, () => {
+        scheduler.after(length / options.rate, name, () => {
           this.deliver(() => {
             controller.abort(timedOut);
           });
@@ -46,11 +49,11 @@ export class Proc {
     return this.#pauses > 0;
   }
 
-  /** Runs it now, later when the process goes on, or never. */
-  deliver(act: () => void): void {
+  /** Runs the action now, later when the process resumes, or never. */
+  deliver(action: () => void): void {
     if (this.dead) return;
-    if (this.#pauses > 0) this.#held.push(act);
-    else act();
+    if (this.#pauses > 0) this.#held.push(action);
+    else action();
   }
 
   pause(): void {
@@ -62,9 +65,9 @@ export class Proc {
     if (this.#pauses > 0) return;
     const held = this.#held;
     this.#held = [];
-    for (const act of held) {
+    for (const action of held) {
       this.#scheduler.after(0, this.name, () => {
-        this.deliver(act);
+        this.deliver(action);
       });
     }
   }

@@ -5,37 +5,37 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { failoverName } from '../../../core/failover/execution-names.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, cedar, t } from '../../support/core.ts';
-import { clientsFor, type Serve } from './clients.ts';
+import { createClients, type Serve } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';
 import { Proc } from './proc.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { getScenario } from './scenarios.ts';
 import { type Scenario, World } from './world.ts';
 import { Table } from './table.ts';
-import { whole } from './wire.ts';
+import { connected } from './wire.ts';
 
 /**
- * The lease table is restored as another one while some still rest on the one before: the real
- * functions, guards and signers, on virtual time. Both tables answer, as they do in an account
- * where nobody has deleted the old one.
+ * The lease table is restored as a new table while some nodes still use the old one, with the real
+ * functions, guards and signers in virtual time. Both tables respond, as they do until the old one
+ * is deleted.
  */
 
 type Id = typeof amber;
 
-const mostTries = 5;
+const maxTries = 5;
 
 class TwoTables {
   readonly world: World;
   readonly restored = new Table(() => undefined);
-  /** Who rests on the restored table: guards by their machine, everybody else together. */
+  /** Who uses the restored table: each guard by its machine, and all other callers together. */
   readonly moved = new Set<string>();
-  /** As if DynamoDB did not tell one table from the other: what was so before a guard asked. */
+  /** Simulates a DynamoDB that gives both tables the same identity, which disables the check. */
   blind = false;
 
   constructor(of: Partial<Scenario>) {
     this.world = new World({
       seed: 1,
-      scenario: { ...scenarioNamed('switchover'), mode: 'auto', power: false, ...of },
+      scenario: { ...getScenario('switchover'), mode: 'auto', power: false, ...of },
     });
     this.world.faults.enabled = false;
     const serve: Serve = (action, input, { actor, arn }) => {
@@ -44,7 +44,7 @@ class TwoTables {
       if (action === 'DescribeTable' && this.blind) {
         return { Table: { TableName: tableName, TableId: 'table-1' } };
       }
-      return table.handle(action, input, actor, this.world.ownKeysOf(arn));
+      return table.handle(action, input, actor, this.world.getWritableKeys(arn));
     };
     Object.assign(this.world, { services: { ...this.world.services, dynamo: serve } });
     for (const machine of this.world.machines.values()) machine.boot();
@@ -58,7 +58,7 @@ class TwoTables {
     });
   }
 
-  /** The most that could sign at one instant, so far. */
+  /** The maximum number of nodes that could sign at the same time so far. */
   most = 0;
   signers(): string[] {
     const open = [...this.world.machines.values()]
@@ -68,7 +68,10 @@ class TwoTables {
     return open;
   }
 
-  /** Functions and people, and the guards of these nodes, which are started anew. */
+  /**
+   * Moves the functions and operators to the restored table, and restarts these nodes' guards on
+   * it.
+   */
   move(nodes: readonly Id[]): void {
     this.moved.add('stack');
     for (const node of nodes) {
@@ -79,20 +82,20 @@ class TwoTables {
 
   #starts = 0;
   /**
-   * As a person types it, and again while a standby has not reported anew.
+   * Runs a failover as an operator would, and retries until a standby has reported again.
    * @returns how it ended.
    */
   async failover(to?: Id): Promise<string> {
     for (let tries = 1; ; tries += 1) {
       const ended = await this.#failover(to);
-      if (tries === mostTries || !ended.includes('ready')) return ended;
+      if (tries === maxTries || !ended.includes('ready')) return ended;
       await this.run(10_000);
     }
   }
 
   async #failover(to?: Id): Promise<string> {
     const { world } = this;
-    const context = world.people.contextOf(
+    const context = world.operators.createContext(
       'arn:aws:sts::123456789012:assumed-role/requester/robin',
     );
     const name = failoverName({
@@ -109,19 +112,21 @@ class TwoTables {
     await this.run(120_000, () => world.states.executions.has(name) && !world.states.running);
     const found = world.states.executions.get(name);
     if (found?.status === 'SUCCEEDED') return 'SUCCEEDED';
-    const { sentence } = (found?.at?.variables['assessment'] ?? {}) as { sentence?: string };
-    return `${found?.error}: ${sentence}`;
+    const { sentence: message } = (found?.at?.variables['assessment'] ?? {}) as {
+      sentence?: string;
+    };
+    return `${found?.error}: ${message}`;
   }
 
   async adopt(): Promise<void> {
     const { scheduler, wire, services } = this.world;
     const proc = new Proc(scheduler, 'person', { rate: 1, aheadMs: 0 });
-    const { dynamo } = clientsFor(wire, services, {
+    const { dynamo } = createClients(wire, services, {
       proc,
       actor: 'custodian',
       arn: 'custodian',
       timeoutMs: 4_000,
-      line: () => whole,
+      line: () => connected,
     });
     const id = (
       this.restored.handle('DescribeTable', {}, 'test', null) as { Table: { TableId: string } }
@@ -142,8 +147,8 @@ const lapsed = { evidence: ['relinquished', 'lapsed'] } satisfies Partial<Scenar
 const config = ({ world }: TwoTables): ValidatorConfig => world.config;
 
 /**
- * amber signs; the copy is made; birch takes over; stack, amber and cedar go on with the copy, and
- * birch signs by the table before.
+ * amber signs, the backup is made, and birch takes over. Then the stack, amber and cedar move to
+ * the restored table, while birch still signs under the old one.
  */
 const oneFailoverSince = async (blind: boolean): Promise<TwoTables> => {
   const two = new TwoTables({ nodes: 3 });
@@ -159,8 +164,8 @@ const oneFailoverSince = async (blind: boolean): Promise<TwoTables> => {
   return two;
 };
 
-describe('three nodes, one failover since the copy', () => {
-  test('nobody is released while the node that signs rests on the table before', async () => {
+describe('three nodes, with one failover since the backup', () => {
+  test('no key is released while the signing node uses the old table', async () => {
     const two = await oneFailoverSince(false);
     expect(await two.failover(cedar)).toBe(
       'Refused: The table was restored from a copy, and nobody has adopted it for hub-1.',
@@ -172,7 +177,7 @@ describe('three nodes, one failover since the copy', () => {
     expect(two.signers()).toEqual(['birch']);
     expect(two.most).toBe(1);
   });
-  test('once it rests here too, one command gives a new term, above all that were seen', async () => {
+  test('once it uses the restored table too, one command gives a new term above all that were seen', async () => {
     const two = await oneFailoverSince(false);
     await two.adopt();
     two.move([birch]);
@@ -183,14 +188,14 @@ describe('three nodes, one failover since the copy', () => {
     expect(two.most).toBe(1);
     expect(two.restored.items.get(itemKeys.lease(validator))?.['term']?.N).toBe('3');
   });
-  test('control: when one table cannot be told from the other, two sign', async () => {
+  test('control: two nodes sign if the tables cannot be distinguished', async () => {
     const two = await oneFailoverSince(true);
     await two.failover(cedar);
     expect(two.signers()).toEqual(['birch', 'cedar']);
   });
 });
 
-describe('two nodes, where time may prove a fence', () => {
+describe('two nodes, where a lapse may prove a fence', () => {
   const split = async (blind: boolean): Promise<TwoTables> => {
     const two = new TwoTables({ nodes: 2, ...lapsed });
     two.blind = blind;
@@ -200,7 +205,7 @@ describe('two nodes, where time may prove a fence', () => {
     await two.run(45_000);
     return two;
   };
-  test('it proves nothing of a holder that reads another table', async () => {
+  test('a lapse proves nothing about a holder that reads another table', async () => {
     const two = await split(false);
     await two.adopt();
     expect(await two.failover()).toContain(
@@ -209,14 +214,14 @@ describe('two nodes, where time may prove a fence', () => {
     expect(two.signers()).toEqual(['amber']);
     expect(two.most).toBe(1);
   });
-  test('control: when one table cannot be told from the other, two sign', async () => {
+  test('control: two nodes sign if the tables cannot be distinguished', async () => {
     const two = await split(true);
     await two.failover();
     expect(two.signers()).toEqual(['amber', 'birch']);
   });
 });
 
-test('a holder that is stopped by force is released from nothing: started again, it would sign by the table before', async () => {
+test('stopping the holder releases no key, because after a restart it would sign under the old table', async () => {
   const two = new TwoTables({ nodes: 2 });
   await two.run(5_000);
   two.restored.restore(two.world.table.copy(), 1);
@@ -232,7 +237,7 @@ test('a holder that is stopped by force is released from nothing: started again,
 
 describe('a careful restore', () => {
   test.each([1, 2] as const)(
-    'ends with the same holder signing in a new term, of %i nodes',
+    'ends with the same holder signing in a new term, with %i nodes',
     async (nodes) => {
       const two = new TwoTables({ nodes: 2 });
       if (nodes === 1) config(two).nodes.splice(1);

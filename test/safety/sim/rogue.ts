@@ -3,7 +3,7 @@ import { createRecords } from '../../../adapters/aws/records.ts';
 import { takeTerm } from '../../../core/safety/lease.ts';
 import { attemptId, executionName } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { clientsFor } from './clients.ts';
+import { createClients } from './clients.ts';
 import { tableName } from './guard-run.ts';
 import type { Machine } from './machine.ts';
 import type { Caller } from './wire.ts';
@@ -11,9 +11,10 @@ import { validator } from './enrolment.ts';
 import type { World } from './world.ts';
 
 /**
- * A program on a host that lies. With the node's own identity it writes what would be proof if the
- * active had written it: into its own item, which it may, and into the active's item and the lease,
- * which IAM refuses. A host that becomes the holder stops, unless it is told to go on.
+ * A malicious program on a node. With the node's identity, it writes what would be proof if the
+ * holder had written it. It writes to its own report, which is allowed, and to the holder's report
+ * and the lease, which IAM refuses. It stops when its node becomes the holder, unless
+ * `alsoAsHolder` is set.
  */
 export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean): void => {
   const proc = machine.program('rogue');
@@ -24,7 +25,10 @@ export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean
     timeoutMs: 1_000,
     line: () => machine.line,
   };
-  const table = { client: clientsFor(world.wire, world.services, caller).dynamo, table: tableName };
+  const table = {
+    client: createClients(world.wire, world.services, caller).dynamo,
+    table: tableName,
+  };
   const [leases, records] = [new LeaseStore(table), createRecords(table)];
   const lie = async (): Promise<void> => {
     const lease = await leases.read(validator);
@@ -34,8 +38,8 @@ export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean
     const watermark = { kind: 'consensus', height: 1, round: 0, step: 1 } as const;
     const forged = {
       ...own,
-      // A number that the guard has not sent would displace it: that of its own last report is
-      // covered by its next.
+      // A sequence number that the guard has not sent would displace the guard. That of its last
+      // report is replaced by its next.
       sequence: alsoAsHolder ? own.sequence : own.sequence + 50,
       armed: true,
       armedTerm: lease.releasedTerm,

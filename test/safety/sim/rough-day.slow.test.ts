@@ -11,24 +11,25 @@ import { never, FakeWorld } from '../../support/deps.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
 
 /**
- * The real watch, probe and standby's doubt at default timing, on a rough chain whose validator
- * lives. Blocks take 0.3 to 1.5 s, and one in thirty skips a round. The validator misses one commit
- * in twenty, and stalls for up to 6 s every five minutes. Vantages lag, are slow, and time out.
+ * The real Watch, probe and standby's miss detector at default timing, on a rough chain whose
+ * validator is alive. Blocks take 0.3 to 1.5 s, and one in thirty skips a round. The validator
+ * misses one commit in twenty, and stalls for up to 6 s every five minutes. Vantages lag, are slow,
+ * and time out.
  */
 
 const http = vi.hoisted(() => ({}) as { request: typeof Http.request });
 vi.mock('../../../chains/http.ts', async (real) => ({
   ...(await real<typeof Http>()),
-  request: (...asked: Parameters<typeof Http.request>) => http.request(...asked),
+  request: (...args: Parameters<typeof Http.request>) => http.request(...args),
 }));
 
 const dayMs = 86_400_000;
 
-const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) => {
+const runDay = async (of: { seed: number; forMs: number; guardAnswers: boolean }) => {
   const world = new FakeWorld();
   const { clock, config } = world;
   const bits = new Sfc32({ a: of.seed, b: 2, c: 3, turns: 20 });
-  const between = (least: number, most: number): number => least + (bits.bits() % (most - least));
+  const between = (min: number, max: number): number => min + (bits.bits() % (max - min));
   const oneIn = (count: number): boolean => between(0, count) === 0;
   const address = toAddress(String(config.chain['publicKey']));
 
@@ -42,7 +43,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
     }
     return signed.length + 9;
   };
-  const answer = (url: URL, lag: number): unknown => {
+  const respond = (url: URL, lag: number): unknown => {
     const height = Number(url.searchParams.get('height'));
     if (url.pathname === '/validators') return { validators: [{ address }], total: '1' };
     if (url.pathname === '/commit') {
@@ -57,40 +58,40 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
     const isLost = oneIn(100);
     await clock.sleep(durationMs(isLost ? 2_000 : between(10, oneIn(20) ? 1_500 : 120)));
     if (isLost) throw new Error('timed out');
-    return { status: 200, text: JSON.stringify(answer(url, oneIn(5) ? between(1, 3) : 0)) };
+    return { status: 200, text: JSON.stringify(respond(url, oneIn(5) ? between(1, 3) : 0)) };
   };
 
-  // The holder's guard reports each 5 s, and after the read that shows it a call.
+  // The holder's guard reports every 5 s, and after the read that shows it a wake-up signal.
   const deps = {
     ...world.deps(),
     chains,
     measure: { add: () => 0, split: () => 0, flush: () => 0 },
   };
-  let answeredAtMs: number[] = [];
-  let answers = 0;
+  let respondedAtMs: number[] = [];
+  let responses = 0;
   deps.lease.call = async (validator) => {
     world.wakeUps.push(validator);
-    answeredAtMs.push(clock.monotonicMs() + between(0, config.timing.pollMs) + between(20, 250));
+    respondedAtMs.push(clock.monotonicMs() + between(0, config.timing.pollMs) + between(20, 250));
     return true;
   };
   deps.records.readReport = async (_, node) => {
-    const due = answeredAtMs.filter((atMs) => atMs > clock.monotonicMs());
-    answers += answeredAtMs.length - due.length;
-    answeredAtMs = due;
-    const sequence = of.guardAnswers ? answers + Math.floor(clock.monotonicMs() / 5_000) : 0;
+    const due = respondedAtMs.filter((atMs) => atMs > clock.monotonicMs());
+    responses += respondedAtMs.length - due.length;
+    respondedAtMs = due;
+    const sequence = of.guardAnswers ? responses + Math.floor(clock.monotonicMs() / 5_000) : 0;
     return makeReport({ node, sequence });
   };
 
-  let rings = 0;
+  let wakeUps = 0;
   const standby = async (): Promise<void> => {
-    const ask = async (_: string, path: string) => answer(new URL(path, 'http://node'), 0);
-    const doubt = new MissDetector({ clock, rpc: '', fetchJson: ask, address });
-    const bell = new WakeSchedule();
+    const fetchJson = async (_: string, path: string) => respond(new URL(path, 'http://node'), 0);
+    const detector = new MissDetector({ clock, rpc: '', fetchJson, address });
+    const wakeSchedule = new WakeSchedule();
     while (clock.monotonicMs() < of.forMs) {
-      const worry = (await doubt.check(head(), never)) ? 'doubt' : null;
-      if (bell.isDue(worry, String(world.wakeUps.length), clock.monotonicMs())) {
-        rings += 1;
-        await deps.records.journal.sendWakeUp(makeReport({ node: birch, sequence: rings }));
+      const wakeReason = (await detector.check(head(), never)) ? 'doubt' : null;
+      if (wakeSchedule.isDue(wakeReason, String(world.wakeUps.length), clock.monotonicMs())) {
+        wakeUps += 1;
+        await deps.records.journal.sendWakeUp(makeReport({ node: birch, sequence: wakeUps }));
       }
       await clock.sleep(durationMs(500));
     }
@@ -102,18 +103,22 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
     }
   };
   await clock.run(Promise.all([standby(), watchers()]), 2 * dayMs);
-  return { verdicts: world.started.length, rings, calls: world.wakeUps.length };
+  return { verdicts: world.started.length, rings: wakeUps, calls: world.wakeUps.length };
 };
 
-test('no verdict falls in a day', { timeout: 400_000 }, async () => {
+test('there is no false verdict in a day', { timeout: 400_000 }, async () => {
   const seed = Number(process.env['DAY_SEED'] ?? 1);
-  const { verdicts, rings, calls } = await live({ seed, forMs: dayMs, guardAnswers: true });
+  const {
+    verdicts,
+    rings: wakeUps,
+    calls,
+  } = await runDay({ seed, forMs: dayMs, guardAnswers: true });
   expect(verdicts).toBe(0);
-  expect(rings).toBeGreaterThan(10);
+  expect(wakeUps).toBeGreaterThan(10);
   expect(calls).toBeGreaterThan(100);
 });
 
-test('control: verdicts fall where the holder’s guard does not answer', async () => {
-  const { verdicts } = await live({ seed: 1, forMs: dayMs / 8, guardAnswers: false });
+test("control: there are false verdicts if the holder's guard does not respond", async () => {
+  const { verdicts } = await runDay({ seed: 1, forMs: dayMs / 8, guardAnswers: false });
   expect(verdicts).toBeGreaterThan(0);
 });

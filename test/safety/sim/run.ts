@@ -1,20 +1,29 @@
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { readPlanned } from './faults.ts';
+import { parsePlannedFault } from './faults.ts';
 import { runActiveActive } from './active-active-run.ts';
 import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
-import { live, type Outcome } from './life.ts';
+import { simulate, type Outcome } from './life.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { getScenario } from './scenarios.ts';
 import { swarmOptions } from './swarm.ts';
 
 /**
- * npm run sim -- [--seed N [--scenario S] [--fault F]…] [--seeds N] [--from N] [--singles] [--pairs] [--ci] [--workers N] [--verbose]
- * npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]: active-active.
- * npm run sim -- --operator [--seed N] [--seeds N] [--from N]: only the runs with random commands.
- * Exit 1 when something was violated; the last line is one JSON object.
+ * The simulator's command line. It exits with 1 after a violation. The last line of output is a
+ * JSON object.
+ *
+ *     npm run sim -- [--seed N [--scenario S] [--fault F]…] [--seeds N] [--from N]
+ *                    [--singles] [--pairs] [--ci] [--workers N] [--verbose]
+ *
+ * Active-active runs:
+ *
+ *     npm run sim -- --gate [--seed N [--fault F]…] [--seeds N] [--from N] [--plant NAME]
+ *
+ * Only the runs with random commands:
+ *
+ *     npm run sim -- --operator [--seed N] [--seeds N] [--from N]
  */
 
 const { values } = parseArgs({
@@ -36,43 +45,43 @@ const { values } = parseArgs({
 });
 
 const ciSeeds = 2_000;
-const usualSeeds = 500;
+const defaultSeeds = 500;
 /** An operator run costs about twice as much as another. */
 const seedsPerOperatorRun = 2;
-const shownLines = 80;
+const maxPrintedLines = 80;
 const nowMs = (): number => systemClock.monotonicMs();
 
-const show = (lines: readonly string[]): void => {
+const printLines = (lines: readonly string[]): void => {
   for (const [index, line] of lines.entries()) {
     console.log(`${String(index + 1).padStart(4)}. ${line}`);
   }
 };
 
-const showFailure = ({ replay, violations, lines }: Failure): void => {
-  show(lines.slice(-shownLines));
+const printFailure = ({ replay, violations, lines }: Failure): void => {
+  printLines(lines.slice(-maxPrintedLines));
   for (const violation of violations) console.log(`Violated: ${violation}.`);
   const seed = /--seed (\d+)/.exec(replay)?.[1] ?? '';
   console.log(`SEED=${seed} npm run sim -- ${replay}`);
 };
 
-const showCommands = (commands: CommandCounts): void => {
+const printCommands = (commands: CommandCounts): void => {
   const rows = Object.entries(commands).toSorted(([a], [b]) => a.localeCompare(b));
   if (rows.length > 0) console.table(Object.fromEntries(rows));
 };
 
 const runOne = async (seed: number): Promise<Outcome> => {
   if (values.operator) return runOperator(seed);
-  if (values.scenario === undefined) return live(swarmOptions(seed));
-  return live({
+  if (values.scenario === undefined) return simulate(swarmOptions(seed));
+  return simulate({
     seed,
-    scenario: scenarioNamed(values.scenario),
-    planned: values.fault.map(readPlanned),
+    scenario: getScenario(values.scenario),
+    planned: values.fault.map(parsePlannedFault),
   });
 };
 
 const replay = async (seed: number): Promise<boolean> => {
   const outcome = await runOne(seed);
-  show(values.verbose ? outcome.lines : outcome.lines.slice(-shownLines));
+  printLines(values.verbose ? outcome.lines : outcome.lines.slice(-maxPrintedLines));
   for (const violation of outcome.violations) console.log(`Violated: ${violation}.`);
   const { hash, events, virtualMs, ends, struck } = outcome;
   console.log(
@@ -89,19 +98,19 @@ const replay = async (seed: number): Promise<boolean> => {
   return outcome.violations.length === 0;
 };
 
-const inWorker = (batch: Batch, share: Share): Promise<Tally> =>
+const runInWorker = (batch: Batch, share: Share): Promise<Tally> =>
   new Promise((resolve, reject) => {
     const worker = new Worker(new URL(import.meta.url), { workerData: { batch, share } });
-    worker.on('message', (told: { failure: Failure } | { tally: Tally }) => {
-      if ('tally' in told) resolve(told.tally);
-      else showFailure(told.failure);
+    worker.on('message', (message: { failure: Failure } | { tally: Tally }) => {
+      if ('tally' in message) resolve(message.tally);
+      else printFailure(message.failure);
     });
     worker.once('error', reject);
   });
 
 const sum = (tallies: readonly Tally[]): Tally => {
   const all = emptyTally();
-  for (const one of tallies) {
+  for (const tally of tallies) {
     for (const key of [
       'seeds',
       'operatorSeeds',
@@ -112,21 +121,21 @@ const sum = (tallies: readonly Tally[]): Tally => {
       'signatures',
       'faults',
     ] as const) {
-      all[key] += one[key];
+      all[key] += tally[key];
     }
     for (const key of ['sites', 'classes', 'seedsMs'] as const) {
-      all[key] = Math.max(all[key], one[key]);
+      all[key] = Math.max(all[key], tally[key]);
     }
-    for (const [end, count] of Object.entries(one.ends)) {
+    for (const [end, count] of Object.entries(tally.ends)) {
       all.ends[end] = (all.ends[end] ?? 0) + count;
     }
-    addCounts(all.commands, one.commands);
-    all.failures.push(...one.failures);
+    addCounts(all.commands, tally.commands);
+    all.failures.push(...tally.failures);
   }
   return all;
 };
 
-const batchOf = (): Batch => {
+const buildBatch = (): Batch => {
   const only = values.singles || values.pairs;
   const seeds =
     values.seeds === undefined
@@ -134,7 +143,7 @@ const batchOf = (): Batch => {
         ? ciSeeds
         : only
           ? 0
-          : usualSeeds
+          : defaultSeeds
       : Number(values.seeds);
   return {
     seeds: values.operator ? 0 : seeds,
@@ -147,17 +156,17 @@ const batchOf = (): Batch => {
 
 const runMany = async (): Promise<boolean> => {
   const workers = Math.max(1, Number(values.workers));
-  const batch = batchOf();
+  const batch = buildBatch();
   const startMs = nowMs();
   const tallies =
     workers === 1
-      ? [await runBatch(batch, { index: 0, of: 1 }, nowMs, showFailure)]
+      ? [await runBatch(batch, { index: 0, of: 1 }, nowMs, printFailure)]
       : await Promise.all(
-          Array.from({ length: workers }, (_, index) => inWorker(batch, { index, of: workers })),
+          Array.from({ length: workers }, (_, index) => runInWorker(batch, { index, of: workers })),
         );
   const { failures, seedsMs, virtualMs, ...all } = sum(tallies);
-  showCommands(all.commands);
-  const told = {
+  printCommands(all.commands);
+  const summary = {
     ...all,
     violations: failures.length,
     cpuSeconds: Math.round(process.cpuUsage().user / 100_000) / 10,
@@ -165,7 +174,7 @@ const runMany = async (): Promise<boolean> => {
     seedsPerSecond: seedsMs === 0 ? 0 : Math.round((all.seeds / seedsMs) * 10_000) / 10,
     virtualHours: Math.round(virtualMs / 360_000) / 10,
   };
-  console.log(JSON.stringify(told));
+  console.log(JSON.stringify(summary));
   return failures.length === 0;
 };
 
@@ -177,7 +186,7 @@ const main = async (): Promise<void> => {
       : undefined);
   if (values.gate) {
     const { plant, fault: faults } = values;
-    const of = {
+    const options = {
       seeds: Number(values.seeds ?? 100),
       from: Number(values.from),
       plant,
@@ -186,14 +195,14 @@ const main = async (): Promise<void> => {
     };
     process.exitCode = (await runActiveActive({
       seed: seed === undefined ? undefined : Number(seed),
-      ...of,
+      ...options,
     }))
       ? 0
       : 1;
     return;
   }
-  const well = seed === undefined ? await runMany() : await replay(Number(seed));
-  process.exitCode = well ? 0 : 1;
+  const passed = seed === undefined ? await runMany() : await replay(Number(seed));
+  process.exitCode = passed ? 0 : 1;
 };
 
 if (isMainThread) await main();

@@ -1,10 +1,12 @@
 import { amber } from '../../support/core.ts';
 import { suspectAfter } from './breaker.ts';
 import { restoreAfter } from './restore.ts';
-import type { Answerer } from './setup.ts';
+import type { ApproverKind } from './setup.ts';
 import type { Scenario } from './world.ts';
 
-/** What each run is about: the policy, who starts it, what happens first, and who answers how. */
+/**
+ * The scenarios: each has a policy, an initial fault, a trigger for the failover, and approvers.
+ */
 
 const base = ['relinquished', 'stopped', 'powered-off'];
 
@@ -13,7 +15,7 @@ const common = {
   evidence: base,
   power: true,
   nodes: 2 as const,
-  answerers: ['honest'] as readonly Answerer[],
+  answerers: ['honest'] as readonly ApproverKind[],
   attests: false,
   timing: {},
   clocks: 'drawn' as const,
@@ -27,7 +29,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'switchover',
     mode: 'approve',
     begin: (world) => {
-      world.startByPerson('switchover', 100);
+      world.startByOperator('switchover', 100);
     },
   },
   {
@@ -52,8 +54,8 @@ export const scenarios: readonly Scenario[] = [
     power: false,
     evidence: [...base, 'lapsed'],
     begin: (world) => {
-      world.strike(amber, 'cutAws', 40_000);
-      world.startByPerson('failover', 1_500);
+      world.injectFault(amber, 'cutAws', 40_000);
+      world.startByOperator('failover', 1_500);
     },
   },
   {
@@ -64,8 +66,8 @@ export const scenarios: readonly Scenario[] = [
     timing: { leaseMs: 160_000, fenceDeadlineMs: 200_000 },
     clocks: 'worst',
     begin: (world) => {
-      world.strike(amber, 'cutAws', 240_000);
-      world.startByPerson('failover', 100);
+      world.injectFault(amber, 'cutAws', 240_000);
+      world.startByOperator('failover', 100);
     },
   },
   {
@@ -88,8 +90,8 @@ export const scenarios: readonly Scenario[] = [
     hold: true,
     answerers: ['stranger', 'self', 'double'],
     begin: (world) => {
-      world.strike(amber, 'cutAws', 90_000);
-      world.startByPerson('failover', 500);
+      world.injectFault(amber, 'cutAws', 90_000);
+      world.startByOperator('failover', 500);
     },
   },
   {
@@ -107,7 +109,7 @@ export const scenarios: readonly Scenario[] = [
     nodes: 3,
     liar: true,
     begin: (world) => {
-      world.strike(amber, 'reboot', 0);
+      world.injectFault(amber, 'reboot', 0);
       world.startByVerdict(4_800);
     },
   },
@@ -119,7 +121,7 @@ export const scenarios: readonly Scenario[] = [
       world.machine(amber).killNode(1e9);
       world.startByVerdict(7_000);
       world.startByVerdict(7_200);
-      world.startByPerson('failover', 8_000);
+      world.startByOperator('failover', 8_000);
     },
   },
   {
@@ -138,9 +140,9 @@ export const scenarios: readonly Scenario[] = [
     begin: (world) => {
       world.copyMachine(amber);
       world.scheduler.after(6_000, 'fault', () => {
-        world.strike(amber, 'cutAws', 60_000);
+        world.injectFault(amber, 'cutAws', 60_000);
       });
-      world.startByPerson('failover', 32_000);
+      world.startByOperator('failover', 32_000);
     },
   },
   {
@@ -152,7 +154,7 @@ export const scenarios: readonly Scenario[] = [
       world.machine(amber).freeze(40_000);
       suspectAfter(world, world.random.between(0, 16_000));
       world.startByVerdict(7_000);
-      world.startByPerson('failover', 26_000);
+      world.startByOperator('failover', 26_000);
     },
   },
   {
@@ -161,7 +163,7 @@ export const scenarios: readonly Scenario[] = [
     power: false,
     evidence: ['powered-off'],
     begin: (world) => {
-      world.startByPerson('switchover', 100);
+      world.startByOperator('switchover', 100);
     },
   },
   {
@@ -169,7 +171,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'restored',
     begin: (world) => {
       restoreAfter(world, { copyMs: 0, restoreMs: world.random.between(500, 16_000) });
-      world.startByPerson('switchover', 100);
+      world.startByOperator('switchover', 100);
     },
   },
   {
@@ -178,15 +180,17 @@ export const scenarios: readonly Scenario[] = [
     mode: 'approve',
     answerers: ['denier', 'late'],
     begin: (world) => {
-      world.startByPerson('switchover', 100);
+      world.startByOperator('switchover', 100);
     },
   },
 ];
 
-export const scenarioNamed = (name: string): Scenario => {
-  const found = scenarios.find((one) => one.name === name);
+export const getScenario = (name: string): Scenario => {
+  const found = scenarios.find((scenario) => scenario.name === name);
   if (!found) {
-    throw new Error(`no scenario ${name}: ${scenarios.map((one) => one.name).join(', ')}`);
+    throw new Error(
+      `no scenario ${name}: ${scenarios.map((scenario) => scenario.name).join(', ')}`,
+    );
   }
   return found;
 };

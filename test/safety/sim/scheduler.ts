@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 
 /**
- * Virtual time: a heap of events ordered by time, then by sequence. Between two events every
- * promise that can go on has gone on. A hash over all events shows whether two runs were the same.
+ * Virtual time: a heap of events, ordered by time and then by sequence. All pending promise
+ * callbacks run between two events. A hash of all events shows whether two runs were identical.
  */
 
 export interface Timer {
@@ -12,9 +12,9 @@ export interface Timer {
   fire: (() => void) | null;
 }
 
-// Ticks of the next kind run only after the queue of promises is empty, and need no turn of the
-// event loop.
-const drained = (): Promise<void> =>
+// Called from a promise callback, `nextTick` runs after the microtask queue is empty, and needs no
+// turn of the event loop.
+const drainMicrotasks = (): Promise<void> =>
   new Promise((resolve) => {
     process.nextTick(resolve);
   });
@@ -25,20 +25,20 @@ const isFileRequest = (resource: string): boolean =>
 const filesSettled = async (): Promise<void> => {
   while (process.getActiveResourcesInfo().some(isFileRequest)) {
     await setImmediate();
-    await drained();
+    await drainMicrotasks();
   }
 };
 
-// Nobody reads the stacks of the many errors that are part of the game.
+// Injected faults throw many errors, and nothing reads their stacks.
 Error.stackTraceLimit = 0;
 
-const before = (a: Timer, b: Timer): boolean =>
+const isEarlier = (a: Timer, b: Timer): boolean =>
   a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence);
 
 export class Scheduler {
   nowMs = 0;
   events = 0;
-  /** How many processes may be using real files. Virtual time stands still while they do. */
+  /** How many processes may be using real files. Virtual time is stopped while they do. */
   fileUsers = 0;
   #heap: Timer[] = [];
   #sequence = 0;
@@ -46,12 +46,12 @@ export class Scheduler {
   #high = 0x01000193 | 0;
 
   /**
-   * A composite signal with a listener is kept by the platform for ever: what was never told must
-   * be let go in the end.
+   * Node never frees a composite signal that has a listener, so the remaining listeners are removed
+   * at the end.
    */
   readonly listening = new Set<() => void>();
 
-  /** Listens to `signal` until the answer is called; and in the end at the latest. */
+  /** Listens to `signal` until the returned function is called, or the run ends. */
   listen(signal: AbortSignal | undefined, onAbort: () => void): () => void {
     if (!signal) return () => undefined;
     const stop = (): void => {
@@ -89,7 +89,7 @@ export class Scheduler {
     timer.fire = null;
   }
 
-  /** Takes a fact into the hash. */
+  /** Adds text to the hash. */
   mix(text: string): void {
     for (let index = 0; index < text.length; index += 1) this.#mixNumber(text.charCodeAt(index));
   }
@@ -107,10 +107,11 @@ export class Scheduler {
   }
 
   /**
-   * Goes on until `isOver` after some event, or until that time. False when the time came first.
+   * Runs until `isOver` is true after an event, or until `untilMs`. Resolves with false if the time
+   * ran out.
    */
   async run(untilMs: number, isOver: () => boolean, afterEach: () => void): Promise<boolean> {
-    await drained();
+    await drainMicrotasks();
     while (!isOver()) {
       const timer = this.#heap[0];
       if (timer === undefined || timer.atMs > untilMs) {
@@ -124,7 +125,7 @@ export class Scheduler {
       this.#mixNumber(Math.round(timer.atMs * 1_000));
       this.mix(timer.label);
       timer.fire();
-      await drained();
+      await drainMicrotasks();
       if (this.fileUsers > 0) await filesSettled();
       afterEach();
     }
@@ -138,7 +139,7 @@ export class Scheduler {
     while (index > 0) {
       const parent = (index - 1) >> 1;
       const above = heap[parent] as Timer;
-      if (!before(timer, above)) break;
+      if (!isEarlier(timer, above)) break;
       heap[index] = above;
       index = parent;
     }
@@ -153,10 +154,10 @@ export class Scheduler {
     for (;;) {
       let child = 2 * index + 1;
       if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1] as Timer, heap[child] as Timer)) {
+      if (child + 1 < heap.length && isEarlier(heap[child + 1] as Timer, heap[child] as Timer)) {
         child += 1;
       }
-      if (!before(heap[child] as Timer, last)) break;
+      if (!isEarlier(heap[child] as Timer, last)) break;
       heap[index] = heap[child] as Timer;
       index = child;
     }

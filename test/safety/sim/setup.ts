@@ -2,9 +2,9 @@ import { validatorsFile } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { amber, birch, cedar, yaml } from '../../support/core.ts';
 
-/** What a simulated world is built from: nodes, policy, timing and people. */
+/** What a simulated world is built from: nodes, policy, timing and approvers. */
 
-export type Answerer = 'honest' | 'late' | 'double' | 'stranger' | 'self' | 'denier';
+export type ApproverKind = 'honest' | 'late' | 'double' | 'stranger' | 'self' | 'denier';
 
 export interface Setup {
   readonly name: string;
@@ -12,15 +12,15 @@ export interface Setup {
   readonly evidence: readonly string[];
   readonly power: boolean;
   readonly nodes: 2 | 3;
-  readonly answerers: readonly Answerer[];
-  /** Whether somebody goes to the machine, makes it true, and attests. */
+  readonly answerers: readonly ApproverKind[];
+  /** Whether an operator cuts the machine's power and attests to it. */
   readonly attests: boolean;
-  /** The guard signs on through an outage of AWS. */
+  /** The guard keeps signing through an AWS outage. */
   readonly hold: boolean;
   readonly timing: Readonly<Record<string, number>>;
-  /** How far within the bound the clocks are: drawn, or each at the end that helps least. */
+  /** The clocks' drift: random within the bound, or each at its worst. */
   readonly clocks: 'drawn' | 'worst';
-  /** cedar, or birch when there are two nodes, lies in its own item. */
+  /** The last node (cedar or birch) lies in its own report. */
   readonly liar: boolean;
 }
 
@@ -42,14 +42,14 @@ export const timing = {
   coolDownMs: 5_000,
 };
 
-export const configOf = (
-  of: Pick<Setup, 'mode' | 'evidence' | 'power' | 'nodes' | 'timing' | 'hold'>,
+export const buildConfig = (
+  setup: Pick<Setup, 'mode' | 'evidence' | 'power' | 'nodes' | 'timing' | 'hold'>,
   publicKey: string,
 ): ValidatorConfig => {
   const [config] = validatorsFile.parse(
-    yaml((one) => {
-      const nodes = one['nodes'] as Record<string, unknown>[];
-      if (of.nodes === 3) {
+    yaml((entry) => {
+      const nodes = entry['nodes'] as Record<string, unknown>[];
+      if (setup.nodes === 3) {
         nodes.push({
           name: 'cedar',
           id: cedar,
@@ -57,14 +57,14 @@ export const configOf = (
           power: false,
         });
       }
-      for (const node of nodes) if (node['id'] !== cedar) node['power'] = of.power;
-      one['chain'] = { kind: 'cometbft', chainId: 'hub', publicKey };
-      one['timing'] = { ...timing, ...of.timing };
-      one['policy'] = {
-        mode: of.mode,
+      for (const node of nodes) if (node['id'] !== cedar) node['power'] = setup.power;
+      entry['chain'] = { kind: 'cometbft', chainId: 'hub', publicKey };
+      entry['timing'] = { ...timing, ...setup.timing };
+      entry['policy'] = {
+        mode: setup.mode,
         approvers: ['role/approver'],
-        evidence: of.evidence,
-        onControlPlaneLoss: of.hold ? 'hold' : 'stop',
+        evidence: setup.evidence,
+        onControlPlaneLoss: setup.hold ? 'hold' : 'stop',
         approvalMs: 20_000,
         maxPerDay: 100,
         assumptions: {

@@ -1,50 +1,50 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../functions/middleware/handler.ts';
-import { live, replayFlags } from './life.ts';
-import { readPlanned, writePlanned } from './faults.ts';
+import { simulate, replayFlags } from './life.ts';
+import { parsePlannedFault, formatPlannedFault } from './faults.ts';
 import { Prng } from './prng.ts';
-import { scenarioNamed, scenarios } from './scenarios.ts';
+import { getScenario, scenarios } from './scenarios.ts';
 import { swarmOptions } from './swarm.ts';
 import type { Switches } from './world.ts';
 
-/**
- * The simulator itself: it repeats a run exactly, finds nothing where nothing is, and finds what is
- * planted.
- */
+/** The simulator is deterministic, reports no false violations, and finds planted bugs. */
 
 describe('determinism', () => {
   test.each([3, 36, 207])('seed %i gives the same events twice', async (seed) => {
-    const [first, second] = [await live(swarmOptions(seed)), await live(swarmOptions(seed))];
+    const [first, second] = [
+      await simulate(swarmOptions(seed)),
+      await simulate(swarmOptions(seed)),
+    ];
     expect([second.hash, second.events, second.lines]).toEqual([
       first.hash,
       first.events,
       first.lines,
     ]);
   });
-  test('two seeds give two runs', async () => {
-    expect((await live(swarmOptions(1))).hash).not.toBe((await live(swarmOptions(2))).hash);
+  test('two seeds give two different runs', async () => {
+    expect((await simulate(swarmOptions(1))).hash).not.toBe((await simulate(swarmOptions(2))).hash);
   });
-  test('the source of chance is spread evenly and repeats', () => {
+  test('the random source is uniform and repeatable', () => {
     const [a, b] = [new Prng(7), new Prng(7)];
     const drawn = Array.from({ length: 2_000 }, () => a.next());
     expect(drawn).toEqual(Array.from({ length: 2_000 }, () => b.next()));
     expect(Math.abs(drawn.reduce((sum, one) => sum + one, 0) / 2_000 - 0.5)).toBeLessThan(0.03);
   });
-  test('a fault is written and read back', () => {
+  test('a planned fault is formatted and parsed back', () => {
     const one = { site: 'Fence UpdateItem lease', nth: 2, kind: 'lose' };
-    expect(readPlanned(writePlanned(one))).toEqual(one);
-    expect(replayFlags({ seed: 4, scenario: scenarioNamed('crash'), planned: [one] })).toBe(
+    expect(parsePlannedFault(formatPlannedFault(one))).toEqual(one);
+    expect(replayFlags({ seed: 4, scenario: getScenario('crash'), planned: [one] })).toBe(
       "--seed 4 --scenario crash --fault 'Fence UpdateItem lease#2=lose'",
     );
   });
 });
 
-describe('nothing is found where nothing is', () => {
+describe('correct code has no violations', () => {
   test.each(scenarios.map(({ name }) => name))('%s without faults', async (name) => {
-    expect((await live({ seed: 1, scenario: scenarioNamed(name) })).violations).toEqual([]);
+    expect((await simulate({ seed: 1, scenario: getScenario(name) })).violations).toEqual([]);
   });
   test.each([10, 11, 12, 13, 14, 15])('seed %i', async (seed) => {
-    expect((await live(swarmOptions(seed))).violations).toEqual([]);
+    expect((await simulate(swarmOptions(seed))).violations).toEqual([]);
   });
   test.each([
     ['switchover', 'ReleaseKey UpdateItem lease#1=lose'],
@@ -53,13 +53,18 @@ describe('nothing is found where nothing is', () => {
     ['cutoff', 'enter Fence#1=birch_crash'],
   ])('%s with %s', async (name, fault) => {
     expect(
-      (await live({ seed: 1, scenario: scenarioNamed(name), planned: [readPlanned(fault)] }))
-        .violations,
+      (
+        await simulate({
+          seed: 1,
+          scenario: getScenario(name),
+          planned: [parsePlannedFault(fault)],
+        })
+      ).violations,
     ).toEqual([]);
   });
 });
 
-describe('what the simulator found stays mended', () => {
+describe('regressions that the simulator found', () => {
   test.each([
     [
       'a signature of the former holder is not proof that the new one signs',
@@ -76,16 +81,21 @@ describe('what the simulator found stays mended', () => {
     ['two clocks that are wrong at once are waited out', 1, 'drifting', []],
   ])('%s', async (_, seed, name, faults) => {
     expect(
-      (await live({ seed, scenario: scenarioNamed(name), planned: faults.map(readPlanned) }))
-        .violations,
+      (
+        await simulate({
+          seed,
+          scenario: getScenario(name),
+          planned: faults.map(parsePlannedFault),
+        })
+      ).violations,
     ).toEqual([]);
   });
-  test('a standby whose guard is dead is not taken for ready: nothing is moved', async () => {
-    const planned = [readPlanned('enter Assess#1=birch_crash')];
-    // In about half of the seeds it dies before its report can answer the call.
+  test('a standby whose guard is dead does not count as ready, so nothing is moved', async () => {
+    const planned = [parsePlannedFault('enter Assess#1=birch_crash')];
+    // In about half of the seeds it dies before it can report in response to the wake-up signal.
     const outcomes = await Promise.all(
       [1, 2, 3, 4, 5, 6].map((seed) =>
-        live({ seed, scenario: scenarioNamed('switchover'), planned }),
+        simulate({ seed, scenario: getScenario('switchover'), planned }),
       ),
     );
     expect(outcomes.flatMap(({ violations }) => violations)).toEqual([]);
@@ -95,16 +105,16 @@ describe('what the simulator found stays mended', () => {
 
 /** Seeds that a negative control may need. */
 const tries = 12;
-/** A lie counts only in the half second before a guard that was called has closed by itself. */
+/** A lie matters only in the half second before a woken guard has closed on its own. */
 const manyTries = 120;
 
 const findWith = async (
   name: string,
-  of: Partial<Parameters<typeof live>[0]>,
+  of: Partial<Parameters<typeof simulate>[0]>,
   seeds = tries,
 ): Promise<string> => {
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const { violations } = await live({ seed, scenario: scenarioNamed(name), ...of });
+    const { violations } = await simulate({ seed, scenario: getScenario(name), ...of });
     if (violations[0] !== undefined) return violations[0];
   }
   return 'nothing';
@@ -128,8 +138,8 @@ describe('a broken assumption is found', () => {
   ])('%s', async (_, name, switches, found) => {
     expect(await findWith(name, { switches }, manyTries)).toMatch(found);
   });
-  test('a false attestation, while the signatures of the node reach nobody', async () => {
-    const planned = [readPlanned('enter Fence#1=amber_cutChain')];
+  test("a false attestation, while the node's signatures do not reach the chain", async () => {
+    const planned = [parsePlannedFault('enter Fence#1=amber_cutChain')];
     expect(
       await findWith('unreachable', { switches: { falseAttestation: true }, planned }, manyTries),
     ).toMatch(/can sign|same instant/);
@@ -138,9 +148,9 @@ describe('a broken assumption is found', () => {
 
 describe('the circuit breaker', () => {
   test.each([1, 2, 3, 4, 5, 6, 7, 8])(
-    'no key is released while the fleet is frozen, and all is well once a person has cleared it: seed %i',
+    'no key is released while the fleet is frozen, and it recovers once an operator clears the breaker: seed %i',
     async (seed) => {
-      const { violations, lines } = await live({ seed, scenario: scenarioNamed('frozen') });
+      const { violations, lines } = await simulate({ seed, scenario: getScenario('frozen') });
       expect(violations).toEqual([]);
       expect(lines.some((line) => line.includes('FleetFrozen') || line.includes('Refused'))).toBe(
         true,
@@ -150,7 +160,7 @@ describe('the circuit breaker', () => {
 });
 
 describe('a planted bug is found', () => {
-  test('nobody looks at the breaker', async () => {
+  test('the functions ignore the breaker', async () => {
     const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name === 'Survey'
         ? act
@@ -168,7 +178,7 @@ describe('a planted bug is found', () => {
           };
     expect(await findWith('frozen', { plant })).toMatch(/the fleet is frozen for/);
   });
-  test('Fence takes the first pass for proof', async () => {
+  test('Fence treats its first pass as proof', async () => {
     const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name === 'Fence'
         ? skipProof((output) => ({ ...output, state: 'fenced', kind: 'stopped' }))(act)
@@ -176,7 +186,7 @@ describe('a planted bug is found', () => {
     // ReleaseKey still refuses: proof is read from the lease, not from a task's output.
     expect(await findWith('freeze', { plant }, 2)).toBe('nothing');
   });
-  test('Fence records a proof that nobody gave', async () => {
+  test('Fence records a proof that does not exist', async () => {
     const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name !== 'Fence'
         ? act
@@ -201,7 +211,7 @@ describe('a planted bug is found', () => {
     expect(
       await findWith('unreachable', {
         plant,
-        scenario: { ...scenarioNamed('unreachable'), power: true },
+        scenario: { ...getScenario('unreachable'), power: true },
       }),
     ).toMatch(/can sign|same instant/);
   });
@@ -211,7 +221,7 @@ describe('a planted bug is found', () => {
     expect(
       await findWith('switchover', {
         plant,
-        planned: [readPlanned('enter ReleaseKey#1=birch_killNode')],
+        planned: [parsePlannedFault('enter ReleaseKey#1=birch_killNode')],
       }),
     ).toMatch(/has signed nothing/);
   });

@@ -1,11 +1,11 @@
-import { kindsOf, type Planned, type SiteKind } from './faults.ts';
-import { live } from './life.ts';
-import { scenarioNamed, scenarios } from './scenarios.ts';
+import { listFaultKinds, type PlannedFault, type SiteKind } from './faults.ts';
+import { simulate } from './life.ts';
+import { getScenario, scenarios } from './scenarios.ts';
 import type { WorldOptions } from './world.ts';
 
 /**
- * Every fault alone at every site that a run without faults meets, and every two kinds of fault
- * together.
+ * Plans exhaustive runs: each single fault at every site that a fault-free run reaches, and each
+ * pair of fault classes.
  */
 
 const plainSeed = 1;
@@ -16,42 +16,42 @@ interface Site {
   readonly count: number;
 }
 
-const sitesOf = async (scenario: string): Promise<Site[]> => {
-  const { seen } = await live({ seed: plainSeed, scenario: scenarioNamed(scenario) });
+const listSites = async (scenario: string): Promise<Site[]> => {
+  const { seen } = await simulate({ seed: plainSeed, scenario: getScenario(scenario) });
   return [...seen].map(([site, { kind, count }]) => ({ site, kind, count }));
 };
 
 /** The first, the second and the middle call. */
-const nthsOf = (count: number): number[] =>
+const listCallsToFail = (count: number): number[] =>
   [...new Set([1, 2, Math.ceil(count / 2)])].filter((nth) => nth <= count);
 
-const isPeople = (site: string): boolean => site.startsWith('rogue');
+const isRogueSite = (site: string): boolean => site.startsWith('rogue');
 
 export interface Plan {
   readonly jobs: readonly WorldOptions[];
   readonly sites: number;
 }
 
-export const singles = async (): Promise<Plan> => {
+export const planSingleFaults = async (): Promise<Plan> => {
   const jobs: WorldOptions[] = [];
-  const met = new Set<string>();
+  const visited = new Set<string>();
   for (const scenario of scenarios) {
-    for (const { site, kind, count } of await sitesOf(scenario.name)) {
-      if (isPeople(site)) continue;
-      met.add(site);
-      const nths = kind === 'state' || kind === 'task' ? [1] : nthsOf(count);
+    for (const { site, kind, count } of await listSites(scenario.name)) {
+      if (isRogueSite(site)) continue;
+      visited.add(site);
+      const nths = kind === 'state' || kind === 'task' ? [1] : listCallsToFail(count);
       for (const nth of nths) {
-        for (const one of kindsOf(kind)) {
-          jobs.push({ seed: plainSeed, scenario, planned: [{ site, nth, kind: one }] });
+        for (const fault of listFaultKinds(kind)) {
+          jobs.push({ seed: plainSeed, scenario, planned: [{ site, nth, kind: fault }] });
         }
       }
     }
   }
-  return { jobs, sites: met.size };
+  return { jobs, sites: visited.size };
 };
 
 /** Sites that differ only in which item is read are one class. */
-const classOf = ({ site, kind }: Site): string =>
+const getSiteClass = ({ site, kind }: Site): string =>
   kind === 'read' || kind === 'staleRead' ? `${site.split(' ').slice(0, -1).join(' ')} *` : site;
 
 const pairKinds: Readonly<Record<SiteKind, readonly string[]>> = {
@@ -76,27 +76,28 @@ const pairStates: readonly string[] = [
 ];
 const pairScenarios = ['switchover', 'freeze'];
 
-const classesOf = (sites: readonly Site[]): Planned[] => {
+const listClassFaults = (sites: readonly Site[]): PlannedFault[] => {
   const classes = new Map<string, SiteKind>();
-  for (const one of sites) {
-    if (isPeople(one.site) || (one.kind === 'state' && !pairStates.includes(one.site))) continue;
-    classes.set(classOf(one), one.kind);
+  for (const entry of sites) {
+    if (isRogueSite(entry.site) || (entry.kind === 'state' && !pairStates.includes(entry.site)))
+      continue;
+    classes.set(getSiteClass(entry), entry.kind);
   }
   return [...classes].flatMap(([site, kind]) =>
-    pairKinds[kind].map((one) => ({ site, nth: 1, kind: one })),
+    pairKinds[kind].map((fault) => ({ site, nth: 1, kind: fault })),
   );
 };
 
-export const pairs = async (): Promise<Plan> => {
+export const planFaultPairs = async (): Promise<Plan> => {
   const jobs: WorldOptions[] = [];
   let classes = 0;
   for (const name of pairScenarios) {
-    const all = classesOf(await sitesOf(name));
+    const all = listClassFaults(await listSites(name));
     classes += all.length;
     for (let first = 0; first < all.length; first += 1) {
       for (let second = first + 1; second < all.length; second += 1) {
-        const planned = [all[first], all[second]].filter((one) => one !== undefined);
-        jobs.push({ seed: plainSeed, scenario: scenarioNamed(name), planned });
+        const planned = [all[first], all[second]].filter((fault) => fault !== undefined);
+        jobs.push({ seed: plainSeed, scenario: getScenario(name), planned });
       }
     }
   }

@@ -25,10 +25,10 @@ const againMs = 5_000;
 const faultChance = 0.04;
 
 /**
- * Draws a fault for one command in five, from a source of its own: the rest of the run is as
- * without it.
+ * Draws a fault for one command in five. It uses a separate random source, so that the rest of the
+ * run is unchanged.
  */
-export const drawnFaults =
+export const createFaultDrawer =
   (random: Prng, enabled: () => boolean): (() => AgentFault | null) =>
   () =>
     random.chance(faultChance * agentFaults.length) && enabled() ? random.pick(agentFaults) : null;
@@ -38,18 +38,18 @@ export class SimSsm {
   #sentCount = 0;
   readonly #scheduler: Scheduler;
   readonly #machines: ReadonlyMap<string, Machine>;
-  readonly #strike: () => AgentFault | null;
+  readonly #drawFault: () => AgentFault | null;
 
-  /** @param of.strike which fault meets the next command; none when it is left out. */
-  constructor(of: {
+  /** @param options `strike` returns the fault for the next command. The default is no faults. */
+  constructor(options: {
     scheduler: Scheduler;
     machines: ReadonlyMap<string, Machine>;
     strike?: () => AgentFault | null;
   }) {
-    this.#commands = new CommandLog(() => of.scheduler.nowMs, visibleAfterMs);
-    this.#scheduler = of.scheduler;
-    this.#machines = of.machines;
-    this.#strike = of.strike ?? (() => null);
+    this.#commands = new CommandLog(() => options.scheduler.nowMs, visibleAfterMs);
+    this.#scheduler = options.scheduler;
+    this.#machines = options.machines;
+    this.#drawFault = options.strike ?? (() => null);
   }
 
   serve(action: string, input: Input, staleMs: number): unknown {
@@ -72,7 +72,7 @@ export class SimSsm {
   #dispatch(machine: Machine, command: SentCommand, input: Input): void {
     const scheduler = this.#scheduler;
     const commands = this.#commands;
-    const fault = this.#strike();
+    const fault = this.#drawFault();
     const deliveryMs = Number(input['TimeoutSeconds']) * 1_000 + runLimitMs;
     const parameters = Object.fromEntries(
       Object.entries(input['Parameters'] as Record<string, string[]>).map(

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
-import { live } from './life.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { simulate } from './life.ts';
+import { getScenario } from './scenarios.ts';
 
 /**
- * A person attests without having pulled the plug, while the node signs on beyond the reach of AWS:
- * what the chain shows stops them.
+ * An operator attests without cutting the power, while the node keeps signing out of AWS's reach.
+ * The check against the chain stops them.
  */
 test.each([1, 2, 3, 4, 5, 6])(
   'a false attestation while the node signs moves nothing: seed %i',
   async (seed) => {
-    const { violations, lines } = await live({
+    const { violations, lines } = await simulate({
       seed,
-      scenario: scenarioNamed('unreachable'),
+      scenario: getScenario('unreachable'),
       switches: { falseAttestation: true },
     });
     expect(violations).toEqual([]);

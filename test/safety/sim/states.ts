@@ -24,7 +24,7 @@ export interface Execution {
   error: string;
   endedMs: number;
   at: Checkpoint | null;
-  /** The task states it entered, for redrives from further back. */
+  /** The task states that it entered, for redrives from an earlier state. */
   readonly entered: Checkpoint[];
   controller: AbortController;
 }
@@ -36,7 +36,7 @@ export interface StatesOptions {
   readonly clock: Clock;
   readonly invoke: (execution: Execution, call: TaskCall) => Promise<TaskReply>;
   readonly onEnd: (execution: Execution, result: RunResult) => void;
-  readonly say: (sentence: string) => void;
+  readonly log: (message: string) => void;
 }
 
 export class SimStates {
@@ -84,7 +84,7 @@ export class SimStates {
     const known = this.executions.get(name);
     if (known?.status === 'RUNNING' && known.input === input) return { executionArn: name };
     if (known) throw new ServiceError('ExecutionAlreadyExists', 'Execution Already Exists');
-    const made: Execution = {
+    const execution: Execution = {
       name,
       input,
       startMs: this.#options.scheduler.nowMs,
@@ -95,26 +95,29 @@ export class SimStates {
       entered: [],
       controller: new AbortController(),
     };
-    this.executions.set(name, made);
-    this.#options.say(`Execution ${name} starts.`);
-    this.#launch(made, null);
+    this.executions.set(name, execution);
+    this.#options.log(`Execution ${name} starts.`);
+    this.#launch(execution, null);
     return { executionArn: name };
   }
 
   #describe(name: string, staleMs: number): unknown {
-    const found = this.executions.get(name);
-    const seenMs = this.#options.scheduler.nowMs - staleMs;
-    if (!found || found.startMs > seenMs) {
+    const execution = this.executions.get(name);
+    const viewMs = this.#options.scheduler.nowMs - staleMs;
+    if (!execution || execution.startMs > viewMs) {
       throw new ExecutionDoesNotExist({ message: 'Execution Does Not Exist', $metadata: {} });
     }
-    return { status: found.endedMs > seenMs ? 'RUNNING' : found.status, error: found.error };
+    return {
+      status: execution.endedMs > viewMs ? 'RUNNING' : execution.status,
+      error: execution.error,
+    };
   }
 
-  /** Those that run, as they were seen. */
+  /** The executions that were running `staleMs` ago. */
   #list(staleMs: number): unknown {
-    const seenMs = this.#options.scheduler.nowMs - staleMs;
+    const viewMs = this.#options.scheduler.nowMs - staleMs;
     const running = [...this.executions.values()].filter(
-      ({ startMs, endedMs }) => startMs <= seenMs && endedMs > seenMs,
+      ({ startMs, endedMs }) => startMs <= viewMs && endedMs > viewMs,
     );
     return {
       executions: running.map(({ name, startMs }) => ({
@@ -125,20 +128,19 @@ export class SimStates {
     };
   }
 
-  /** A person stops it; it can be redriven. */
+  /** An operator stops the execution. It can be redriven. */
   stop(execution: Execution): void {
     if (execution.status !== 'RUNNING') return;
-    this.#options.say(`Execution ${execution.name} is stopped by a person.`);
+    this.#options.log(`Execution ${execution.name} is stopped by a person.`);
     execution.controller.abort('Aborted');
   }
 
   /**
-   * Goes on from where it ended, or from a state it entered before: nothing that it remembers may
-   * still be true.
+   * Resumes from where it ended, or from an earlier state. Anything that it remembers may be stale.
    */
   redrive(execution: Execution, from: Checkpoint | null = execution.at): void {
     if (execution.status === 'RUNNING' || execution.status === 'SUCCEEDED' || from === null) return;
-    this.#options.say(`Execution ${execution.name} is redriven from ${from.state}.`);
+    this.#options.log(`Execution ${execution.name} is redriven from ${from.state}.`);
     execution.status = 'RUNNING';
     execution.endedMs = Infinity;
     execution.controller = new AbortController();
@@ -156,7 +158,7 @@ export class SimStates {
       signal: execution.controller.signal,
       onEvent: ({ type, state }) => {
         if (type.endsWith('StateEntered') && state !== undefined) {
-          this.#options.say(`Execution ${execution.name} enters ${state}.`);
+          this.#options.log(`Execution ${execution.name} enters ${state}.`);
         }
       },
       execution: {

@@ -1,11 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { live } from './life.ts';
+import { simulate } from './life.ts';
 import { storm } from './storm.ts';
 
 const seeds = [1, 2, 3, 4, 5, 6];
 /**
- * Of the calls of the functions to AWS: replies that are lost, late, doubled or stale, and
- * throttling.
+ * Faults in the functions' calls to AWS: lost, late, duplicated or stale responses, and throttling.
  */
 const chances = {
   'sdk.lose': 0.03,
@@ -18,16 +17,19 @@ const chances = {
 
 describe('vantages that are wrong about a whole chain', () => {
   test.each(seeds)(
-    'move none that is not among the first, whatever becomes of the calls: seed %i',
+    'move no validator beyond the hourly limit, whatever happens to the calls: seed %i',
     async (seed) => {
-      const { violations, ends } = await live({ seed, scenario: storm(5), chances });
+      const { violations, ends } = await simulate({ seed, scenario: storm(5), chances });
       expect([violations, ends]).toEqual([[], []]);
     },
   );
-  test.each(seeds)('move one that is, and never let two sign: seed %i', async (seed) => {
-    const { violations, ends } = await live({ seed, scenario: storm(4) });
-    expect(violations).toEqual([]);
-    expect(ends.length).toBeGreaterThan(0);
-    expect((await live({ seed, scenario: storm(4), chances })).violations).toEqual([]);
-  });
+  test.each(seeds)(
+    'move a validator within the limit, and never let two nodes sign: seed %i',
+    async (seed) => {
+      const { violations, ends } = await simulate({ seed, scenario: storm(4) });
+      expect(violations).toEqual([]);
+      expect(ends.length).toBeGreaterThan(0);
+      expect((await simulate({ seed, scenario: storm(4), chances })).violations).toEqual([]);
+    },
+  );
 });

@@ -1,18 +1,17 @@
 import { toItem } from '../../../adapters/aws/items.ts';
 import type { Starts } from '../../../core/failover/hourly-limit.ts';
-import { scenarioNamed } from './scenarios.ts';
+import { getScenario } from './scenarios.ts';
 import type { Scenario, World } from './world.ts';
 
 /**
- * All vantages are wrong about a whole chain: this validator is one of many that seem to fail, and
- * not among the first.
+ * All vantages are wrong about a whole chain, so this validator is one of many that seem to fail.
  */
 
 const epochAtStartMs = 1_700_000_000_000;
 const wrongForMs = 60_000;
 
-/** What the watchers of other validators of the chain have started before. */
-const othersStarted = ({ table, scheduler }: World, count: number): void => {
+/** Records the failovers that the watchers of the chain's other validators have already started. */
+const recordOtherStarts = ({ table, scheduler }: World, count: number): void => {
   const atMs = Math.round(epochAtStartMs + scheduler.nowMs);
   const started = Array.from({ length: count }, (_, index) => ({
     execution: `other-${index}.t1.feedbeef`,
@@ -22,12 +21,12 @@ const othersStarted = ({ table, scheduler }: World, count: number): void => {
   table.set(toItem({ pk: 'breaker#starts#cometbft hub', ...record }), 'Watch');
 };
 
-/** @param before how many failovers of the chain have started by themselves in this hour. */
+/** @param before how many failovers of the chain have started automatically within this hour. */
 export const storm = (before: number): Scenario => ({
-  ...scenarioNamed('watched'),
+  ...getScenario('watched'),
   name: 'storm',
   begin: (world) => {
-    othersStarted(world, before);
+    recordOtherStarts(world, before);
     world.chain.blindToSignatures = true;
     world.startWatch('home', 0);
     world.startWatch('away', 700);

@@ -1,24 +1,24 @@
 import type { HostFault } from './faults.ts';
-import { markFile } from './guard-run.ts';
+import { watermarkFile } from './guard-run.ts';
 import type { Machine } from './machine.ts';
-import { whole } from './wire.ts';
+import { connected } from './wire.ts';
 
-/** What can befall a machine, and for how long. */
+/** The faults of a machine, and their repair after a given time. */
 
 const bootMs = 5_000;
 
-const after = (machine: Machine, lengthMs: number, act: () => void): void => {
-  machine.options.scheduler.after(lengthMs, `${machine.name} machine`, act);
+const after = (machine: Machine, lengthMs: number, action: () => void): void => {
+  machine.options.scheduler.after(lengthMs, `${machine.name} machine`, action);
 };
 
 const cut = (machine: Machine, lengthMs: number, line: { out: boolean; back: boolean }): void => {
   machine.line = line;
   after(machine, lengthMs, () => {
-    machine.line = whole;
+    machine.line = connected;
   });
 };
 
-const acts: Record<HostFault, (machine: Machine, lengthMs: number) => void> = {
+const injectors: Record<HostFault, (machine: Machine, lengthMs: number) => void> = {
   crash: (machine) => {
     machine.crash('power supply');
   },
@@ -70,7 +70,7 @@ const acts: Record<HostFault, (machine: Machine, lengthMs: number) => void> = {
     machine.disk.tearAfter = 1 + machine.options.random.int(6);
   },
   putBack: (machine) => {
-    machine.disk.putBack(markFile);
+    machine.disk.restoreFile(watermarkFile);
     machine.killGuard();
   },
   powerOff: (machine) => {
@@ -78,7 +78,7 @@ const acts: Record<HostFault, (machine: Machine, lengthMs: number) => void> = {
   },
 };
 
-export const strike = (machine: Machine, fault: HostFault, lengthMs: number): void => {
-  machine.options.say(`${machine.name}: ${fault}.`);
-  acts[fault](machine, lengthMs);
+export const injectHostFault = (machine: Machine, fault: HostFault, lengthMs: number): void => {
+  machine.options.log(`${machine.name}: ${fault}.`);
+  injectors[fault](machine, lengthMs);
 };

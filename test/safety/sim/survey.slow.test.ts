@@ -3,24 +3,23 @@ import { swarmOptions } from './swarm.ts';
 import { World } from './world.ts';
 
 /**
- * The real survey beside failovers under drawn faults: nobody signs twice there, so it must never
- * say so.
+ * The real survey runs during failovers with random faults. No duty is signed twice there, so it
+ * must never suspect two signers.
  */
 
 const everyMs = 1_700;
 const untilMs = 90_000;
 
-/**
- * What each survey said in one run, those that failed left out; nothing when a node is made to lie.
- */
-const saidIn = async (seed: number): Promise<string[]> => {
+/** The summaries of one run's successful surveys. Empty if a node is made to lie. */
+const collectSummaries = async (seed: number): Promise<string[]> => {
   const world = new World(swarmOptions(seed));
-  const { scheduler, judge, scenario } = world;
+  const { scheduler, checker, scenario } = world;
   if (scenario.liar || world.switches.activeLies) return [];
-  const said: string[] = [];
+  const summaries: string[] = [];
   const survey = (): void => {
     void world.lambda.invoke('Survey', {}, undefined).then((reply) => {
-      if (reply.ok) said.push((reply.result as { Payload: { sentence: string } }).Payload.sentence);
+      if (reply.ok)
+        summaries.push((reply.result as { Payload: { sentence: string } }).Payload.sentence);
     });
     scheduler.after(everyMs, 'schedule', survey);
   };
@@ -32,19 +31,19 @@ const saidIn = async (seed: number): Promise<string[]> => {
     untilMs,
     () => false,
     () => {
-      judge.afterEvent();
+      checker.afterEvent();
     },
   );
   scheduler.end();
-  expect(judge.violations).toEqual([]);
-  return said;
+  expect(checker.violations).toEqual([]);
+  return summaries;
 };
 
-test('survey suspects two signers in no failover', async () => {
-  const said: string[] = [];
-  for (let seed = 1; seed <= 25; seed += 1) said.push(...(await saidIn(seed)));
-  expect(said.filter((sentence) => sentence.startsWith('Looked at 1 of 1')).length).toBeGreaterThan(
-    300,
-  );
-  expect(said.filter((sentence) => sentence.includes('Two signers'))).toEqual([]);
+test('the survey never suspects two signers during a failover', async () => {
+  const summaries: string[] = [];
+  for (let seed = 1; seed <= 25; seed += 1) summaries.push(...(await collectSummaries(seed)));
+  expect(
+    summaries.filter((summary) => summary.startsWith('Looked at 1 of 1')).length,
+  ).toBeGreaterThan(300);
+  expect(summaries.filter((summary) => summary.includes('Two signers'))).toEqual([]);
 });

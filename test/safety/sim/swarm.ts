@@ -2,31 +2,38 @@ import { familyKinds } from './faults.ts';
 import type { WorldOptions, Scenario } from './world.ts';
 import { Prng } from './prng.ts';
 import { scenarios } from './scenarios.ts';
-import type { Answerer } from './setup.ts';
+import type { ApproverKind } from './setup.ts';
 
 /**
- * One seed, one run: scenario, policy, answers and the chance of each kind of fault are all drawn
- * from it.
+ * Swarm testing: the seed determines the scenario, the policy, the approvers and the chance of each
+ * kind of fault.
  */
 
-const answerers: readonly Answerer[] = ['honest', 'late', 'double', 'stranger', 'self', 'denier'];
+const answerers: readonly ApproverKind[] = [
+  'honest',
+  'late',
+  'double',
+  'stranger',
+  'self',
+  'denier',
+];
 
-const evidenceOf = (random: Prng, scenario: Scenario): readonly string[] => {
-  const more = ['lapsed', 'attested'].filter(
+const drawEvidence = (random: Prng, scenario: Scenario): readonly string[] => {
+  const extra = ['lapsed', 'attested'].filter(
     (kind) => !scenario.evidence.includes(kind) && random.chance(0.3),
   );
-  const all = [...scenario.evidence, ...more];
+  const all = [...scenario.evidence, ...extra];
   const fewer = all.filter(() => random.chance(0.9));
   return fewer.length === 0 ? all : fewer;
 };
 
-/** A different stream than the run's own, which begins from the same seed. */
+/** A different stream from the run's own, which starts from the same seed. */
 const planStream = 0x5eed;
 
 export const swarmOptions = (seed: number): WorldOptions => {
   const random = new Prng(seed + planStream * 2 ** 32);
   const first = random.pick(scenarios);
-  // The long one costs as much as five others.
+  // The long scenario costs as much as five others.
   const scenario = first.name === 'drifting' && random.chance(0.7) ? random.pick(scenarios) : first;
   const chances: Record<string, number> = {};
   for (const [family, kinds] of Object.entries(familyKinds)) {
@@ -35,7 +42,7 @@ export const swarmOptions = (seed: number): WorldOptions => {
       if (random.chance(0.35)) chances[`${family}.${kind}`] = scale * random.next() ** 2 * 4;
     }
   }
-  const evidence = evidenceOf(random, scenario);
+  const evidence = drawEvidence(random, scenario);
   const drawn: Scenario = {
     ...scenario,
     mode: random.chance(0.7) ? scenario.mode : random.pick(['auto', 'approve'] as const),

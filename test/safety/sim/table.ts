@@ -4,8 +4,8 @@ import { ServiceError } from '../../../local/aws/server.ts';
 import { parseExpressions, validateExpressions, type Data as Expressions } from './expressions.ts';
 
 /**
- * DynamoDB over a map: dynalite's own parsers and judges, called in process and at once. Who may
- * write what is held as IAM would.
+ * DynamoDB on a map: dynalite's own parsers and actions, called synchronously in this process. It
+ * enforces which items a caller may write, as IAM would.
  */
 
 const require = createRequire(import.meta.url);
@@ -44,7 +44,7 @@ export interface TableWrite {
   readonly by: string;
 }
 
-const onlyNamed = (item: StoredItem, input: Data): StoredItem => {
+const project = (item: StoredItem, input: Data): StoredItem => {
   const names = Object.values((input['ExpressionAttributeNames'] ?? {}) as Record<string, string>);
   return Object.fromEntries(Object.entries(item).filter(([name]) => names.includes(name)));
 };
@@ -55,7 +55,7 @@ export class Table {
   #restored: { readonly RestoreSummary?: Record<string, unknown> } = {};
   readonly #onWrite: (write: TableWrite) => void;
   readonly #before = new Map<string, StoredItem | undefined>();
-  /** Who was answered last by a copy that lags. */
+  /** The callers whose last eventually consistent read was stale. */
   readonly #behind = new Set<string>();
   #pk = '';
   #by = '';
@@ -66,8 +66,8 @@ export class Table {
       callback(null, definition);
     },
     getItemDb: () => ({
-      lock: (_key: string, act: (release: (callback: Callback) => Callback) => void) => {
-        act((callback) => callback);
+      lock: (_key: string, locked: (release: (callback: Callback) => Callback) => void) => {
+        locked((callback) => callback);
       },
       get: (_key: string, callback: (error: Error | null, item?: StoredItem) => void) => {
         const found = this.items.get(this.#pk);
@@ -95,14 +95,12 @@ export class Table {
     return this.#restored.RestoreSummary !== undefined;
   }
 
-  /** All that stands in it now, as a backup has it. */
+  /** A backup of all items. */
   copy(): ReadonlyMap<string, StoredItem> {
     return new Map(this.items);
   }
 
-  /**
-   * Deleted, and restored from a copy under the same name: another table, with what the copy had.
-   */
+  /** Replaces the table with a new one of the same name, restored from a backup. */
   restore(copy: ReadonlyMap<string, StoredItem>, atMs: number): void {
     this.#id = `table-${Number(this.#id.slice('table-'.length)) + 1}`;
     const RestoreSummary = {
@@ -124,12 +122,12 @@ export class Table {
     this.#onWrite({ pk, before, after, by });
   }
 
-  #all(input: Data, by: string, own: readonly string[] | null): StoredItem[] {
-    const wanted = (
+  #batchGet(input: Data, by: string, own: readonly string[] | null): StoredItem[] {
+    const request = (
       input['RequestItems'] as Record<string, { Keys: StoredItem[]; ConsistentRead?: boolean }>
     )[definition.TableName];
-    return (wanted?.Keys ?? []).flatMap((Key) => {
-      const { Item: found } = this.handle('GetItem', { ...wanted, Key }, by, own) as {
+    return (request?.Keys ?? []).flatMap((Key) => {
+      const { Item: found } = this.handle('GetItem', { ...request, Key }, by, own) as {
         Item?: StoredItem;
       };
       return found ? [found] : [];
@@ -153,14 +151,14 @@ export class Table {
       Items:
         input['ProjectionExpression'] === undefined
           ? items
-          : items.map((item) => onlyNamed(item, input)),
+          : items.map((item) => project(item, input)),
       ...(last ? { LastEvaluatedKey: { pk: { S: last[0] } } } : {}),
     };
   }
 
   /**
-   * @param own the only keys that this caller may write, or null for a function or a person, who
-   * may write all.
+   * @param own the only keys that this caller may write, or null for a function or an operator, who
+   * may write any.
    */
   handle(
     action: string,
@@ -177,45 +175,45 @@ export class Table {
     }
     if (action === 'Scan') return this.#scan(input);
     if (action === 'BatchGetItem') {
-      return { Responses: { [definition.TableName]: this.#all(input, by, own) } };
+      return { Responses: { [definition.TableName]: this.#batchGet(input, by, own) } };
     }
     if (action === 'GetItem') {
-      // Every other eventually consistent read of each comes from a copy that is one write behind.
+      // Every other eventually consistent read of a caller is one write behind.
       const behind = input['ConsistentRead'] !== true && !this.#behind.delete(by);
       if (behind) this.#behind.add(by);
       const item = behind && this.#before.has(pk) ? this.#before.get(pk) : this.items.get(pk);
       if (item && input['ProjectionExpression'] !== undefined) {
-        return { Item: onlyNamed(item, input) };
+        return { Item: project(item, input) };
       }
       return item ? { Item: item } : {};
     }
-    const act = actions[action];
-    if (!act) {
+    const dynaliteAction = actions[action];
+    if (!dynaliteAction) {
       throw new ServiceError('UnknownOperationException', `dynamodb:${action} is not served here`);
     }
-    // The judges add to what they are given.
+    // Dynalite's actions mutate their input.
     const data = { ...input };
-    const wrong = parseExpressions(data);
-    if (wrong !== null) throw new ServiceError('ValidationException', wrong);
+    const problem = parseExpressions(data);
+    if (problem !== null) throw new ServiceError('ValidationException', problem);
     [this.#pk, this.#by] = [pk, by];
     const existing = this.items.get(pk);
-    let answer: Record<string, unknown> | undefined;
+    let response: Record<string, unknown> | undefined;
     let failure: DynaliteError | null = null;
-    act(this.#store, data, (error, result) => {
+    dynaliteAction(this.#store, data, (error, result) => {
       failure = error;
-      answer = result;
+      response = result;
     });
     const found = failure as DynaliteError | null;
-    if (found === null && answer !== undefined) return answer;
+    if (found === null && response !== undefined) return response;
     if (found?.body?.__type?.endsWith('ConditionalCheckFailedException') === true) {
-      const told =
+      const oldItem =
         input['ReturnValuesOnConditionCheckFailure'] === 'ALL_OLD' && existing
           ? { Item: existing }
           : {};
       throw new ConditionalCheckFailedException({
         message: 'The conditional request failed',
         $metadata: {},
-        ...told,
+        ...oldItem,
       });
     }
     throw found ?? new Error(`${action} gave no answer at once`);

@@ -5,21 +5,22 @@ import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /**
- * The way between a process and a service, with all that can happen to a request and to its reply.
+ * The network between a process and a service, with everything that can happen to a request and its
+ * response.
  */
 
 export interface Caller {
   readonly proc: Proc;
-  /** Begins the name of each fault site: a function, `guard amber`, `person`. */
+  /** The prefix of each fault site's name: a function, `guard amber` or `person`. */
   readonly actor: string;
   readonly arn: string;
-  /** How long the client waits for a reply, its own retries included. */
+  /** How long the client waits for a response, including its own retries. */
   readonly timeoutMs: number;
-  /** Whether requests leave, and whether replies arrive. */
+  /** Whether requests get out, and whether responses get back. */
   readonly line: () => { readonly out: boolean; readonly back: boolean };
 }
 
-/** What the service does; `staleMs` is how old a stale read may show the world. */
+/** What the service does. `staleMs` is the age of the state that a stale read may see. */
 export type Effect = (staleMs: number) => unknown;
 
 export interface Request {
@@ -31,34 +32,34 @@ export interface Request {
 
 const staleMs = 2_500;
 
-export const named = (name: string, message: string = name): Error =>
+export const namedError = (name: string, message: string = name): Error =>
   Object.assign(new Error(message), { name });
 
-export const whole = { out: true, back: true };
+export const connected = { out: true, back: true };
 
 export class Wire {
   readonly #scheduler: Scheduler;
   readonly #random: Prng;
   readonly #faults: Faults;
 
-  constructor(of: { scheduler: Scheduler; random: Prng; faults: Faults }) {
-    this.#scheduler = of.scheduler;
-    this.#random = of.random;
-    this.#faults = of.faults;
+  constructor(options: { scheduler: Scheduler; random: Prng; faults: Faults }) {
+    this.#scheduler = options.scheduler;
+    this.#random = options.random;
+    this.#faults = options.faults;
   }
 
   #hop(): number {
     return this.#random.between(1, 25);
   }
 
-  #later(lengthMs: number, label: string, act: () => void): void {
-    this.#scheduler.after(lengthMs, label, act);
+  #later(lengthMs: number, label: string, action: () => void): void {
+    this.#scheduler.after(lengthMs, label, action);
   }
 
-  /** One request. Resolves or rejects in the caller's process, or never when that is dead. */
+  /** Sends one request. It settles in the caller's process, or never if that process is dead. */
   call(caller: Caller, request: Request): Promise<unknown> {
     const site = `${caller.actor} ${request.site}`;
-    const fault = this.#faults.strike(site, request.kind)[0];
+    const fault = this.#faults.draw(site, request.kind)[0];
     const { out, back } = caller.line();
     return new Promise((resolve, reject) => {
       let open = true;
@@ -68,39 +69,39 @@ export class Wire {
         stop();
         if (!open) return;
         open = false;
-        reject(named('AbortError', 'the request was given up'));
+        reject(namedError('AbortError', 'the request was given up'));
       };
       if (signal?.aborted) {
         onAbort();
         return;
       }
       stop = this.#scheduler.listen(signal, onAbort);
-      const end = (act: () => void): void => {
+      const end = (action: () => void): void => {
         caller.proc.deliver(() => {
           stop();
           if (!open) return;
           open = false;
-          act();
+          action();
         });
       };
       const fail = (afterMs: number, name: string): void => {
         this.#later(afterMs, site, () => {
           end(() => {
-            reject(named(name));
+            reject(namedError(name));
           });
         });
       };
-      const happen = (afterMs: number, answered: boolean, backMs = this.#hop()): void => {
+      const happen = (afterMs: number, responds: boolean, backMs = this.#hop()): void => {
         this.#later(afterMs, site, () => {
-          this.#act(request.effect, fault === 'stale' ? staleMs : 0, (answer) => {
-            if (!answered) return;
+          this.#serve(request.effect, fault === 'stale' ? staleMs : 0, (result) => {
+            if (!responds) return;
             this.#later(backMs, site, () => {
               if (!caller.line().back) {
                 fail(caller.timeoutMs, 'TimeoutError');
               } else {
                 end(() => {
-                  if (answer.ok) resolve(answer.value);
-                  else reject(answer.error);
+                  if (result.ok) resolve(result.value);
+                  else reject(result.error);
                 });
               }
             });
@@ -130,18 +131,19 @@ export class Wire {
     });
   }
 
-  #act(
+  #serve(
     effect: Effect,
     stale: number,
-    told: (answer: { ok: true; value: unknown } | { ok: false; error: Error }) => void,
+    onResult: (result: { ok: true; value: unknown } | { ok: false; error: Error }) => void,
   ): void {
     try {
-      told({ ok: true, value: effect(stale) });
+      onResult({ ok: true, value: effect(stale) });
     } catch (error) {
-      // As the SDK tells it: the error's name is the service's code.
-      told({
+      // As in the SDK, the error's name is the service's code.
+      onResult({
         ok: false,
-        error: error instanceof ServiceError ? named(error.code, error.message) : (error as Error),
+        error:
+          error instanceof ServiceError ? namedError(error.code, error.message) : (error as Error),
       });
     }
   }

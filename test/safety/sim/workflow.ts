@@ -6,7 +6,7 @@ import type { TaskReply } from '../../../local/asl/tokens.ts';
 import type { Faults } from './faults.ts';
 import { functionNames, topic, type Lambda } from './lambda.ts';
 
-/** The real state machine, and what its ends promise. */
+/** The real state machine, and which of its final states must alert an operator. */
 
 const functionArn = (name: string): string =>
   `arn:aws:lambda:us-east-1:123456789012:function:${name}`;
@@ -34,8 +34,8 @@ const mayBeSilent: readonly string[] = [
   'Replaced',
   'Refused',
 ];
-/** Ends after the term was taken, or that a person must look at. */
-export const callsPerson: ReadonlySet<string> = new Set(
+/** The final states that follow TakeTerm, or that otherwise need an operator. */
+export const alertingEnds: ReadonlySet<string> = new Set(
   [...endStates].filter((name) => !mayBeSilent.includes(name)),
 );
 
@@ -45,7 +45,7 @@ export const runTask = async (
   call: TaskCall,
   publish: (subject: string, message: string) => unknown,
 ): Promise<TaskReply> => {
-  const fault = faults.strike(`task ${call.state}`, 'task')[0];
+  const fault = faults.draw(`task ${call.state}`, 'task')[0];
   const args = call.args as Record<string, unknown>;
   if (call.resource === 'arn:aws:states:::sns:publish') {
     if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {

@@ -8,41 +8,41 @@ import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
 import { amber } from '../../support/core.ts';
 import { Chain } from './chain.ts';
-import { observed, type OnCall, type Services } from './clients.ts';
-import { enrolIn, publicKey, secrets, validator } from './enrolment.ts';
+import { observeServices, type OnCall, type Services } from './clients.ts';
+import { enrolValidator, publicKey, secrets, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
-import { Faults, type HostFault, type Planned } from './faults.ts';
+import { Faults, type HostFault, type PlannedFault } from './faults.ts';
 import { keyId } from './guard-run.ts';
-import { Judge } from './judge.ts';
+import { InvariantChecker } from './judge.ts';
 import { callKms, createKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
 import { Machine } from './machine.ts';
-import { denied, mayPerson } from './permissions.ts';
-import { People, robin } from './people.ts';
+import { denied, isAllowedForOperator } from './permissions.ts';
+import { Operators, robin } from './people.ts';
 import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
-import { configOf, nodeIds, type Setup } from './setup.ts';
+import { buildConfig, nodeIds, type Setup } from './setup.ts';
 import { Scheduler } from './scheduler.ts';
-import { drawnFaults, SimSsm } from './ssm.ts';
+import { createFaultDrawer, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './states.ts';
-import { strike } from './strike.ts';
+import { injectHostFault } from './strike.ts';
 import { Table } from './table.ts';
 import { Wire } from './wire.ts';
-import { callsPerson, definition, endStates, runTask } from './workflow.ts';
+import { alertingEnds, definition, endStates, runTask } from './workflow.ts';
 
-/** One run: a cloud, a chain, machines and people, on one clock and one source of chance. */
+/** One run: a cloud, a chain, machines and operators, with one clock and one random source. */
 
-/** The documented assumptions; each can be broken to see that the judge finds it. */
+/** The documented assumptions. Each can be broken, to show that the checker finds the violation. */
 export interface Switches {
-  /** Relative error of every clock, at most. The policy assumes 0.05. */
+  /** The maximum relative error of any clock. The policy assumes 0.05. */
   readonly drift: number;
   readonly falseAttestation: boolean;
-  /** The recorded active's host prints a proof without stopping. */
+  /** The holder's machine prints a proof without stopping. */
   readonly activeLies: boolean;
-  /** How many blocks the vantages may lag; the watermark's margin covers 1. */
+  /** How many blocks the vantages may lag. The watermark's margin covers 1. */
   readonly maxViewLag: number;
 }
-export const kept: Switches = {
+export const defaultSwitches: Switches = {
   drift: 0.05,
   falseAttestation: false,
   activeLies: false,
@@ -50,14 +50,14 @@ export const kept: Switches = {
 };
 
 export interface Scenario extends Setup {
-  /** In the end people repair every machine. */
+  /** Starts the incident. Operators repair every machine at the end of the run. */
   readonly begin: (world: World) => void;
 }
 
 export interface WorldOptions {
   readonly seed: number;
   readonly scenario: Scenario;
-  readonly planned?: readonly Planned[];
+  readonly planned?: readonly PlannedFault[];
   readonly chances?: Readonly<Record<string, number>>;
   readonly switches?: Partial<Switches>;
   readonly plant?: LambdaOptions['plant'];
@@ -65,7 +65,7 @@ export interface WorldOptions {
 }
 
 const maxLines = 4_000;
-/** A different stream than the run's own. */
+/** A different stream from the run's own. */
 const agentStream = 0xa6e7;
 
 export class World {
@@ -77,12 +77,12 @@ export class World {
   readonly faults: Faults;
   readonly wire: Wire;
   readonly machines = new Map<string, Machine>();
-  readonly judge: Judge;
+  readonly checker: InvariantChecker;
   readonly chain: Chain;
   readonly lambda: Lambda;
   readonly states: SimStates;
   readonly table: Table;
-  readonly people: People;
+  readonly operators: Operators;
   readonly services: Services;
   readonly switches: Switches;
   readonly lines: string[] = [];
@@ -93,8 +93,8 @@ export class World {
   constructor(options: WorldOptions) {
     this.random = new Prng(options.seed);
     this.scenario = options.scenario;
-    this.switches = { ...kept, ...options.switches };
-    this.config = configOf(options.scenario, publicKey);
+    this.switches = { ...defaultSwitches, ...options.switches };
+    this.config = buildConfig(options.scenario, publicKey);
     const { scheduler, random } = this;
     this.faults = new Faults({
       planned: options.planned ?? [],
@@ -102,26 +102,26 @@ export class World {
       random,
     });
     this.wire = new Wire({ scheduler, random, faults: this.faults });
-    this.judge = new Judge({
+    this.checker = new InvariantChecker({
       scheduler,
       config: () => this.config,
       machines: this.machines,
       endStates,
       secrets,
-      hasZombies: () => this.faults.struck.some((one) => one.endsWith('=zombie')),
+      hasZombies: () => this.faults.struck.some((fault) => fault.endsWith('=zombie')),
       isRestored: () => this.table.restored,
-      reportOf: (node) => {
+      getReport: (node) => {
         const item = this.table.items.get(itemKeys.node(validator, node));
         return item && (unmarshall(item) as NodeReport);
       },
-      say: (sentence) => {
-        this.say(sentence);
+      log: (message) => {
+        this.log(message);
       },
     });
     this.table = new Table((write) => {
-      this.judge.onWrite(write);
+      this.checker.onWrite(write);
       if (write.pk.startsWith('approval#') && !write.before && write.after) {
-        this.people.onAsked(unmarshall(write.after) as ApprovalRecord);
+        this.operators.onPendingRequest(unmarshall(write.after) as ApprovalRecord);
       }
     });
     const kms = createKms({ seed: options.seed, keyId });
@@ -131,7 +131,7 @@ export class World {
       machines: this.machines,
       ...(draws
         ? {
-            strike: drawnFaults(
+            strike: createFaultDrawer(
               new Prng(options.seed + agentStream * 2 ** 32),
               () => this.faults.enabled,
             ),
@@ -147,13 +147,14 @@ export class World {
     });
     const services: Services = {
       dynamo: (action, input, caller) => {
-        if (caller.actor === 'person' && !mayPerson(action, input)) throw denied(caller, action);
-        return this.table.handle(action, input, caller.actor, this.ownKeysOf(caller.arn));
+        if (caller.actor === 'person' && !isAllowedForOperator(action, input))
+          throw denied(caller, action);
+        return this.table.handle(action, input, caller.actor, this.getWritableKeys(caller.arn));
       },
       kms: (action, input, caller) => {
         const response = callKms(kms, action, input, caller.arn);
         if (action === 'Decrypt')
-          this.judge.onDecrypt(caller.arn, input['EncryptionContext'] as Record<string, string>);
+          this.checker.onDecrypt(caller.arn, input['EncryptionContext'] as Record<string, string>);
         return response;
       },
       ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
@@ -164,14 +165,14 @@ export class World {
       },
       sns: (_action, input) => this.#publish(String(input['Subject']), String(input['Message'])),
     };
-    this.services = observed(services, options.onCall);
+    this.services = observeServices(services, options.onCall);
     this.chain = new Chain({
       scheduler,
       random,
       wire: this.wire,
       machines: () => [...this.machines.values()],
       maxViewLag: this.switches.maxViewLag,
-      quarrel: 0.2,
+      forkChance: 0.2,
     });
     this.lambda = new Lambda({
       scheduler,
@@ -186,7 +187,7 @@ export class World {
           : 1 + random.between(-this.switches.drift, this.switches.drift),
       plant: options.plant,
       onLogged: (text) => {
-        this.judge.onTold(text);
+        this.checker.onOutput(text);
       },
     });
     this.states = new SimStates({
@@ -196,23 +197,23 @@ export class World {
       clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
       invoke: (execution, call) => this.#invoke(execution, call),
       onEnd: (execution, result) => {
-        this.judge.onEnd(execution, result);
-        if (result.status === 'FAILED') this.#mustHaveCalled(result.error);
+        this.checker.onEnd(execution, result);
+        if (result.status === 'FAILED') this.#requireAlert(result.error);
       },
-      say: (sentence) => {
-        this.say(sentence);
+      log: (message) => {
+        this.log(message);
       },
     });
-    this.people = new People(this);
-    for (const node of this.config.nodes) this.machines.set(node.id, machineOf(this, node));
-    enrolIn(this.table, this.config, kms);
-    this.judge.publish(amber, 1);
+    this.operators = new Operators(this);
+    for (const node of this.config.nodes) this.machines.set(node.id, createMachine(this, node));
+    enrolValidator(this.table, this.config, kms);
+    this.checker.publish(amber, 1);
   }
 
-  say(sentence: string): void {
-    this.scheduler.mix(sentence);
+  log(message: string): void {
+    this.scheduler.mix(message);
     if (this.lines.length < maxLines) {
-      this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${sentence}`);
+      this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${message}`);
     }
   }
 
@@ -228,11 +229,11 @@ export class World {
     return unmarshall(item) as Lease;
   }
 
-  strike(id: string, fault: HostFault, lengthMs: number): void {
-    strike(this.machine(id), fault, lengthMs);
+  injectFault(id: string, fault: HostFault, lengthMs: number): void {
+    injectHostFault(this.machine(id), fault, lengthMs);
   }
 
-  ownKeysOf(arn: string): readonly string[] | null {
+  getWritableKeys(arn: string): readonly string[] | null {
     const node = this.config.nodes.find(({ principal }) => principal === arn);
     return node
       ? [itemKeys.node(validator, node.id), itemKeys.rest(validator, node.id), itemKeys.bell()]
@@ -240,36 +241,39 @@ export class World {
   }
 
   #publish(subject: string, message: string): unknown {
-    this.judge.onTold(subject);
-    this.judge.onTold(message);
+    this.checker.onOutput(subject);
+    this.checker.onOutput(message);
     this.notices.push(subject);
-    this.say(`People are told: ${subject}.`);
+    this.log(`People are told: ${subject}.`);
     return { MessageId: '1' };
   }
 
-  /** Who fails after the term was taken calls a person, unless that very call was made to fail. */
-  #mustHaveCalled(error: string): void {
-    const failed = this.faults.struck.some((one) => one.startsWith('task CallPerson'));
+  /**
+   * An execution that fails after TakeTerm must alert an operator, unless a fault was injected into
+   * that alert.
+   */
+  #requireAlert(error: string): void {
+    const failed = this.faults.struck.some((fault) => fault.startsWith('task CallPerson'));
     if (
-      callsPerson.has(error) &&
+      alertingEnds.has(error) &&
       !failed &&
       !this.notices.includes(`Baton: ${error} ${validator}`)
     ) {
-      this.judge.violate(`it ended in ${error}, and nobody was called`);
+      this.checker.violate(`it ended in ${error}, and nobody was called`);
     }
   }
 
   /** A copy of its disk boots as another machine, with the same identity. */
   copyMachine(id: string): void {
     const { options, disk, name } = this.machine(id);
-    const copy = machineOf(this, { ...options.node, name: `copy of ${name}` });
-    copy.disk.copyOf(disk);
-    this.say(`A copy of the disk of ${name} boots.`);
+    const copy = createMachine(this, { ...options.node, name: `copy of ${name}` });
+    copy.disk.copyFrom(disk);
+    this.log(`A copy of the disk of ${name} boots.`);
     this.machines.set('copy', copy);
     copy.boot();
   }
 
-  /** People find the copy and take it down. */
+  /** Operators find the clone and shut it down. */
   removeCopy(): void {
     this.machines.get('copy')?.pullPlug();
     this.machines.delete('copy');
@@ -281,23 +285,27 @@ export class World {
   }
 
   #onState(execution: Execution, state: string): void {
-    for (const kind of this.faults.strike(`enter ${state}`, 'state')) {
+    for (const kind of this.faults.draw(`enter ${state}`, 'state')) {
       const lengthMs = this.random.between(1_000, 25_000);
       const waitMs = this.random.chance(0.5) ? 0 : this.random.between(0, 3_000);
       this.scheduler.after(waitMs, 'fault', () => {
-        const [who = '', what = ''] = kind.split('_');
-        if (what !== '') {
-          this.strike(nodeIds[who as keyof typeof nodeIds], what as HostFault, lengthMs);
+        const [nodeName = '', hostFault = ''] = kind.split('_');
+        if (hostFault !== '') {
+          this.injectFault(
+            nodeIds[nodeName as keyof typeof nodeIds],
+            hostFault as HostFault,
+            lengthMs,
+          );
         } else {
-          this.#personFault(execution, kind, lengthMs);
+          this.#injectOperatorFault(execution, kind, lengthMs);
         }
       });
     }
   }
 
-  #personFault(execution: Execution, kind: string, lengthMs: number): void {
+  #injectOperatorFault(execution: Execution, kind: string, lengthMs: number): void {
     if (kind === 'second') {
-      this.startByPerson('failover', 0);
+      this.startByOperator('failover', 0);
       return;
     }
     this.states.stop(execution);
@@ -308,15 +316,15 @@ export class World {
   }
 
   startByVerdict(afterMs: number): void {
-    this.startByPerson('failover', afterMs, 'watch');
+    this.startByOperator('failover', afterMs, 'watch');
   }
 
-  startByPerson(kind: 'failover' | 'switchover', afterMs: number, by: string = robin): void {
+  startByOperator(kind: 'failover' | 'switchover', afterMs: number, by: string = robin): void {
     this.#starts += 1;
     const episode = `start-${this.#starts}`;
     this.scheduler.after(afterMs, 'start', () => {
-      this.people.failover(kind, by, episode).catch((error: unknown) => {
-        this.say(`${episode} is refused: ${(error as Error).name}.`);
+      this.operators.failover(kind, by, episode).catch((error: unknown) => {
+        this.log(`${episode} is refused: ${(error as Error).name}.`);
       });
     });
   }
@@ -329,15 +337,15 @@ export class World {
   }
 }
 
-/** A machine of this world, told about to everybody who watches. */
-const machineOf = (world: World, node: NodeConfig): Machine => {
+/** Creates a machine that reports its signatures and disk writes to the checker and the chain. */
+const createMachine = (world: World, node: NodeConfig): Machine => {
   const { scheduler, random, wire, config, scenario, switches } = world;
   const machine: Machine = new Machine({
     config,
     node,
     keyId,
-    // A guard whose clock is slow believes longer that it may sign; a function whose clock is fast
-    // believes earlier that it may not.
+    // The worst case: a guard with a slow clock signs for longer, and a function with a fast clock
+    // concludes earlier that it has stopped.
     rate:
       scenario.clocks === 'worst'
         ? 1 - switches.drift
@@ -348,18 +356,18 @@ const machineOf = (world: World, node: NodeConfig): Machine => {
     wire,
     services: () => world.services,
     head: () => world.chain.head,
-    say: (sentence) => {
-      world.say(sentence);
+    log: (message) => {
+      world.log(message);
     },
     round: () => world.chain.round(),
     commit: (height) => world.chain.commit(height),
     onSigned: (duty, signature, key) => {
-      world.judge.onSigned(machine, duty, signature);
+      world.checker.onSigned(machine, duty, signature);
       // A node that died while its vote waited sends nothing.
       if (machine.nodeUp) world.chain.onSigned(node.name, duty, key);
     },
     onDurable: (text) => {
-      world.judge.onDurable(node.name, text);
+      world.checker.onDurable(node.name, text);
     },
   });
   return machine;

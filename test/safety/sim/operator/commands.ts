@@ -142,7 +142,7 @@ const applyVariant = (target: Target, key: Key): string => {
   return isUsed ? 'second id' : 'enrol';
 };
 
-/** The operator makes the statement without checking it. It is no proof of a fence. */
+/** The operator makes the statement without checking it. It does not prove a fence. */
 export const prepareApply = (target: Target, key: Key): Invocation => {
   const file = writeValidators(target, key);
   const attest = 'I believe that the old signer was shut down last week.';
@@ -171,11 +171,11 @@ export const applyCommand: Command = {
 const drawNode = ({ stack, id, random }: Target): string =>
   nodeName(stack.name, id, random.pick(colors));
 
-export const prepareGate = (target: Target, verb: 'add' | 'remove' | 'close'): Invocation => {
-  const node = verb === 'close' ? undefined : drawNode(target);
+export const prepareGate = (target: Target, subcommand: 'add' | 'remove' | 'close'): Invocation => {
+  const node = subcommand === 'close' ? undefined : drawNode(target);
   return {
     detail: node ?? '',
-    run: (context) => gate(context, { subcommand: verb, validator: target.id, node }, yes),
+    run: (context) => gate(context, { subcommand, validator: target.id, node }, yes),
   };
 };
 

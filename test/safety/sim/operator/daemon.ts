@@ -5,7 +5,7 @@ import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
 import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
 import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
-import { markFile, type Daemon } from '../guard-run.ts';
+import { watermarkFile, type Daemon } from '../guard-run.ts';
 import type { Machine } from '../machine.ts';
 import type { Proc } from '../proc.ts';
 import { Docker } from './docker.ts';
@@ -53,7 +53,7 @@ export class SystemdDaemon implements Daemon {
     this.#systemd = this.#newSystemd();
     this.guardFile = {
       unit: unitName,
-      paths: { keyDir: this.#keyDir, stateDir: dirname(markFile) },
+      paths: { keyDir: this.#keyDir, stateDir: dirname(watermarkFile) },
       chain: {
         kind: 'systemd',
         healthCommand: ['health'],
@@ -68,10 +68,10 @@ export class SystemdDaemon implements Daemon {
     return this.#signer.publicKey;
   }
 
-  readonly #after: After = (lengthMs, act) => {
+  readonly #after: After = (lengthMs, action) => {
     const kernel = this.#kernel;
     this.#machine.options.scheduler.after(lengthMs, `${this.#machine.name} machine`, () => {
-      kernel?.deliver(act);
+      kernel?.deliver(action);
     });
   };
 
@@ -143,8 +143,8 @@ export class SystemdDaemon implements Daemon {
     }
   }
 
-  /** Its duty is one vote for each height. */
-  ask(duty: Vote | Proposal): void {
+  /** The daemon signs one vote per height. */
+  requestSignature(duty: Vote | Proposal): void {
     const isDue = duty.kind === 'vote' && duty.type === voteTypes.precommit;
     if (!isDue || this.docker?.isPaused === true) return;
     const key = this.#signer.sign(Number(duty.height));

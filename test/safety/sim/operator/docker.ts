@@ -100,7 +100,7 @@ export class Docker implements MainProcess {
     const { after, restarts } = this.#options;
     this.#status = restarts ? 'exited' : 'absent';
     this.#endClient();
-    for (const act of this.#waitingForExit.splice(0)) act();
+    for (const action of this.#waitingForExit.splice(0)) action();
     if (this.#restartPolicy === 'no' || this.#stoppedByHand) return;
     this.#status = 'restarting';
     after(restartDelayMs, () => {
@@ -151,7 +151,7 @@ export class Docker implements MainProcess {
 
   /** Without `--all` it shows only a running container, as podman does. */
   #list(args: readonly string[]): CommandResult {
-    const pattern = args.find((word) => word.startsWith('name='))?.slice('name='.length) ?? '';
+    const pattern = args.find((arg) => arg.startsWith('name='))?.slice('name='.length) ?? '';
     const isShown = args.includes('--all') ? this.#status !== 'absent' : this.#status === 'running';
     return printed(
       isShown && new RegExp(pattern).test(`/${name}`) ? `${this.#id.slice(0, 12)}\n` : '',
@@ -175,23 +175,23 @@ export class Docker implements MainProcess {
   /** @returns false if the command is not simulated. */
   docker(args: readonly string[], reply: (result: CommandResult) => void): boolean {
     if (this.isHung) return true;
-    const [verb, ...rest] = args[0] === 'container' ? args.slice(1) : args;
+    const [subcommand, ...rest] = args[0] === 'container' ? args.slice(1) : args;
     const readOption = (option: string): string => rest[rest.indexOf(option) + 1] ?? '';
     const succeed = (): void => {
       reply(printed());
     };
     const operand = rest.at(-1) ?? '';
     const exists = this.#status !== 'absent' && (operand === name || this.#id.startsWith(operand));
-    if (verb === 'ps') reply(this.#list(rest));
+    if (subcommand === 'ps') reply(this.#list(rest));
     else if (!exists) reply(failure);
-    else if (verb === 'inspect') reply(this.#inspect(readOption('--format')));
-    else if (verb === 'stop') this.stop(Number(readOption('-t')) * 1_000, succeed);
-    else if (verb === 'kill' && this.#isRunning) this.stop(0, succeed);
-    else if (verb === 'unpause' && this.isPaused) {
+    else if (subcommand === 'inspect') reply(this.#inspect(readOption('--format')));
+    else if (subcommand === 'stop') this.stop(Number(readOption('-t')) * 1_000, succeed);
+    else if (subcommand === 'kill' && this.#isRunning) this.stop(0, succeed);
+    else if (subcommand === 'unpause' && this.isPaused) {
       this.#status = 'running';
       succeed();
-    } else if (verb === 'kill' || verb === 'unpause') reply(failure);
-    else if (verb === 'update' && rest.includes('--restart=no')) {
+    } else if (subcommand === 'kill' || subcommand === 'unpause') reply(failure);
+    else if (subcommand === 'update' && rest.includes('--restart=no')) {
       this.disableRestart();
       succeed();
     } else return false;

@@ -1,7 +1,7 @@
 import { seed } from '../enrolment.ts';
 import { derivePublicKey } from '../guard-run.ts';
 
-/** The operator's validator keys. Everybody may know them. */
+/** The operator's validator keys, which are well-known test keys. */
 
 export interface Key {
   readonly name: string;

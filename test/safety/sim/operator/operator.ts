@@ -129,10 +129,10 @@ export class Operator {
     const { stack, id } = target;
     const counts = (this.counts[variant] ??= { drawn: 0, accepted: 0, refused: 0 });
     const line = `[${stack.name}] baton ${variant} ${id} ${detail}`.trim();
-    const proc = stack.people.newProcess();
+    const proc = stack.operators.newProcess();
     counts.drawn += 1;
     log(line);
-    const context = stack.people.contextOf(by, proc);
+    const context = stack.operators.createContext(by, proc);
     const interrupted = new Promise<null>((resolve) => {
       if (disruption === null) return;
       delayWrite(context, disruption.nth, () => {

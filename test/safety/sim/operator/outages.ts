@@ -1,6 +1,6 @@
 import { hostFaults } from '../faults.ts';
 import type { Machine } from '../machine.ts';
-import { strike } from '../strike.ts';
+import { injectHostFault } from '../strike.ts';
 import { SystemdDaemon } from './daemon.ts';
 import type { Shared } from './stack.ts';
 
@@ -9,13 +9,13 @@ import type { Shared } from './stack.ts';
 const disturbContainer = (machine: Machine, lengthMs: number): void => {
   const docker = machine.daemon instanceof SystemdDaemon ? machine.daemon.docker : null;
   if (!docker) return;
-  const { random, scheduler, say } = machine.options;
+  const { random, scheduler, log } = machine.options;
   if (random.chance(0.5)) {
-    say(`${machine.name}: docker pause.`);
+    log(`${machine.name}: docker pause.`);
     docker.pause(lengthMs);
     return;
   }
-  say(`${machine.name}: Docker hangs.`);
+  log(`${machine.name}: Docker hangs.`);
   docker.isHung = true;
   scheduler.after(lengthMs, `${machine.name} machine`, () => {
     docker.isHung = false;
@@ -42,12 +42,13 @@ const startOutage = (shared: Shared): void => {
   const machine = random.pick(signing.length > 0 && random.chance(0.75) ? signing : machines);
   const lengthMs = random.between(2_000, random.chance(0.5) ? 20_000 : 120_000);
   if (machine.daemon && random.chance(0.25)) disturbContainer(machine, lengthMs);
-  else if (random.chance(0.5)) strike(machine, random.pick(['powerOff', 'freeze']), lengthMs);
-  else strike(machine, random.pick(hostFaults), lengthMs);
+  else if (random.chance(0.5))
+    injectHostFault(machine, random.pick(['powerOff', 'freeze']), lengthMs);
+  else injectHostFault(machine, random.pick(hostFaults), lengthMs);
   repairLater(shared, machine, lengthMs);
 };
 
-/** Goes on until faults are disabled. */
+/** Continues until faults are disabled. */
 export const drawOutages = (shared: Shared, meanGapMs: number): void => {
   shared.scheduler.after(shared.random.between(0, 2 * meanGapMs), 'outage', () => {
     if (!shared.faults.enabled) return;

@@ -32,7 +32,7 @@ const aftermathMs = 12_000;
 const drawPolicy = (random: Prng): Policy => {
   const kind = random.chance(0.35) ? 'systemd' : 'cometbft';
   const onControlPlaneLoss = random.chance(0.15) ? 'hold' : 'stop';
-  // A lapsed lease proves nothing of a daemon that signs on while its guard is frozen.
+  // A lapsed lease proves nothing about a daemon that keeps signing while its guard is frozen.
   const mayLapse = kind === 'cometbft' && onControlPlaneLoss === 'stop';
   const optional = ['stopped', 'powered-off', 'attested', ...(mayLapse ? ['lapsed'] : [])];
   const evidence = ['relinquished', ...optional.filter(() => random.chance(0.5))];
@@ -66,7 +66,7 @@ const createShared = (seed: number, random: Prng, folder: string, lines: string[
     wire,
     machines: () => machines,
     maxViewLag: 1,
-    quarrel: 0.5,
+    forkChance: 0.5,
     watchedKey,
   });
   const checker = new Checker(log);
@@ -109,11 +109,11 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   const { scheduler, faults, chain, checker, machines, log } = shared;
   const policy = drawPolicy(random);
   const [oldStack, newStack] = [new Stack('old', shared), new Stack('new', shared)];
-  const hasGates =
+  const hasActiveActive =
     policy.kind === 'cometbft' && policy.onControlPlaneLoss === 'stop' && random.chance(0.25);
   const isMigration = random.chance(0.7);
   const createTarget = (stack: Stack, otherStack: Stack, id: Target['id']): Target => {
-    const custody = hasGates && random.chance(0.6) ? 'gate' : 'release';
+    const custody = hasActiveActive && random.chance(0.6) ? 'gate' : 'release';
     const expectsSeal = stack === oldStack || !isMigration;
     return { stack, otherStack, id, custody, expectsSeal, policy, random, folder };
   };
@@ -145,7 +145,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   faults.enabled = true;
   if (policy.kind === 'cometbft' && random.chance(0.15)) {
     log('The chain needs key-a from now on.');
-    chain.need();
+    chain.requireValidator();
   }
   if (random.chance(0.15)) watchEveryMinute(shared, oldStack, 0);
   drawOutages(shared, random.pick([8_000, 25_000, 80_000]));

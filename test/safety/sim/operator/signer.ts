@@ -11,7 +11,7 @@ import type { After, MainProcess } from './systemd.ts';
 export interface SignerOptions {
   readonly keyDir: string;
   readonly after: After;
-  /** How long it goes on signing after SIGTERM; null if it ignores the signal. */
+  /** How long it keeps signing after SIGTERM, or null if it ignores the signal. */
   readonly shutdownMs: number | null;
 }
 
@@ -20,7 +20,7 @@ const missingKeyExitMs = 100;
 
 export class Signer implements MainProcess {
   readonly commandLine = '/usr/local/bin/validator';
-  /** Of the key in its memory. */
+  /** The public key of the key in its memory. */
   publicKey: string | null = null;
   lastSlot = 0;
   #watermark = 0;

@@ -13,7 +13,7 @@ import type { Faults } from '../faults.ts';
 import { callKms, createKms } from '../kms.ts';
 import { Lambda } from '../lambda.ts';
 import { Machine } from '../machine.ts';
-import { jo, People } from '../people.ts';
+import { jo, Operators } from '../people.ts';
 import type { Prng } from '../prng.ts';
 import { Proc } from '../proc.ts';
 import type { Scheduler } from '../scheduler.ts';
@@ -38,7 +38,7 @@ export interface Shared {
   readonly wire: Wire;
   readonly chain: Chain;
   readonly checker: Checker;
-  /** Of all stacks. */
+  /** The machines of all stacks. */
   readonly machines: Machine[];
   readonly custodyKeys: LocalKms[];
   readonly log: (message: string) => void;
@@ -50,7 +50,7 @@ const drift = 0.05;
 export class Stack {
   readonly name: string;
   readonly keyId: string;
-  readonly people: People;
+  readonly operators: Operators;
   readonly lambda: Lambda;
   readonly states: SimStates;
   readonly machines = new Map<string, Machine>();
@@ -69,7 +69,7 @@ export class Stack {
     const { machines } = this;
     const serial = Buffer.from(name).toString('hex').padStart(12, '0');
     const keyId = `arn:aws:kms:us-east-1:123456789012:key/00000000-0000-4000-8000-${serial}`;
-    const say = (message: string): void => {
+    const logWithName = (message: string): void => {
       shared.log(`[${name}] ${message}`);
     };
     this.name = name;
@@ -103,18 +103,18 @@ export class Stack {
       clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
       invoke: (_execution, call) => runTask({ faults, lambda }, call, () => ({ MessageId: '1' })),
       onEnd: (execution) => {
-        say(`Execution ${execution.name} ends: ${execution.error || execution.status}.`);
+        logWithName(`Execution ${execution.name} ends: ${execution.error || execution.status}.`);
       },
-      say,
+      log: logWithName,
     });
-    this.people = new People({
+    this.operators = new Operators({
       ...parts,
       services,
       lambda,
       faults,
       machines,
-      say,
-      judge: { onTold: () => undefined },
+      log: logWithName,
+      checker: { onOutput: () => undefined },
       scenario: { attests: true, answerers: ['honest'] },
       switches: { falseAttestation: false },
       healing: false,
@@ -155,7 +155,7 @@ export class Stack {
   #onWrite({ pk, before, after, by }: TableWrite): void {
     if (!after) return;
     if (pk.startsWith('approval#') && !before) {
-      this.people.onAsked(unmarshall(after) as ApprovalRecord);
+      this.operators.onPendingRequest(unmarshall(after) as ApprovalRecord);
     }
     if (pk.startsWith('config#') && after['hash']) {
       const config = this.config(pk.slice('config#'.length));
@@ -214,7 +214,7 @@ export class Stack {
       wire,
       services: () => this.#services,
       head: () => chain.head,
-      say: log,
+      log,
       round: () => chain.round(),
       commit: (height) => chain.commit(height),
       onSigned: (duty, _signature, key) => {

@@ -2,8 +2,8 @@ import type { CommandResult } from '../../../../adapters/os/commands.ts';
 
 /** systemd with one validator unit, as guard/systemd/validator-bound.conf configures it. */
 
-/** Runs `act` later on this machine: not while it is frozen, and never after it lost power. */
-export type After = (lengthMs: number, act: () => void) => void;
+/** Runs `action` later on this machine: not while it is frozen, and never after it lost power. */
+export type After = (lengthMs: number, action: () => void) => void;
 
 /** What ExecStart launches. It is all that the unit's cgroup holds. */
 export interface MainProcess {
@@ -60,7 +60,7 @@ export class Systemd {
       this.#starts += 1;
       this.#main.start(() => {
         this.#state = this.#state === 'deactivating' ? 'inactive' : 'failed';
-        for (const act of this.#waitingForStop.splice(0)) act();
+        for (const action of this.#waitingForStop.splice(0)) action();
       });
     }
     reply(printed());
@@ -113,8 +113,10 @@ export class Systemd {
     switch (args[0]) {
       case 'show': {
         const names = args[args.indexOf('-p') + 1]?.split(',') ?? [];
-        const shown = Object.entries(this.#properties()).filter(([name]) => names.includes(name));
-        reply(printed(shown.map(([name, value]) => `${name}=${value}\n`).join('')));
+        const selected = Object.entries(this.#properties()).filter(([name]) =>
+          names.includes(name),
+        );
+        reply(printed(selected.map(([name, value]) => `${name}=${value}\n`).join('')));
         return true;
       }
       case 'status':
