@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
 import { loadDefinition, type Definition } from '../../local/asl/definition.ts';
 import { functionNames, topic } from '../safety/sim/lambda.ts';
-import { simulate } from '../safety/sim/life.ts';
+import { simulate } from '../safety/sim/simulate.ts';
 import { getScenario } from '../safety/sim/scenarios.ts';
 import { swarmOptions } from '../safety/sim/swarm.ts';
 import { definition } from '../safety/sim/workflow.ts';

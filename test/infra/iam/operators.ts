@@ -56,9 +56,9 @@ import {
 import { validator, seed } from '../../safety/sim/enrolment.ts';
 import { keyId, tableName } from '../../safety/sim/guard-run.ts';
 import { stateMachine, topic } from '../../safety/sim/lambda.ts';
-import { createRequestsAs } from '../../safety/sim/people.ts';
+import { createRequestsAs } from '../../safety/sim/operators.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
-import { namedError, connected, type Wire } from '../../safety/sim/wire.ts';
+import { namedError, connected, type Wire } from '../../safety/sim/network.ts';
 import { World } from '../../safety/sim/world.ts';
 import {
   alex,

@@ -2,7 +2,7 @@ import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
-import { simulate } from '../../safety/sim/life.ts';
+import { simulate } from '../../safety/sim/simulate.ts';
 import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
 import { getScenario, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/swarm.ts';

@@ -2,7 +2,7 @@ import { SimDisk } from './disk.ts';
 import type { Member } from './active-active-member.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { connected } from './wire.ts';
+import { connected } from './network.ts';
 
 /** Faults of a member's process, network, disk and membership, and their repair. */
 

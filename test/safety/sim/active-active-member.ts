@@ -14,7 +14,7 @@ import { SimDisk } from './disk.ts';
 import type { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Wire } from './wire.ts';
+import type { Wire } from './network.ts';
 
 /**
  * One active-active member: the real signer, with its state on a simulated disk. It reaches the

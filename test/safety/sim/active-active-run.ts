@@ -1,4 +1,4 @@
-import { plants } from './active-active-plants.ts';
+import { plants } from './active-active-bugs.ts';
 import { simulateActiveActive, type ActiveActiveOutcome } from './active-active-world.ts';
 
 /**

@@ -18,7 +18,7 @@ import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
 import { Scheduler } from './scheduler.ts';
 import { Table } from './table.ts';
-import { connected, Wire } from './wire.ts';
+import { connected, Wire } from './network.ts';
 
 /**
  * Active-active signing in the simulator. Three members share one key, in memory or in KMS, and one

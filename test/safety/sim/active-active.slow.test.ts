@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plants } from './active-active-plants.ts';
+import { plants } from './active-active-bugs.ts';
 import { simulateActiveActive } from './active-active-world.ts';
 
 /**

@@ -7,7 +7,7 @@ import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';
 import { Proc } from './proc.ts';
 import type { TableWrite } from './table.ts';
-import { connected, type Caller } from './wire.ts';
+import { connected, type Caller } from './network.ts';
 import type { World } from './world.ts';
 
 /**

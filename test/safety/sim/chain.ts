@@ -8,7 +8,7 @@ import { publicKey } from './enrolment.ts';
 import type { Machine } from './machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Caller, Wire } from './wire.ts';
+import type { Caller, Wire } from './network.ts';
 
 /**
  * A chain that advances with or without the validator, requests every duty from every node's

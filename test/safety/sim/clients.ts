@@ -5,7 +5,7 @@ import type { SFNClient } from '@aws-sdk/client-sfn';
 import type { SNSClient } from '@aws-sdk/client-sns';
 import type { SSMClient } from '@aws-sdk/client-ssm';
 import type { SiteKind } from './faults.ts';
-import type { Caller, Wire } from './wire.ts';
+import type { Caller, Wire } from './network.ts';
 
 /**
  * SDK clients whose `send` reaches a simulated service. The adapters above them are the real ones.

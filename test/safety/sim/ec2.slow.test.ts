@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../../core/safety/power-proof.ts';
 import type { Action } from '../../../functions/middleware/handler.ts';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import { getScenario } from './scenarios.ts';
 import type { Scenario } from './world.ts';
 

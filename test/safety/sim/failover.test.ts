@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import { getScenario } from './scenarios.ts';
 
 /** One whole failover for `npm test`: the real workflow, functions and guards on a virtual clock. */

@@ -29,7 +29,7 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { createClients, type Clients, type Services } from './clients.ts';
 import { createMemberGuard, createMemberTable } from './member-guard.ts';
 import { Proc } from './proc.ts';
-import type { Caller, Wire, connected } from './wire.ts';
+import type { Caller, Wire, connected } from './network.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';

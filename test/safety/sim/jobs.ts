@@ -1,7 +1,7 @@
-import { simulate, replayFlags, type Outcome } from './life.ts';
+import { simulate, replayFlags, type Outcome } from './simulate.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
-import { planFaultPairs, planSingleFaults } from './singles.ts';
+import { planFaultPairs, planSingleFaults } from './fault-plans.ts';
 import { swarmOptions } from './swarm.ts';
 import type { WorldOptions } from './world.ts';
 

@@ -46,7 +46,7 @@ import { functionArn } from './permissions.ts';
 import { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { connected, type Caller, type Wire } from './wire.ts';
+import { connected, type Caller, type Wire } from './network.ts';
 import { conclude } from '../../../functions/failover/conclude.ts';
 
 // Injected faults make the functions log warnings, which would bury the simulator's own output.

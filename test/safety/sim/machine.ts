@@ -8,7 +8,7 @@ import {
   type MachineOptions,
 } from './guard-run.ts';
 import { Proc } from './proc.ts';
-import { connected } from './wire.ts';
+import { connected } from './network.ts';
 
 /** One node: its power, network and disk, the validator's process, its guard, and the SSM agent. */
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { amber } from '../../support/core.ts';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import { getScenario } from './scenarios.ts';
 import type { Scenario } from './world.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar } from '../../support/core.ts';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import {
   listAttempts,
   failsAsHolder,

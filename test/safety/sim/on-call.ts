@@ -1,7 +1,7 @@
 import type { Attempt } from '../../../core/failover/attempts.ts';
 import { birch, cedar, run } from '../../support/core.ts';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { robin } from './people.ts';
+import { robin } from './operators.ts';
 import { getScenario } from './scenarios.ts';
 import { type Scenario, World, type WorldOptions } from './world.ts';
 

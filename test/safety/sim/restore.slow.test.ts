@@ -12,7 +12,7 @@ import { Proc } from './proc.ts';
 import { getScenario } from './scenarios.ts';
 import { type Scenario, World } from './world.ts';
 import { Table } from './table.ts';
-import { connected } from './wire.ts';
+import { connected } from './network.ts';
 
 /**
  * The lease table is restored as a new table while some nodes still use the old one, with the real

@@ -6,7 +6,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { createClients } from './clients.ts';
 import { tableName } from './guard-run.ts';
 import type { Machine } from './machine.ts';
-import type { Caller } from './wire.ts';
+import type { Caller } from './network.ts';
 import { validator } from './enrolment.ts';
 import type { World } from './world.ts';
 

@@ -4,7 +4,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { parsePlannedFault } from './faults.ts';
 import { runActiveActive } from './active-active-run.ts';
 import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
-import { simulate, type Outcome } from './life.ts';
+import { simulate, type Outcome } from './simulate.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
 import { getScenario } from './scenarios.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../functions/middleware/handler.ts';
-import { simulate, replayFlags } from './life.ts';
+import { simulate, replayFlags } from './simulate.ts';
 import { parsePlannedFault, formatPlannedFault } from './faults.ts';
 import { Prng } from './prng.ts';
 import { getScenario, scenarios } from './scenarios.ts';

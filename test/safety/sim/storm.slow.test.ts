@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import { storm } from './storm.ts';
 
 const seeds = [1, 2, 3, 4, 5, 6];

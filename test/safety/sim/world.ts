@@ -13,21 +13,21 @@ import { enrolValidator, publicKey, secrets, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults.ts';
 import { keyId } from './guard-run.ts';
-import { InvariantChecker } from './judge.ts';
+import { InvariantChecker } from './checker.ts';
 import { callKms, createKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
 import { Machine } from './machine.ts';
 import { denied, isAllowedForOperator } from './permissions.ts';
-import { Operators, robin } from './people.ts';
+import { Operators, robin } from './operators.ts';
 import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
 import { buildConfig, nodeIds, type Setup } from './setup.ts';
 import { Scheduler } from './scheduler.ts';
 import { createFaultDrawer, SimSsm } from './ssm.ts';
-import { SimStates, type Execution } from './states.ts';
-import { injectHostFault } from './strike.ts';
+import { SimStates, type Execution } from './step-functions.ts';
+import { injectHostFault } from './host-faults.ts';
 import { Table } from './table.ts';
-import { Wire } from './wire.ts';
+import { Wire } from './network.ts';
 import { alertingEnds, definition, endStates, runTask } from './workflow.ts';
 
 /** One run: a cloud, a chain, machines and operators, with one clock and one random source. */

@@ -1,6 +1,6 @@
 import type { Context } from '../../../../cli/shared/context.ts';
 import { BatonError } from '../../../../core/errors.ts';
-import { jo } from '../people.ts';
+import { jo } from '../operators.ts';
 import { applyCommand, commands, type Command, type Invocation, type Target } from './commands.ts';
 import { shutDownSigners } from './outages.ts';
 import type { Shared } from './stack.ts';

@@ -1,6 +1,6 @@
 import { hostFaults } from '../faults.ts';
 import type { Machine } from '../machine.ts';
-import { injectHostFault } from '../strike.ts';
+import { injectHostFault } from '../host-faults.ts';
 import { SystemdDaemon } from './daemon.ts';
 import type { Shared } from './stack.ts';
 

@@ -1,10 +1,10 @@
 import { Chain } from '../chain.ts';
 import { familyKinds, Faults } from '../faults.ts';
-import type { Outcome } from '../life.ts';
+import type { Outcome } from '../simulate.ts';
 import type { Machine } from '../machine.ts';
 import { Prng } from '../prng.ts';
 import { Scheduler } from '../scheduler.ts';
-import { Wire } from '../wire.ts';
+import { Wire } from '../network.ts';
 import { Checker } from './checker.ts';
 import { prepareApply, prepareGate, prepareSeal, type Target } from './commands.ts';
 import { firstKey } from './keys.ts';

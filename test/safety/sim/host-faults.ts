@@ -1,7 +1,7 @@
 import type { HostFault } from './faults.ts';
 import { watermarkFile } from './guard-run.ts';
 import type { Machine } from './machine.ts';
-import { connected } from './wire.ts';
+import { connected } from './network.ts';
 
 /** The faults of a machine, and their repair after a given time. */
 

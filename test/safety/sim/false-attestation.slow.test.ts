@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import { getScenario } from './scenarios.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { clearBreaker } from './breaker.ts';
 import { formatPlannedFault } from './faults.ts';
-import { jo, robin } from './people.ts';
+import { jo, robin } from './operators.ts';
 import { adoptRestored } from './restore.ts';
 import { startRogue } from './rogue.ts';
 import { amber } from '../../support/core.ts';

@@ -10,7 +10,7 @@ import type { RunResult } from '../../../local/asl/interpreter.ts';
 import { Freeze } from './breaker.ts';
 import type { Machine } from './machine.ts';
 import type { Scheduler } from './scheduler.ts';
-import type { Execution } from './states.ts';
+import type { Execution } from './step-functions.ts';
 import type { TableWrite } from './table.ts';
 
 /** The invariants of a run. The checker sees the whole world, and runs after every event. */

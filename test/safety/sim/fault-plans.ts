@@ -1,5 +1,5 @@
 import { listFaultKinds, type PlannedFault, type SiteKind } from './faults.ts';
-import { simulate } from './life.ts';
+import { simulate } from './simulate.ts';
 import { getScenario, scenarios } from './scenarios.ts';
 import type { WorldOptions } from './world.ts';
 
