@@ -1,4 +1,5 @@
-// What the README of dynamodb-lock-client shows, around the signer: it runs while the lock is held. Bundled with the client for the nodes.
+// Runs the signer while the lock is held, following the README of dynamodb-lock-client. It is
+// bundled with the client for the nodes.
 import { spawn } from 'node:child_process';
 import DynamoDB from 'aws-sdk/clients/dynamodb.js';
 import locks from 'dynamodb-lock-client';

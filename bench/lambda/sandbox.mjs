@@ -1,4 +1,5 @@
-// One sandbox of Lambda: loads the bundle, then speaks the Runtime API: asks for the next event, runs the handler, hands the answer back.
+// One Lambda sandbox. It loads the bundle and then follows the Runtime API: request the next event,
+// run the handler, and post the result.
 import { request } from 'node:http';
 
 const call = (method, path, body) =>
@@ -17,7 +18,7 @@ const call = (method, path, body) =>
   });
 
 const { [process.env.BATON_HANDLER]: handler } = await import(process.env.BATON_BUNDLE);
-// Counted from when the process began, as Lambda counts the time to the first question for an event.
+// Like Lambda, count from the start of the process to the first request for an event.
 const initMs = performance.now();
 const { user, system } = process.cpuUsage();
 const cpuMs = (user + system) / 1_000;

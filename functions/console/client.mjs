@@ -1,9 +1,10 @@
-// Makes the page filter as one types, copy commands, and follow what happens. Without it the page works by its form and its links.
+// Adds live filtering, copy buttons and live updates. Without this script the page still works
+// through its form and links.
 const root = document.getElementById('bt');
-const news = document.getElementById('bt-news');
+const announcer = document.getElementById('bt-news');
 root.classList.add('js');
 
-const wanted = () => {
+const readForm = () => {
   const form = root.querySelector('form.find');
   if (!form) return null;
   const { find, show, sort } = Object.fromEntries(new FormData(form));
@@ -34,16 +35,17 @@ const orders = {
 let sorted = '';
 
 const filter = () => {
-  const asked = wanted();
-  if (!asked) return;
+  const criteria = readForm();
+  if (!criteria) return;
   let found = 0;
   for (const { element, find, shows } of rows) {
-    const hidden = !shows.includes(asked.show) || !asked.words.every((word) => find.includes(word));
+    const hidden =
+      !shows.includes(criteria.show) || !criteria.words.every((word) => find.includes(word));
     if (!hidden) found += 1;
     if (element.hidden !== hidden) element.hidden = hidden;
   }
-  if (asked.sort !== sorted) {
-    sorted = asked.sort;
+  if (criteria.sort !== sorted) {
+    sorted = criteria.sort;
     rows.sort(orders[sorted]);
     root.querySelector('table.fleet tbody').append(...rows.map(({ element }) => element));
   }
@@ -51,27 +53,27 @@ const filter = () => {
   const text = `Showing ${found} of ${rows.length}.`;
   if (count.textContent !== text) count.textContent = text;
   const query = new URLSearchParams();
-  if (asked.find) query.set('find', asked.find);
-  if (asked.show !== 'all') query.set('show', asked.show);
-  if (asked.sort !== 'attention') query.set('sort', asked.sort);
+  if (criteria.find) query.set('find', criteria.find);
+  if (criteria.show !== 'all') query.set('show', criteria.show);
+  if (criteria.sort !== 'attention') query.set('sort', criteria.sort);
   history.replaceState(null, '', query.size ? `?${query}` : location.pathname);
 };
 
-// What is typed is painted first; the rows follow in the next frame.
-let asked = false;
+// Paint the typed text first, and filter the rows in the next frame.
+let isFilterScheduled = false;
 const filterSoon = () => {
-  if (asked) return;
-  asked = true;
+  if (isFilterScheduled) return;
+  isFilterScheduled = true;
   requestAnimationFrame(() =>
     setTimeout(() => {
-      asked = false;
+      isFilterScheduled = false;
       filter();
     }),
   );
 };
 
-const copyButtons = (of) => {
-  for (const line of root.querySelectorAll(of)) {
+const addCopyButtons = (selector) => {
+  for (const line of root.querySelectorAll(selector)) {
     const button = document.createElement('button');
     button.type = 'button';
     button.className = 'copy';
@@ -81,7 +83,7 @@ const copyButtons = (of) => {
   }
 };
 
-// The reader's own time beside each moment in UTC, unless it is the same.
+// Shows the reader's local time next to each UTC time, unless they are the same.
 const local = new Intl.DateTimeFormat('en-GB', {
   hour: '2-digit',
   minute: '2-digit',
@@ -100,12 +102,12 @@ const addLocalTimes = () => {
   }
 };
 
-const begin = () => {
+const enhancePage = () => {
   addLocalTimes();
   readRows();
-  sorted = wanted()?.sort ?? '';
-  // Hundreds of buttons would be in the way of whoever walks by keyboard.
-  copyButtons(rows.length <= 50 ? 'code.cmd' : 'code.cmd:not(.fleet code)');
+  sorted = readForm()?.sort ?? '';
+  // Hundreds of buttons would get in the way of keyboard navigation.
+  addCopyButtons(rows.length <= 50 ? 'code.cmd' : 'code.cmd:not(.fleet code)');
 };
 
 root.addEventListener('input', (event) => {
@@ -119,53 +121,52 @@ root.addEventListener('click', async (event) => {
   const button = event.target.closest('button.copy');
   if (!button) return;
   const line = button.previousElementSibling.textContent;
-  const told = await navigator.clipboard.writeText(line).then(
+  const message = await navigator.clipboard.writeText(line).then(
     () => `Copied: ${line}`,
     () => 'Copying failed. Select the text and copy it by hand.',
   );
-  news.textContent = told;
-  button.textContent = told.startsWith('Copied') ? 'Copied' : 'Copy by hand';
+  announcer.textContent = message;
+  button.textContent = message.startsWith('Copied') ? 'Copied' : 'Copy by hand';
 });
 
-// The same element as before, by what it is called: news do not move the keyboard.
-const nameOf = (element) =>
+// Identifies an element across live updates, so that an update does not move the focus.
+const getFocusKey = (element) =>
   element &&
   root.contains(element) &&
   (element.name || element.getAttribute('href') || element.getAttribute('aria-label'));
-const focusAgain = (name, selection) => {
+const restoreFocus = (name, selection) => {
   if (!name) return;
   const found = [...root.querySelectorAll('a, button, input, select, summary')].find(
-    (one) => nameOf(one) === name,
+    (element) => getFocusKey(element) === name,
   );
   found?.focus({ preventScroll: true });
   if (selection && found?.setSelectionRange) found.setSelectionRange(...selection);
 };
 
-const show = (text) => {
+const updatePage = (text) => {
   const before = document.getElementById('bt-headline').textContent;
   const focused = document.activeElement;
-  const [name, selection] = [
-    nameOf(focused),
-    focused?.name === 'find' ? [focused.selectionStart, focused.selectionEnd] : null,
-  ];
-  const open = [...root.querySelectorAll('details')].map((one) => one.open);
-  const kept = wanted();
+  const name = getFocusKey(focused);
+  const selection =
+    focused?.name === 'find' ? [focused.selectionStart, focused.selectionEnd] : null;
+  const open = [...root.querySelectorAll('details')].map((details) => details.open);
+  const criteria = readForm();
   const page = new DOMParser().parseFromString(text, 'text/html');
   root.replaceChildren(...page.body.childNodes);
-  begin();
-  for (const [index, one] of [...root.querySelectorAll('details')].entries())
-    one.open = open[index] ?? false;
-  if (kept) {
+  enhancePage();
+  for (const [index, details] of [...root.querySelectorAll('details')].entries())
+    details.open = open[index] ?? false;
+  if (criteria) {
     for (const field of ['find', 'show', 'sort'])
-      root.querySelector(`form.find [name=${field}]`).value = kept[field];
+      root.querySelector(`form.find [name=${field}]`).value = criteria[field];
     filter();
   }
-  focusAgain(name, selection);
+  restoreFocus(name, selection);
   const after = document.getElementById('bt-headline').textContent;
-  if (after !== before) news.textContent = after;
+  if (after !== before) announcer.textContent = after;
 };
 
-const stale = (text) => {
+const setStaleBanner = (text) => {
   const shown = root.querySelector('.stale');
   if ((shown?.textContent ?? '') === text) return;
   shown?.remove();
@@ -174,25 +175,25 @@ const stale = (text) => {
   line.className = 'stale';
   line.textContent = text;
   root.querySelector('header').after(line);
-  news.textContent = text;
+  announcer.textContent = text;
 };
 
-begin();
+enhancePage();
 if (root.dataset.live) {
   const source = new EventSource(root.dataset.live);
   source.addEventListener('page', (event) => {
-    show(JSON.parse(event.data));
-    stale('');
+    updatePage(JSON.parse(event.data));
+    setStaleBanner('');
   });
   source.addEventListener('still', (event) => {
     root.querySelector('.at time').textContent = withLocalTimes(JSON.parse(event.data));
-    stale('');
+    setStaleBanner('');
   });
   source.addEventListener('end', (event) => {
     source.close();
-    stale(JSON.parse(event.data));
+    setStaleBanner(JSON.parse(event.data));
   });
   source.addEventListener('error', () =>
-    stale(`! Not updating: this page is as of ${root.querySelector('time').textContent}.`),
+    setStaleBanner(`! Not updating: this page is as of ${root.querySelector('time').textContent}.`),
   );
 }
