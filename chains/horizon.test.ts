@@ -6,7 +6,7 @@ const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
   const node = { head, nowMs: 0 };
   const readHead = vi.fn(async () => node.head ?? Promise.reject(new Error('down')));
   const clock = {
-    steadyMs: () => monotonicMs(node.nowMs),
+    monotonicMs: () => monotonicMs(node.nowMs),
     timeout: () => new AbortController().signal,
   };
   const horizon = new Horizon({

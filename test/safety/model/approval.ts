@@ -279,10 +279,10 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
     ...takeSteps(world, scope),
     ...(world.late
       ? []
-      : [{ say: () => 'The time to answer is up.', to: { ...world, late: true } }]),
+      : [{ describe: () => 'The time to answer is up.', to: { ...world, late: true } }]),
     ...(world.changed
       ? []
-      : [{ say: () => 'The configuration is changed.', to: { ...world, changed: true } }]),
+      : [{ describe: () => 'The configuration is changed.', to: { ...world, changed: true } }]),
   ],
   wrong: ({ records }) => {
     const duplicate = records.find(

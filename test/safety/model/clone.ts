@@ -174,7 +174,7 @@ const lifecycleSteps = (
         ? []
         : [
             {
-              say: () => `Of ${name}, the power is lost and comes back.`,
+              describe: () => `Of ${name}, the power is lost and comes back.`,
               to: { ...withMachine(dead, index, { place: boots }), boots },
             },
           ]),
@@ -317,12 +317,15 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
 const lateSteps = (world: CloneWorld): Step<CloneWorld>[] =>
   world.late.flatMap((sent, at) => {
     const late = world.late.filter((_, other) => other !== at);
-    const lost = { say: () => `Nothing comes of ${describeWrite(sent)}.`, to: { ...world, late } };
+    const lost = {
+      describe: () => `Nothing comes of ${describeWrite(sent)}.`,
+      to: { ...world, late },
+    };
     if (!meetsReportCondition(world.item, sent.over, sent.report.sequence)) return [lost];
     return [
       lost,
       {
-        say: () => `The table takes ${describeWrite(sent)}, late.`,
+        describe: () => `The table takes ${describeWrite(sent)}, late.`,
         to: { ...world, late, item: sent.report },
       },
     ];

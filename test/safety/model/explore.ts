@@ -57,7 +57,7 @@ const livenessSampleEvery = 25;
 
 interface LivenessStats {
   checked: number;
-  most: number;
+  maxRounds: number;
   stuck: number;
 }
 
@@ -68,7 +68,7 @@ const exploreScope = (
   maxStates: number,
 ): { result: ExploreResult; healed: LivenessStats; tookMs: number } => {
   const startedMs = systemClock.monotonicMs();
-  const healed: LivenessStats = { checked: 0, most: 0, stuck: 0 };
+  const healed: LivenessStats = { checked: 0, maxRounds: 0, stuck: 0 };
   let healMs = 0;
   const checkLiveness = (state: unknown, index: number): void => {
     if (
@@ -82,7 +82,7 @@ const exploreScope = (
     healMs += systemClock.monotonicMs() - checkStartedMs;
     healed.checked += 1;
     if (rounds === null) healed.stuck += 1;
-    else healed.most = Math.max(healed.most, rounds);
+    else healed.maxRounds = Math.max(healed.maxRounds, rounds);
   };
   const result = explore(scope.model(), { maxStates }, checkLiveness);
   return { result, healed, tookMs: durationMs(systemClock.monotonicMs() - startedMs - healMs) };
@@ -112,11 +112,11 @@ for (const scope of scopes.filter(({ name }) => chosen.includes(name))) {
   totals.transitions += result.transitions;
   totals.healed += healed.checked;
   totals.stuck += healed.stuck;
-  totals.mostRounds = Math.max(totals.mostRounds, healed.most);
+  totals.mostRounds = Math.max(totals.mostRounds, healed.maxRounds);
   if (!result.complete) totals.cutOff += 1;
   const livenessSummary =
     scope.heal && !values.safety
-      ? `; heals within ${healed.most} of ${healsWithin} rounds from each of ${healed.checked} looked at`
+      ? `; heals within ${healed.maxRounds} of ${healsWithin} rounds from each of ${healed.checked} looked at`
       : '';
   const extent = result.complete ? 'complete' : 'cut off';
   console.log(

@@ -14,8 +14,8 @@ const counters = (wrongAt: string): Model<readonly [number, number]> => ({
   name: 'counters',
   initial: [0, 0],
   steps: ([a, b]) => [
-    ...(a < 3 ? [{ say: () => `a is ${a + 1}`, to: [a + 1, b] as const }] : []),
-    ...(b < 3 ? [{ say: () => `b is ${b + 1}`, to: [a, b + 1] as const }] : []),
+    ...(a < 3 ? [{ describe: () => `a is ${a + 1}`, to: [a + 1, b] as const }] : []),
+    ...(b < 3 ? [{ describe: () => `b is ${b + 1}`, to: [a, b + 1] as const }] : []),
   ],
   wrong: (state) => (state.join() === wrongAt ? `It is ${state.join()}.` : null),
   encode: (state) => state.join(),
@@ -68,10 +68,10 @@ describe('the explorer', () => {
 
 const livenessSampleEvery = 40;
 
-describe.each(quickScopes)('$name: $about', ({ model, maxStates: most, heal }) => {
+describe.each(quickScopes)('$name: $about', ({ model, maxStates, heal }) => {
   test('is safe and live', () => {
     let stuck = 0;
-    const result = explore(model(), { maxStates: most }, (state, index) => {
+    const result = explore(model(), { maxStates }, (state, index) => {
       if (heal && index % livenessSampleEvery === 0 && heal(state) === null) stuck += 1;
     });
     expect(result.counterexample && formatCounterexample(result.counterexample)).toBe(null);

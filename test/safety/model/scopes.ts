@@ -463,7 +463,7 @@ export const controls: readonly Control[] = [
     about,
     model: () =>
       erase(askModel(`ask-${broken}`, { ...baseAsk, ...overrides, broken: broken as AskBreak })),
-    most: defaultMaxStates,
+    maxStates: defaultMaxStates,
   })),
   ...Object.entries(tableBreaks).map(([broken, about]) => ({
     name: `table-${broken}`,
@@ -476,7 +476,7 @@ export const controls: readonly Control[] = [
           broken: broken as TableScope['broken'],
         }),
       ),
-    most: defaultMaxStates,
+    maxStates: defaultMaxStates,
   })),
   ...Object.entries(memberTableBreaks).map(([broken, about]) => ({
     name: `gate-table-${broken}`,
@@ -488,7 +488,7 @@ export const controls: readonly Control[] = [
           broken: broken as MemberTableScope['broken'],
         }),
       ),
-    most: defaultMaxStates,
+    maxStates: defaultMaxStates,
   })),
   {
     name: 'publish-first',

@@ -259,7 +259,7 @@ const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[]
         reports,
       });
       return {
-        say: () => `A person moves the right to sign to ${name}: term ${next} is taken.`,
+        describe: () => `A person moves the right to sign to ${name}: term ${next} is taken.`,
         to: applyToStack(world, write),
       };
     });

@@ -276,7 +276,12 @@ export const watermarkModel = (name: string, scope: WatermarkScope): Model<World
     ...leaseSteps(world, scope),
     ...signSteps(world, scope),
     ...(world.head < firstHeight + scope.heights
-      ? [{ say: () => `Block ${world.head + 1} is made.`, to: { ...world, head: world.head + 1 } }]
+      ? [
+          {
+            describe: () => `Block ${world.head + 1} is made.`,
+            to: { ...world, head: world.head + 1 },
+          },
+        ]
       : []),
   ],
   wrong: () => null,

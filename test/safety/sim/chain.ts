@@ -216,9 +216,9 @@ export class Chain {
     atMs: number,
     duty: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
   ): void {
-    const { scheduler, random, forkChance: quarrel } = this.#options;
+    const { scheduler, random, forkChance } = this.#options;
     for (const machine of this.#options.machines()) {
-      const fill = random.chance(quarrel) ? 1 + random.int(250) : 1 + (duty.height % 250);
+      const fill = random.chance(forkChance) ? 1 + random.int(250) : 1 + (duty.height % 250);
       // Sometimes a node is slow, and requests a duty of a past height.
       const lateMs = random.chance(0.03) ? random.between(1_000, 4_000) : random.between(0, 150);
       scheduler.after(atMs + lateMs, `${machine.name} duty`, () => {

@@ -59,12 +59,12 @@ class TwoTables {
   }
 
   /** The maximum number of nodes that could sign at the same time so far. */
-  most = 0;
+  maxSigners = 0;
   signers(): string[] {
     const open = [...this.world.machines.values()]
       .filter((machine) => machine.canSign())
       .map(({ name }) => name);
-    this.most = Math.max(this.most, open.length);
+    this.maxSigners = Math.max(this.maxSigners, open.length);
     return open;
   }
 
@@ -160,7 +160,7 @@ const oneFailoverSince = async (blind: boolean): Promise<TwoTables> => {
   two.restored.restore(copy, 1);
   two.move([amber, cedar]);
   await two.run(45_000);
-  expect(two.most).toBe(1);
+  expect(two.maxSigners).toBe(1);
   return two;
 };
 
@@ -175,7 +175,7 @@ describe('three nodes, with one failover since the backup', () => {
       `Refused: birch (${birch}) is not known to rest on this table: its guard rests on another table, and may sign by the leases there.`,
     );
     expect(two.signers()).toEqual(['birch']);
-    expect(two.most).toBe(1);
+    expect(two.maxSigners).toBe(1);
   });
   test('once it uses the restored table too, one command gives a new term above all that were seen', async () => {
     const two = await oneFailoverSince(false);
@@ -185,7 +185,7 @@ describe('three nodes, with one failover since the backup', () => {
     expect(two.signers()).toEqual([]);
     expect(await two.failover(cedar)).toBe('SUCCEEDED');
     expect(two.signers()).toEqual(['cedar']);
-    expect(two.most).toBe(1);
+    expect(two.maxSigners).toBe(1);
     expect(two.restored.items.get(itemKeys.lease(validator))?.['term']?.N).toBe('3');
   });
   test('control: two nodes sign if the tables cannot be distinguished', async () => {
@@ -212,7 +212,7 @@ describe('two nodes, where a lapse may prove a fence', () => {
       `Refused: amber (${amber}) is not known to rest on this table`,
     );
     expect(two.signers()).toEqual(['amber']);
-    expect(two.most).toBe(1);
+    expect(two.maxSigners).toBe(1);
   });
   test('control: two nodes sign if the tables cannot be distinguished', async () => {
     const two = await split(true);
@@ -232,7 +232,7 @@ test('stopping the holder releases no key, because after a restart it would sign
     `Refused: amber (${amber}) is not known to rest on this table`,
   );
   await two.run(60_000);
-  expect([two.signers(), two.most]).toEqual([['amber'], 1]);
+  expect([two.signers(), two.maxSigners]).toEqual([['amber'], 1]);
 });
 
 describe('a careful restore', () => {
@@ -253,7 +253,7 @@ describe('a careful restore', () => {
       await two.adopt();
       expect(await two.failover(amber)).toBe('SUCCEEDED');
       expect(two.signers()).toEqual(['amber']);
-      expect(two.most).toBe(1);
+      expect(two.maxSigners).toBe(1);
     },
   );
 });

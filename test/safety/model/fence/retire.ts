@@ -51,7 +51,7 @@ const operatorSteps = (
 ): Step<RetireWorld>[] => {
   if (pending === null) {
     return planWrites(world, scope).map((write) => ({
-      say: () => `The operator sends ${write.transition}.`,
+      describe: () => `The operator sends ${write.transition}.`,
       to: { world, pending: write },
     }));
   }
