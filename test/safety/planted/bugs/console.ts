@@ -42,7 +42,7 @@ export const consoleBugs: readonly Bug[] = [
     name: 'console-accepts-any-host',
     story: 'The local console ignores the Host header, which allows DNS rebinding.',
     edits: [
-      edit('cli/local/web/server.ts', 'return host === own &&', 'return host !== undefined &&'),
+      edit('cli/local/web/server.ts', 'return host === ownHost &&', 'return host !== undefined &&'),
     ],
     catchers: [test('cli/local/web/server.slow.test.ts')],
   },

@@ -476,7 +476,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/lower-floor.ts',
-        "'lower' in current && hashOf(current.lower) === hashOf(plan.lower) ? current.lower : null",
+        "'lower' in current && hashJson(current.lower) === hashJson(plan.lower)\n    ? current.lower\n    : null",
         'current && plan.lower',
       ),
     ],

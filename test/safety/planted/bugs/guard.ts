@@ -6,11 +6,11 @@ export const guardBugs: readonly Bug[] = [
     name: 'deadline-from-the-reply',
     story: 'The deadline counts from the response to a read instead of its request.',
     edits: [
-      edit('guard/guard.ts', 'const sentMs = clock.steadyMs();', ''),
+      edit('guard/guard.ts', 'const sentMs = clock.monotonicMs();', ''),
       edit(
         'guard/guard.ts',
         'const step = onRead(this.#hold, { sentMs, lease }',
-        'const step = onRead(this.#hold, { sentMs: clock.steadyMs(), lease }',
+        'const step = onRead(this.#hold, { sentMs: clock.monotonicMs(), lease }',
       ),
     ],
     catchers: [test('guard/guard.test.ts')],
@@ -111,7 +111,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/signer.ts',
-        "this.#key = null;\n      return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };",
+        "this.#key = null;\n      logFailure('Writing the watermark', error);\n      return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };",
         '',
       ),
     ],
@@ -122,7 +122,11 @@ export const guardBugs: readonly Bug[] = [
     story:
       "The signer keeps its key after a failed write, although the file's content is now unknown.",
     edits: [
-      edit('chains/cometbft/privval/signer.ts', 'this.#key = null;\n      return {', 'return {'),
+      edit(
+        'chains/cometbft/privval/signer.ts',
+        "this.#key = null;\n      logFailure('Writing the watermark', error);\n      return {",
+        'return {',
+      ),
     ],
     catchers: [test('chains/cometbft/privval/signer.test.ts')],
   },

@@ -62,7 +62,7 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/power/webhook.ts',
-        "this.#send(\n        'fence.state',\n        target,\n        signal,\n      )",
+        "this.#send('fence.state', target, signal)",
         "this.#send('fence.off', target, signal)",
       ),
     ],
