@@ -99,7 +99,7 @@ export class MemberTable {
     }
     const reason = checkMembership({
       table,
-      place: binding,
+      binding,
       version: member.version,
       admission: this.#admission,
     });

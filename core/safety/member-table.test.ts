@@ -17,15 +17,15 @@ const original: TableFacts = { id: 'original', restored: null };
 const copy: TableFacts = { id: 'copy', restored: { from: null, atMs: 0 } };
 
 test('stored admissions and bindings name their table', () => {
-  const place = { table: 'copy', voidVersion: 3 };
-  expect(memberBinding.parse(place)).toEqual(place);
+  const binding = { table: 'copy', voidVersion: 3 };
+  expect(memberBinding.parse(binding)).toEqual(binding);
   expect(memberAdmission.safeParse({}).success).toBe(false);
 });
 
 test('only a move from another table voids the membership that the guard finds', () => {
-  const place = { table: 'copy', voidVersion: 2 };
-  expect(bindToTable(copy, place, 5)).toEqual(place);
-  expect(bindToTable(original, place, 5)).toEqual({ table: 'original', voidVersion: 5 });
+  const binding = { table: 'copy', voidVersion: 2 };
+  expect(bindToTable(copy, binding, 5)).toEqual(binding);
+  expect(bindToTable(original, binding, 5)).toEqual({ table: 'original', voidVersion: 5 });
   expect(bindToTable(original, null, 5)).toEqual({ table: 'original', voidVersion: 0 });
 });
 
@@ -38,8 +38,8 @@ test.each([
 ])(
   'checkMembership in %j with admission %j and version %i',
   (table, admission, version, reason) => {
-    const place = { table: table.id, voidVersion: 2 };
-    expect(checkMembership({ table, place, version, admission })).toBe(reason);
+    const binding = { table: table.id, voidVersion: 2 };
+    expect(checkMembership({ table, binding, version, admission })).toBe(reason);
   },
 );
 

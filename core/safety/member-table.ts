@@ -62,11 +62,11 @@ export const isAdmitted = (table: TableFacts, admission: MemberAdmission | undef
  */
 export const checkMembership = (membership: {
   readonly table: TableFacts;
-  readonly place: MemberBinding;
+  readonly binding: MemberBinding;
   readonly version: number;
   readonly admission: MemberAdmission | undefined;
 }): string | null => {
-  const { table, place: binding, version, admission } = membership;
+  const { table, binding, version, admission } = membership;
   if (!isAdmitted(table, admission)) return 'its membership was restored from a backup';
   return version <= binding.voidVersion ? 'it has used another table since it was added' : null;
 };

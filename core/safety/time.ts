@@ -12,7 +12,7 @@ declare const unit: unique symbol;
 export type EpochMs = number & { readonly [unit]: 'EpochMs' };
 
 /** Milliseconds on one machine's monotonic clock. Meaningless on any other machine. */
-export type MonotonicMs = number & { readonly [unit]: 'SteadyMs' };
+export type MonotonicMs = number & { readonly [unit]: 'MonotonicMs' };
 
 /** A length of time in milliseconds, finite and not negative. */
 export type DurationMs = number & { readonly [unit]: 'DurationMs' };

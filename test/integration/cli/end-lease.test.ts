@@ -39,7 +39,7 @@ const timedContext = () => {
   let nowMs = 0;
   const sleep = context.clock.sleep.bind(context.clock);
   Object.assign(context.clock, {
-    steadyMs: () => nowMs,
+    monotonicMs: () => nowMs,
     sleep: (ms: number) => {
       nowMs += ms;
       return sleep(durationMs(ms));

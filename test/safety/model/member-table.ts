@@ -61,8 +61,8 @@ interface Items {
 
 interface Guard {
   readonly table: TableName;
-  readonly place: MemberBinding | null;
-  /** This process has read its membership, and stored `place`. */
+  readonly binding: MemberBinding | null;
+  /** This process has read its membership, and stored `binding`. */
   readonly hasRead: boolean;
   readonly hasKey: boolean;
 }
@@ -107,11 +107,11 @@ const readMembership = (world: World, index: number, { broken }: MemberTableScop
   const guard = world.guards[index] as Guard;
   const { version, admittedTo } = getItems(world, guard.table).nodes[index] as NodeItems;
   const table = facts[guard.table];
-  const place = bindToTable(table, broken === 'returns' ? null : guard.place, version);
+  const binding = bindToTable(table, broken === 'returns' ? null : guard.binding, version);
   const admitted = broken === 'copied-member' ? guard.table : admittedTo;
   const admission = admitted === null ? undefined : { table: admitted };
-  const hasKey = checkMembership({ table, place, version, admission }) === null;
-  return withGuard(world, index, { place, hasRead: true, hasKey });
+  const hasKey = checkMembership({ table, binding, version, admission }) === null;
+  return withGuard(world, index, { binding, hasRead: true, hasKey });
 };
 
 const signSteps = (world: World, index: number): Step<World>[] => {
@@ -140,8 +140,8 @@ const signSteps = (world: World, index: number): Step<World>[] => {
 const guardSteps = (world: World, index: number, scope: MemberTableScope): Step<World>[] => {
   const guard = world.guards[index] as Guard;
   const name = nodeNames[index] ?? '';
-  const restart = (table: TableName, place = guard.place): World =>
-    withGuard(world, index, { table, place, hasRead: false, hasKey: false });
+  const restart = (table: TableName, binding = guard.binding): World =>
+    withGuard(world, index, { table, binding, hasRead: false, hasKey: false });
   const steps: Step<World>[] = [
     { describe: () => `${name} reads its membership.`, to: readMembership(world, index, scope) },
     { describe: () => `${name} restarts on the original.`, to: restart('original') },
@@ -267,7 +267,7 @@ export const memberTableModel = (name: string, scope: MemberTableScope): Model<W
     operatorUses: 'original',
     guards: [0, 1].map(() => ({
       table: 'original',
-      place: { table: 'original', voidVersion: 0 },
+      binding: { table: 'original', voidVersion: 0 },
       hasRead: true,
       hasKey: true,
     })),
@@ -286,8 +286,8 @@ export const memberTableModel = (name: string, scope: MemberTableScope): Model<W
       encodeItems(original),
       encodeItems(copy),
       operatorUses,
-      ...guards.map(({ table, place, hasRead, hasKey }) =>
-        [table, place?.table, place?.voidVersion, hasRead, hasKey].join(),
+      ...guards.map(({ table, binding, hasRead, hasKey }) =>
+        [table, binding?.table, binding?.voidVersion, hasRead, hasKey].join(),
       ),
       head,
       signedBy.join(),

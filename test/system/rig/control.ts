@@ -30,8 +30,9 @@ export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = 
   clock: [
     {
       file: 'adapters/os/clock.ts',
-      find: 'steadyMs: createMonotonicClock({ fineMs, bootMs }),',
-      replace: 'steadyMs: ((last) => () => steadyMs((last = Math.max(last, Date.now()))))(0),',
+      find: 'monotonicMs: createMonotonicClock({ fineMs, bootMs }),',
+      replace:
+        'monotonicMs: ((last) => () => monotonicMs((last = Math.max(last, Date.now()))))(0),',
     },
   ],
 };
