@@ -31,8 +31,8 @@ export const registerCost = (program: Program, runOffline: RunOffline): void => 
     )
     .action(
       runOffline(async (_output, file, { blockSeconds }) => {
-        const { estimateFileCost: costOfFile } = await import('./estimate.ts');
-        return costOfFile(file, parseBlockMs(blockSeconds));
+        const { estimateFileCost } = await import('./estimate.ts');
+        return estimateFileCost(file, parseBlockMs(blockSeconds));
       }),
     );
 };

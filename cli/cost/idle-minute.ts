@@ -353,7 +353,8 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   const { signal } = new AbortController();
   let surveySeconds = 0;
   for (let minute = 0; minute <= warmUpMinutes; minute += 1) {
-    [counts.reads, counts.writes] = [{}, {}];
+    counts.reads = {};
+    counts.writes = {};
     metrics.clear();
     const startedMs = nowMs;
     await watch({}, deps, signal, () => startedMs + 60_000 + 2 * 5_000 - nowMs);

@@ -109,13 +109,13 @@ export const enrol = async (
   scenario: ScenarioConfig,
   withSlack: boolean,
 ): Promise<void> => {
-  const { getContext: contextOf, chain, dir } = world;
+  const { getContext, chain, dir } = world;
   const files = { yaml: validatorsFilePath(dir), key: join(dir, 'key') };
   writeFileSync(files.yaml, formatValidatorsFile({ chain }, scenario, withSlack));
   writeFileSync(files.key, chain.keyFile, { mode: 0o600 });
-  await seal(contextOf('custodian'), validator, files.key, { replace: false, file: files.yaml });
+  await seal(getContext('custodian'), validator, files.key, { replace: false, file: files.yaml });
   rmSync(files.key);
-  await apply(contextOf('custodian'), files.yaml, {
+  await apply(getContext('custodian'), files.yaml, {
     yes: true,
     attest: 'This key was made for the drill a second ago; no other copy of it exists.',
   });

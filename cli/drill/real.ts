@@ -240,7 +240,7 @@ class RealDrill {
   }
 
   /** Describes the current state and the next command. */
-  async buildResult(why: string | null, next: string | null): Promise<RealDrillResult> {
+  async buildResult(problem: string | null, next: string | null): Promise<RealDrillResult> {
     const { id: validator } = this.#config;
     const lease = await this.#context.lease.read(validator);
 
@@ -248,21 +248,21 @@ class RealDrill {
     return {
       lines: [
         ...this.legs.map(formatLeg),
-        ...(why === null ? [] : [why]),
+        ...(problem === null ? [] : [problem]),
         ...(open === null ? [] : [`${open} keeps running.`]),
         formatWhoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
         ...(next === null ? [] : [`  next: ${next}`]),
       ],
       json: {
         validator,
-        ok: why === null,
+        ok: problem === null,
         legs: this.legs.map(({ timings, ...leg }) => ({ ...leg, ...timings })),
         open,
         holder: lease?.holder ?? null,
-        why,
+        why: problem,
         next,
       },
-      exitCode: why === null ? exitCodes.done : exitCodes.notReached,
+      exitCode: problem === null ? exitCodes.done : exitCodes.notReached,
     };
   }
 

@@ -53,16 +53,16 @@ class Drill {
   }
 
   async becomeHealthy(): Promise<void> {
-    const { chain, cloud, getContext: contextOf } = this.#world;
+    const { chain, cloud, getContext } = this.#world;
     await untilSigned(this.#options.clock, chain);
     this.report(
       this.#scenario.cold
         ? 'amber signs, alone; birch is a fresh machine that no configuration names.'
         : 'amber signs; birch is its standby.',
     );
-    await untilStandbyReady(contextOf('requester'));
+    await untilStandbyReady(getContext('requester'));
     await cloud.startSchedules();
-    await untilWatched(contextOf('requester'));
+    await untilWatched(getContext('requester'));
     this.report('The watch sees its signatures from two vantages: healthy.');
   }
 
@@ -93,9 +93,9 @@ class Drill {
   }
 
   async #startExecution(): Promise<ExecutionName> {
-    const { cloud, getContext: contextOf } = this.#world;
+    const { cloud, getContext } = this.#world;
     if (this.#scenario.fault === 'none') {
-      await failover(contextOf('requester'), validator, {
+      await failover(getContext('requester'), validator, {
         kind: 'switchover',
         to: 'birch',
         reason: 'a drill',
@@ -103,7 +103,7 @@ class Drill {
       });
     }
     if (this.#scenario.byOperator) {
-      await failover(contextOf('requester'), validator, {
+      await failover(getContext('requester'), validator, {
         kind: 'failover',
         reason: 'amber hangs, and nothing reaches it',
         wait: false,
@@ -149,9 +149,9 @@ class Drill {
   }
 
   async #comeBackOnce(state: { back: boolean }): Promise<void> {
-    const { chain, amber, birch, getContext: contextOf } = this.#world;
+    const { chain, amber, birch, getContext } = this.#world;
     if (state.back || !this.#scenario.comesBack) return;
-    const lease = await contextOf('requester').lease.read(id);
+    const lease = await getContext('requester').lease.read(id);
     if (lease?.holder !== birch.id || lease.phase !== 'HELD') return;
     state.back = true;
     chain.repair(amber);
@@ -167,8 +167,8 @@ class Drill {
    * @returns the new holder's first signature on the chain.
    */
   async #follow(execution: ExecutionName): Promise<Signature | null> {
-    const { getContext: contextOf, chain, birch } = this.#world;
-    const { workflow, lease } = contextOf('requester');
+    const { getContext, chain, birch } = this.#world;
+    const { workflow, lease } = getContext('requester');
     const respondIfPending = createResponder(this.#options, this.#world, (message) => {
       this.report(message);
     });

@@ -200,12 +200,12 @@ export const startWorld = async (options: WorldOptions): Promise<World> => {
       });
     }
     await chain.start();
-    const contextOf = (role: keyof typeof people): Context =>
+    const getContext = (role: keyof typeof people): Context =>
       cloudContext(cloud, people[role], createSilentOutput(progress));
     const scenario =
       options.defaults === true ? withDefaultTiming(options.scenario) : options.scenario;
-    if (guarded) await enrol({ getContext: contextOf, chain, dir }, scenario, options.withSlack);
-    return { chain, cloud, amber, birch, dir, slack, getContext: contextOf, close };
+    if (guarded) await enrol({ getContext, chain, dir }, scenario, options.withSlack);
+    return { chain, cloud, amber, birch, dir, slack, getContext, close };
   } catch (error) {
     await close();
     throw error;

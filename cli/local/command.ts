@@ -35,8 +35,8 @@ export const registerLocal = (program: Program, runOffline: RunOffline): void =>
       runOffline(async (output, verb, node, flags) => {
         if (verb !== 'up')
           return sendLocalRequest({ verb, node, how: flags.how, validator: flags.validator });
-        const { runLocalCloud: stayUp } = await import('./up.ts');
-        return stayUp(flags, output);
+        const { runLocalCloud } = await import('./up.ts');
+        return runLocalCloud(flags, output);
       }),
     );
 };

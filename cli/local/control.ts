@@ -4,6 +4,7 @@ import { createConnection, createServer, type Socket } from 'node:net';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 
@@ -34,6 +35,7 @@ const tryConnect = async (): Promise<Socket | null> => {
     await once(socket, 'connect');
     return socket;
   } catch {
+    // The socket is missing or stale, so no local cloud is running.
     return null;
   }
 };
@@ -41,7 +43,11 @@ const tryConnect = async (): Promise<Socket | null> => {
 /** Waits while the cloud is still starting. @throws BatonError InputInvalid if none is running. */
 export const sendLocalRequest = async (request: LocalRequest): Promise<CommandResult<'local'>> => {
   const socket = await tryConnect();
-  const body = socket ? await text(socket.end(JSON.stringify(request))).catch(() => '') : '';
+  const body = socket
+    ? await text(socket.end(JSON.stringify(request))).catch(
+        logAndReturn('Reading the local cloud’s response', ''),
+      )
+    : '';
   if (body === '') {
     throw new BatonError('InputInvalid', 'no local cloud is running', {
       fix: 'Start one in another terminal: baton local',

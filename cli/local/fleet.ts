@@ -64,15 +64,11 @@ const timing = {
 };
 const readyMs = 120_000;
 
-const toFileEntry = ({
-  spec: wanted,
-  chain,
-  nodes,
-}: RunningValidator): Record<string, unknown> => ({
-  ...wanted,
+const toFileEntry = ({ spec, chain, nodes }: RunningValidator): Record<string, unknown> => ({
+  ...spec,
   chain: chain.config,
-  nodes: nodes.slice(0, wanted.nodes.length).map(({ node: { id } }, index) => ({
-    ...wanted.nodes[index],
+  nodes: nodes.slice(0, spec.nodes.length).map(({ node: { id } }, index) => ({
+    ...spec.nodes[index],
     id,
     principal: nodePrincipal(id),
   })),
@@ -94,30 +90,28 @@ const enrolAll = async (
     ),
   );
   const key = join(dir, 'key');
-  for (const { spec: wanted, chain } of validators) {
+  for (const { spec, chain } of validators) {
     writeFileSync(key, chain.keyFile, { mode: 0o600 });
-    await seal(custodian, wanted.id, key, { replace: false, file });
+    await seal(custodian, spec.id, key, { replace: false, file });
     rmSync(key);
   }
   await apply(custodian, file, {
     yes: true,
     attest: 'These keys were made for the local cloud; no other copy exists.',
   });
-  for (const { spec: wanted } of validators.filter(
-    (validator) => validator.spec.custody === 'gate',
-  )) {
-    for (const { name } of wanted.nodes) {
-      await gate(custodian, { subcommand: 'add', validator: wanted.id, node: name }, { yes: true });
+  for (const { spec } of validators.filter((validator) => validator.spec.custody === 'gate')) {
+    for (const { name } of spec.nodes) {
+      await gate(custodian, { subcommand: 'add', validator: spec.id, node: name }, { yes: true });
     }
   }
 };
 
 const untilSigning = async (
   { records, clock }: Context,
-  { spec: wanted, chain, nodes }: RunningValidator,
+  { spec, chain, nodes }: RunningValidator,
 ): Promise<void> => {
   const head = await chain.head();
-  await until(clock, readyMs, `the first signature of ${wanted.id}`, () =>
+  await until(clock, readyMs, `the first signature of ${spec.id}`, () =>
     chain.firstSignedAbove(head),
   );
   for (const { node } of nodes) {
@@ -125,17 +119,17 @@ const untilSigning = async (
       clock,
       readyMs,
       `a report of ${node.name}`,
-      async () => (await records.readReport(validatorId.parse(wanted.id), node.id))?.synced,
+      async () => (await records.readReport(validatorId.parse(spec.id), node.id))?.synced,
     );
   }
 };
 
 export const startFleet = async (
   fleet: readonly ValidatorSpec[],
-  { dir, clock, progress, addCleanup: atEnd }: FleetOptions,
+  { dir, clock, progress, addCleanup }: FleetOptions,
 ): Promise<RunningFleet> => {
   const slack = await startDrillSlack(clock);
-  atEnd(() => slack.server.close());
+  addCleanup(() => slack.server.close());
   const machines = new Map<string, NodeSandbox>();
   const cloud = await startCloud({
     dir,
@@ -145,7 +139,7 @@ export const startFleet = async (
     slack: { url: slack.server.url, parameter: slack.parameter },
     onPublish: ({ subject, message }) => progress(`\n${subject}\n${message}`),
   });
-  atEnd(() => cloud.close());
+  addCleanup(() => cloud.close());
   slack.sendTo(`${cloud.approvalsUrl}/slack`);
 
   const validators: RunningValidator[] = [];
@@ -153,7 +147,7 @@ export const startFleet = async (
     const chain = await (spec.chain === 'ticker'
       ? createTickerChain(clock)
       : createCometbftChain({ dir, clock, guarded: true, progress }));
-    atEnd(() => chain.close());
+    addCleanup(() => chain.close());
     const names = spec.nodes.map(({ name }) => name);
     // A spare machine for `baton recover`.
     if (names.length === 1) names.push(names[0] === 'spare' ? 'fresh' : 'spare');
@@ -163,7 +157,7 @@ export const startFleet = async (
       const id = nodeId.parse(`i-${number.padStart(8, '0')}`);
       const sandbox = createSandbox(cloud, { id, root: join(dir, id), clock });
       machines.set(id, sandbox);
-      atEnd(() => sandbox.close());
+      addCleanup(() => sandbox.close());
       const node = { validator: spec.id, name, id, sandbox };
       const units = await setUpNode(chain, node, {
         guarded: true,
@@ -187,6 +181,6 @@ export const startFleet = async (
       cloud.deployment,
     ),
   );
-  atEnd(() => web.close());
+  addCleanup(() => web.close());
   return { cloud, dir, page: web.url, slack: `${slack.server.url}/`, validators };
 };

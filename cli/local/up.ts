@@ -70,17 +70,17 @@ const readLocalStatus = async ({
   validators: running,
 }: RunningFleet): Promise<CommandResult<'local'>> => {
   const validators = await Promise.all(
-    running.map(async ({ spec: wanted, chain, nodes }) => {
+    running.map(async ({ spec, chain, nodes }) => {
       const head = await chain.head();
       const { doubleSigned } = await chain.findings({
         from: head,
         switchedAt: head,
-        oldNode: wanted.holder,
+        oldNode: spec.holder,
         newNode: null,
       });
       return {
-        validator: wanted.id,
-        chain: wanted.chain,
+        validator: spec.id,
+        chain: spec.chain,
         head,
         doubleSigned,
         nodes: nodes.map(({ node, state }) => ({ node: node.name, id: node.id, state })),

@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import {
   renderDocument,
   renderPageContent,
@@ -114,7 +115,7 @@ class ConsoleServer {
       response.writeHead(503, headers).end();
       return;
     }
-    const reader = { wanted: page, response };
+    const reader = { page, response };
     this.#readers.add(reader);
     response.writeHead(200, { ...headers, 'content-type': 'text/event-stream' });
     response.once('close', () => this.#readers.delete(reader));
@@ -195,7 +196,8 @@ export const startWeb = async (deps: Pick<Deps, ConsoleDeps>): Promise<WebPage> 
   const consoleServer = new ConsoleServer(deps);
   let ownHost = '';
   const server = createServer((request, response) => {
-    consoleServer.serve(request, response, ownHost).catch(() => {
+    consoleServer.serve(request, response, ownHost).catch((error: unknown) => {
+      logFailure('Serving the console', error);
       response.destroy();
     });
   });

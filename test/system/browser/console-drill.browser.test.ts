@@ -48,7 +48,7 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
     keep: false,
     built: null,
     clock: systemClock,
-    tell: () => undefined,
+    report: () => undefined,
   } as const;
   const drill = runDrill(
     { ...options, ask, web: { open, healthy: () => healthy.opened, stay } },
