@@ -5,6 +5,7 @@ import { registerCost } from './cost/command.ts';
 import { registerDrill } from './drill/command.ts';
 import { registerEject } from './eject/command.ts';
 import { registerLocal } from './local/command.ts';
+import { setFailureLog } from '../adapters/os/failure-log.ts';
 import { version } from '../adapters/os/installation.ts';
 import type { Context } from './shared/context.ts';
 import type { GlobalOptions } from './shared/global-options.ts';
@@ -62,10 +63,15 @@ export const buildProgram = (
     (action) =>
     async (...args) => {
       const output = makeOutput(program.opts());
+      const { verbose } = program.opts();
+      if (verbose)
+        setFailureLog((name, error) => output.progress(`${name} failed: ${String(error)}`));
       try {
         output.result(await action(output, ...args));
       } catch (error) {
         output.failure(error);
+      } finally {
+        if (verbose) setFailureLog(undefined);
       }
     };
   const connect = async (output: Output): Promise<Context> => createContext(output, program.opts());

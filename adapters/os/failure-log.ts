@@ -30,7 +30,7 @@ let processLog: LogFailure | undefined;
 
 /**
  * Sets where `logFailure` writes. The guard and the Lambda functions call this once. The CLI does
- * not, so its output stays clean.
+ * so only with `--verbose`.
  */
 export const setFailureLog = (log: LogFailure | undefined): void => {
   processLog = log;

@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
   findFreeze,
@@ -12,7 +13,7 @@ import { formatUtc } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../shared/context.ts';
-import { logAndReturn, type CommandResult } from '../shared/output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 import { formatHourlyLimits, liftHourlyLimit, readHourlyLimits } from './hourly-limit.ts';
 
@@ -50,16 +51,15 @@ const maxConcurrency = 20;
 const findInterruptedFailovers = async ({
   records,
   lease,
-  output,
 }: Context): Promise<readonly string[] | null> => {
-  const fleet = await records.readFleet().catch(logAndReturn(output, 'read the fleet', null));
+  const fleet = await records.readFleet().catch(logAndReturn('Reading the fleet', null));
   if (fleet === null) return null;
   const leases = await mapConcurrently(fleet, maxConcurrency, (validator) =>
     lease
       .read(validator)
       .then(
         (found) => ({ validator, phase: found?.phase ?? null }),
-        logAndReturn(output, `read the lease of ${validator}`, null),
+        logAndReturn(`Reading the lease of ${validator}`, null),
       ),
   );
   if (leases.includes(null)) return null;
@@ -84,7 +84,7 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const frozen = await readFreeze(context);
   const { clearance } = await context.records
     .readBreaker()
-    .catch(logAndReturn(context.output, 'read the breaker’s history', { clearance: undefined }));
+    .catch(logAndReturn('Reading the breaker’s history', { clearance: undefined }));
   const chains = await readHourlyLimits(context);
   const history = (clearance?.history ?? []).map(
     ({ through, by, reason, atMs }) =>
@@ -167,10 +167,10 @@ const clear = async (
 const stopReasonSchema = suspicion.shape.what;
 
 /** @returns whether the alert was sent. */
-const notifyStop = ({ requests, output }: Context): Promise<boolean> =>
+const notifyStop = ({ requests }: Context): Promise<boolean> =>
   requests
     .request({ want: 'tell-stop' })
-    .then(() => true, logAndReturn(output, 'send the alert', false));
+    .then(() => true, logAndReturn('Sending the alert', false));
 
 /**
  * Stops all failovers with one write. Every function on the way to a key release reads that item.

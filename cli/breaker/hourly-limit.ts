@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import {
   formatFailoverCount,
@@ -10,7 +11,7 @@ import { formatUtc } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { parseValidator, type Context } from '../shared/context.ts';
-import { logAndReturn, type CommandResult } from '../shared/output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
 /**
@@ -40,11 +41,11 @@ export interface ChainStarts {
 
 type LimitedChain = Pick<ChainStarts, 'chain' | 'validator'>;
 
-const readConfigs = async ({ records, output }: Context): Promise<ValidatorConfig[]> => {
+const readConfigs = async ({ records }: Context): Promise<ValidatorConfig[]> => {
   const found = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
     records
       .readConfig(validator)
-      .catch(logAndReturn(output, `read the configuration of ${validator}`, undefined)),
+      .catch(logAndReturn(`Reading the configuration of ${validator}`, undefined)),
   );
   return found.flatMap((stored) => stored?.config ?? []);
 };
@@ -69,7 +70,7 @@ const readChainStarts = async (context: Context, limited: LimitedChain): Promise
       async ({ execution, atMs, refused = false }) => {
         const found = await workflow
           .find(execution)
-          .catch(logAndReturn(context.output, `read ${execution}`, undefined));
+          .catch(logAndReturn(`Reading ${execution}`, undefined));
         return { execution, atMs, refused, status: found?.status ?? null };
       },
     );

@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Execution } from '../../adapters/aws/workflow.ts';
 import type { Ending } from '../../core/failover/history.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
@@ -25,7 +26,7 @@ import {
 } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from './move-window.ts';
-import { logAndReturn, type CommandResult } from '../shared/output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { formatStep } from '../explain/explain.ts';
 import { planMove, resolveTarget } from './planned-move.ts';
 
@@ -58,12 +59,12 @@ const maxPolls = 7_200;
 
 /** The approval or attestation that this execution is waiting for, if any. */
 const findOpenQuestion = async (
-  { approvals, clock, output }: Context,
+  { approvals, clock }: Context,
   execution: ExecutionName,
 ): Promise<PendingRequest | null> => {
   const open = await approvals
     .waiting(validatorId.parse(parseValidatorFromExecution(execution)))
-    .catch(logAndReturn(output, 'read the pending approval', undefined));
+    .catch(logAndReturn('Reading the pending approval', undefined));
   const nowMs = clock.epochMs();
   return open?.execution === execution && isPending(open, nowMs)
     ? describePendingRequest({ config: undefined }, open, nowMs)
@@ -227,7 +228,7 @@ export const failover = async (
   }
   // If this read fails or comes too early, the workflow finds the pending approval itself.
   const pending = await findSamePendingMove(context, { lease, hash, to }).catch(
-    logAndReturn(context.output, 'check for a pending move', undefined),
+    logAndReturn('Checking for a pending move', undefined),
   );
 
   if (pending) return joinExecution(context, config.id, pending, options.wait);

@@ -19,8 +19,6 @@ export interface Output {
   result(result: CommandResult): void;
   failure(error: unknown): void;
   progress(line: string): void;
-  /** Written to stderr, and only with `--verbose`. */
-  debug?(line: string): void;
   /**
    * Shows one of a series of results. A terminal is redrawn, and any other output gets only what
    * has changed. `at` is the timestamp.
@@ -105,20 +103,5 @@ export const createOutput = (
     streams.setExitCode(exitCode);
   },
   progress: (line) => streams.err(`${toPrintable(line)}\n`),
-  debug: (line) => {
-    if (options.verbose) streams.err(`${toPrintable(line)}\n`);
-  },
   show: createLiveView(options, streams),
 });
-
-/**
- * A `catch` handler for a failure that the command can continue without. `--verbose` shows the
- * cause.
- */
-export const logAndReturn =
-  <T>(output: Output, action: string, fallback: T) =>
-  (error: unknown): T => {
-    const { code, message } = describeError(error);
-    output.debug?.(`Could not ${action}: ${code}: ${message}`);
-    return fallback;
-  };

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { Approvals } from '../../adapters/aws/approvals.ts';
 import { BatchReads } from '../../adapters/aws/batch.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
@@ -17,7 +18,7 @@ import { requireConfig } from '../../functions/queries/validator.ts';
 import { type Context, parseValidator } from '../shared/context.ts';
 import { toExitCode } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
-import { logAndReturn, type CommandResult } from '../shared/output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { formatFrozen } from '../breaker/breaker.ts';
 import { describeHeldBack } from '../breaker/hourly-limit.ts';
 import { type StatusEntry, formatStatus } from './format.ts';
@@ -41,7 +42,7 @@ const withBatchedReads = (context: Context): Context => {
 };
 
 const readEntry = async (
-  { records, fenceTests, clock, output }: Context,
+  { records, fenceTests, clock }: Context,
   snapshot: ValidatorSnapshot,
 ): Promise<StatusEntry> => {
   const { validator, config } = snapshot;
@@ -51,7 +52,7 @@ const readEntry = async (
       .read(validator)
       .then(
         (record) => (config ? describeFences({ config, record }, clock.epochMs()) : null),
-        logAndReturn(output, `read the fence test of ${validator}`, null),
+        logAndReturn(`Reading the fence test of ${validator}`, null),
       ),
   ]);
   return {

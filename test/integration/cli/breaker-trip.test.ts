@@ -62,13 +62,13 @@ describe('an operator stops all failovers', () => {
     set({ unreachable: true });
     expect(await batonText('breaker', '--trip')).toBe(0);
     expect(text).toContain('No alert was sent. Tell the on-call engineer.');
-    expect(text).not.toContain('Could not send the alert');
+    expect(text).not.toContain('Sending the alert failed');
   });
   test('--verbose shows why the alert was not sent', async () => {
     await enrolled();
     set({ unreachable: true });
     expect(await batonText('--verbose', 'breaker', '--trip')).toBe(0);
-    expect(text).toMatch(/Could not send the alert: \w+: ./);
+    expect(text).toMatch(/Sending the alert failed: \w+: ./);
   });
   test('the stop needs no reason, sends an alert, and is recorded once', async () => {
     await enrolled();
