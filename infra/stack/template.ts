@@ -36,7 +36,7 @@ export const mergeResources = <Groups extends readonly Resources[]>(
     if (id in merged) throw new Error(`${id} is defined twice`);
     merged[id] = resource;
   }
-  return merged as Record<Ids<Groups[number]>, Resource>;
+  return merged;
 };
 
 const resources = mergeResources(

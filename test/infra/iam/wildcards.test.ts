@@ -291,10 +291,10 @@ test('no role can both start and approve', () => {
     'AnswerRole',
     'SlackRole',
   ]);
-  expect(roles.filter((id) => allowed(id, 'states:StartExecution'))).toEqual([
-    'TakeRequestRole',
+  expect(roles.filter((id) => allowed(id, 'states:StartExecution')).sort()).toEqual([
     'DrillRole',
     'StartOnAlarmRole',
+    'TakeRequestRole',
     'WatchRole',
   ]);
   expect(roles.filter((id) => allowed(id, 'execute-api:Invoke'))).toEqual([

@@ -76,6 +76,7 @@ describe('scripts that the documents name', () => {
     .join('\n');
   /** Scripts that a test runs, or that are only run manually. */
   const elsewhere: Readonly<Record<string, string>> = {
+    template: 'infra/stack/template.test.ts',
     schema: 'test/repo/docs/schema.test.ts',
     cost: 'test/repo/docs/cost.test.ts',
     // CI runs this script's two projects as separate parts.
