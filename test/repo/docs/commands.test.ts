@@ -77,6 +77,8 @@ describe('scripts that the documents name', () => {
   /** Scripts that a test runs, or that are only run manually. */
   const elsewhere: Readonly<Record<string, string>> = {
     template: 'infra/stack/template.test.ts',
+    // `npm run lint` calls it.
+    'lint:imports': '.dependency-cruiser.js',
     schema: 'test/repo/docs/schema.test.ts',
     cost: 'test/repo/docs/cost.test.ts',
     // CI runs this script's two projects as separate parts.
