@@ -143,7 +143,7 @@ describe('the watermark from a client’s export after deletion', () => {
     [
       'below the starting watermark',
       exportFor({ [first]: floor, [second]: { ...floor, target: 1 } }),
-      'below the starting watermark',
+      'below the floor',
     ],
     ['null', 'null', 'has no valid content'],
   ])('fails if the export is %s', (_, text, message) => {
