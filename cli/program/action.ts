@@ -8,7 +8,7 @@ import type { CommandResult, Output } from '../shared/output.ts';
  * so `--help` loads none of them.
  */
 
-/** The root command, `baton`. */
+/** The root command, `baton`. Commander needs a mapped type, not an interface, for its options. */
 export type Program = Command<[], Pick<GlobalOptions, keyof GlobalOptions>>;
 
 /**

@@ -106,7 +106,8 @@ const equivalenceTests = (getHarness: () => TableHarness): void => {
     const outcomes: string[] = [];
     for (const stored of [...votes, slot(9)]) {
       const row = [...votes, slot(10)].map(async (duty) => {
-        const [validator, lane] = [newValidatorId(), '0xabvote'];
+        const validator = newValidatorId();
+        const lane = '0xabvote';
         const before = { ...makeArbiter(validator, stored), lane };
         await putRaw(getHarness(), `arbiter#${validator}#${lane}`, before);
         const claim = { ...makeClaim(validator, duty), lane };
@@ -127,7 +128,8 @@ const equivalenceTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('a claim in one lane leaves the others alone, and a claim without a lane is refused', async () => {
-    const [store, validator] = [new ArbiterStore(getHarness()), newValidatorId()];
+    const store = new ArbiterStore(getHarness());
+    const validator = newValidatorId();
     for (const lane of ['ablock', 'bblock']) {
       await store.open({ validator, lane, startingWatermark: slot(4), attempt: attempt('open') });
     }
@@ -347,7 +349,7 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
 
 const invalidItemTests = (getHarness: () => TableHarness): void => {
   test.each([
-    ['a watermark in words', { watermark: { kind: 'consensus', height: '5', round: 0, step: 1 } }],
+    ['a watermark as text', { watermark: { kind: 'consensus', height: '5', round: 0, step: 1 } }],
     ['no watermark', { watermark: undefined }],
     [
       'a claim without its time',

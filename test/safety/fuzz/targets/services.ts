@@ -36,8 +36,7 @@ interface Ec2Instance {
 }
 const power = target<Ec2Responses>({
   name: 'ec2-state',
-  about:
-    'adapters/aws/power.ts off and look, adapters/power/ec2.ts, core/safety/power-proof.ts proofOfPower',
+  about: 'adapters/aws/power.ts, adapters/power/ec2.ts, core/safety/power-proof.ts provePoweredOff',
   make: (random, valid) => {
     const [name, current] = [0, 1].map(() =>
       random.pick(
@@ -98,7 +97,7 @@ const power = target<Ec2Responses>({
       );
       ensure(
         stopping.length === 1 && stopping[0]?.CurrentState?.Name === 'stopped',
-        'proof of a power-off that the answer to the order contradicts',
+        'proof of a power-off that the response to the stop request contradicts',
       );
       ensure(
         machine.HibernationOptions?.Configured !== true,
@@ -150,7 +149,10 @@ const workflow = target<{ events: Plain[]; output: string }>({
     const found = new Workflow({ client, stateMachine: 'arn:aws:states:x:1:stateMachine:baton' });
     const name = executionName.parse('one');
     const { sentence } = await found.describe(name);
-    ensure(sentence === undefined || output.includes('sentence'), 'a sentence that nobody said');
+    ensure(
+      sentence === undefined || output.includes('sentence'),
+      'a message that is not in the output',
+    );
     const steps = buildSteps(await found.history(name));
     ensure(
       steps.length <= events.length &&
@@ -223,7 +225,8 @@ const isApprover = (arn: string, account = /^[0-9]{12}$/): boolean => {
 
 const approver = target<{ by: string; requester: string; statement: string }>({
   name: 'approver-arn',
-  about: 'core/safety/approval.ts decide: who a caller is, by the ARN that STS tells',
+  about:
+    'core/safety/approval.ts countDecision: a caller’s identity, from the ARN that STS returns',
   make: (random, valid) => {
     const good = random.pick([
       'arn:aws:sts::123456789012:assumed-role/approver/alex',
@@ -247,7 +250,7 @@ const approver = target<{ by: string; requester: string; statement: string }>({
     const outcome = countDecision(record, { by, answer: 'approve', statement, atMs: 1 });
     if (outcome.outcome === 'refused') return 'refused';
     ensure(isApprover(by), `${by} was taken for an approver`);
-    ensure(by.split('/').at(-1) !== 'robin', 'who asks for it has approved it');
+    ensure(by.split('/').at(-1) !== 'robin', 'the requester approved their own request');
     ensureEqual(outcome.record.decisions.length, 1, 'the decisions');
     return 'accepted';
   },
