@@ -60,6 +60,7 @@ const callAws = async <T>(operation: string, call: Promise<T>): Promise<T> => {
     return await call;
   } catch (cause) {
     throw new BatonError('CommandFailed', `${operation} failed: ${(cause as Error).name}`, {
+      cause,
       fix: 'Update the stack first. Then, as an administrator of the account: baton lock-secrets',
     });
   }

@@ -21,8 +21,8 @@ export const eject = async (
   folder: string,
   { force }: { readonly force?: boolean },
 ): Promise<CommandResult<'eject'>> => {
-  const invalid = (reason: string, fix: string): BatonError =>
-    new BatonError('InputInvalid', `${folder} ${reason}`, { field: 'FOLDER', fix });
+  const invalid = (reason: string, fix: string, cause?: unknown): BatonError =>
+    new BatonError('InputInvalid', `${folder} ${reason}`, { cause, field: 'FOLDER', fix });
   const hasStack = existsSync(join(folder, 'guard', 'VERSION'));
   if (hasStack && !force) {
     throw invalid('holds a stack already', `To update it: baton eject ${folder} --force`);
@@ -40,6 +40,7 @@ export const eject = async (
     throw invalid(
       `cannot take the stack: ${(cause as Error).message}`,
       'Name a new folder: baton eject FOLDER',
+      cause,
     );
   }
   return {

@@ -121,12 +121,14 @@ root.addEventListener('click', async (event) => {
   const button = event.target.closest('button.copy');
   if (!button) return;
   const line = button.previousElementSibling.textContent;
-  const message = await navigator.clipboard.writeText(line).then(
-    () => `Copied: ${line}`,
-    () => 'Copying failed. Select the text and copy it by hand.',
+  const copied = await navigator.clipboard.writeText(line).then(
+    () => true,
+    () => false,
   );
-  announcer.textContent = message;
-  button.textContent = message.startsWith('Copied') ? 'Copied' : 'Copy by hand';
+  announcer.textContent = copied
+    ? `Copied: ${line}`
+    : 'Copying failed. Select the text and copy it by hand.';
+  button.textContent = copied ? 'Copied' : 'Copy by hand';
 });
 
 // Identifies an element across live updates, so that an update does not move the focus.

@@ -331,7 +331,15 @@ describe('an end reports the real cause', () => {
     });
   });
   test('if Conclude fails, an operator is still paged and nothing is guessed', async () => {
-    const { result, states } = await execute({ Fence: ['silence'], Conclude: ['silence'] });
+    const { result, states, concluded } = await execute({
+      Fence: ['silence'],
+      Conclude: ['silence'],
+    });
+    expect(concluded).toEqual({
+      what: 'Fence failed with States.Timeout.',
+      who: signerUnknown,
+      next: 'baton status hub-1',
+    });
     expect(result).toMatchObject({
       error: 'FenceFailed',
       cause: `Fence failed with States.Timeout. Who may sign now: ${signerUnknown}. Next: baton status hub-1 (execution one)`,

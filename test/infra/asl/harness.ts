@@ -141,6 +141,8 @@ interface ExecutionResult {
   readonly calls: TaskCall[];
   readonly tookMs: number;
   readonly states: string[];
+  /** The output with which the execution left Conclude. */
+  readonly concluded: unknown;
 }
 
 export const execute = async (
@@ -156,6 +158,7 @@ export const execute = async (
   );
   const calls: TaskCall[] = [];
   const states: string[] = [];
+  let concluded: unknown;
   const invoke = async (call: TaskCall): Promise<TaskReply> => {
     calls.push(call);
     if (call.resource.endsWith('sns:publish')) {
@@ -207,7 +210,8 @@ export const execute = async (
       name: 'one',
       input: executionInput.parse({ ...assessInput, ...more }),
     },
-    onEvent: ({ type, state }) => {
+    onEvent: ({ type, state, output }) => {
+      if (type.endsWith('StateExited') && state === 'Conclude') concluded = output;
       if (type.endsWith('StateEntered') && state !== undefined) {
         reached.add(state);
         states.push(state);
@@ -215,5 +219,5 @@ export const execute = async (
     },
   });
   const result = await clock.run(run.run());
-  return { result, calls, tookMs: clock.monotonicMs(), states };
+  return { result, calls, tookMs: clock.monotonicMs(), states, concluded };
 };
