@@ -32,194 +32,99 @@ const conditionWithout = (
   return left.length === 0 ? bare : { ...bare, Condition: Object.fromEntries(left) };
 };
 
-/** Removes the comparisons on this key, but keeps its Null check. */
-const without = (key: string, holder?: string): Change =>
-  eachStatement((one) => conditionWithout(one, key, (operator) => operator !== 'Null'), holder);
-/** Removes the check that this key is present. */
-const withoutNull = (key: string, holder?: string): Change =>
-  eachStatement((one) => conditionWithout(one, key, (operator) => operator === 'Null'), holder);
-const withoutDenial = (sid: string): Change =>
-  eachStatement((one) => (one.Sid === sid ? null : one));
+interface Removal {
+  /** The condition key, or a description where there is none. */
+  readonly removed: string;
+  readonly change: Change;
+}
 
-/** Each control names what is removed, and the call that is then allowed. */
-const controls: readonly (readonly [key: string, why: string, change: Change])[] = [
+/** Removes the comparisons on this key, but keeps its Null check. */
+const without = (key: string, holder?: string): Removal => ({
+  removed: key,
+  change: eachStatement(
+    (one) => conditionWithout(one, key, (operator) => operator !== 'Null'),
+    holder,
+  ),
+});
+/** Removes the check that this key is present. */
+const withoutNull = (key: string): Removal => ({
+  removed: `Null of ${key}`,
+  change: eachStatement((one) => conditionWithout(one, key, (operator) => operator === 'Null')),
+});
+const withoutDenial = (sid: string, removed: string): Removal => ({
+  removed,
+  change: eachStatement((one) => (one.Sid === sid ? null : one)),
+});
+
+/** The call that each removal allows. */
+const controls: readonly (readonly [why: string, Removal])[] = [
+  ["a node reads another validator's lease", without('dynamodb:LeadingKeys')],
+  ["watch takes over another vantage's watcher", without('dynamodb:LeadingKeys')],
+  ['a read without a key in its context', withoutNull('dynamodb:LeadingKeys')],
+  ['assess reads an item without a key in the context', withoutNull('dynamodb:LeadingKeys')],
   [
-    'dynamodb:LeadingKeys',
-    "a node reads another validator's lease",
-    without('dynamodb:LeadingKeys'),
-  ],
-  [
-    'dynamodb:LeadingKeys',
-    "watch takes over another vantage's watcher",
-    without('dynamodb:LeadingKeys'),
-  ],
-  [
-    'Null of dynamodb:LeadingKeys',
-    'a read without a key in its context',
-    withoutNull('dynamodb:LeadingKeys'),
-  ],
-  [
-    'Null of dynamodb:LeadingKeys',
-    'assess reads an item without a key in the context',
-    withoutNull('dynamodb:LeadingKeys'),
-  ],
-  [
-    'dynamodb:Attributes',
     "a node writes an attribute that is not the guard's",
-    withoutDenial('OnlyGuardFields'),
+    withoutDenial('OnlyGuardFields', 'dynamodb:Attributes'),
   ],
-  ['dynamodb:Attributes', 'take-term names a holder', without('dynamodb:Attributes')],
-  ['dynamodb:Attributes', 'a requester reads the task token', without('dynamodb:Attributes')],
+  ['take-term names a holder', without('dynamodb:Attributes')],
+  ['a requester reads the task token', without('dynamodb:Attributes')],
+  ['a write without attributes in its context', withoutNull('dynamodb:Attributes')],
+  ['a requester reads all attributes while listing only some', without('dynamodb:Select')],
+  ['a command to a machine without the tag', without('ssm:resourceTag/baton')],
+  ['fence stops a machine without the tag', without('ec2:ResourceTag/baton')],
+  ['a grant to a role that is not a node', without('kms:GranteePrincipal')],
+  ['a grant into another account', without('kms:GranteePrincipal')],
+  ['a grant for more than Decrypt', without('kms:GrantOperations')],
+  ['a grant for more contexts than one', without('kms:GrantConstraintType')],
+  ['a grant for every term', withoutNull('kms:EncryptionContext:term')],
+  ['a grant for every node', withoutNull('kms:EncryptionContext:node')],
+  ['a grant for every validator', withoutNull('kms:EncryptionContext:validator')],
+  ['release-key passes on what was sealed for another node', without('kms:EncryptionContextKeys')],
+  ['release-key moves the sealed key under another key', without('kms:ReEncryptOnSameKey')],
+  ['an administrator gives a grant', without('aws:PrincipalArn', 'CustodyKey')],
+  ['a custodian gives a grant in a later term', without('kms:EncryptionContext:term')],
+  ["an administrator uses the table's key past the table", without('kms:ViaService')],
+  ["another account uses the table's key through DynamoDB", without('kms:CallerAccount')],
   [
-    'Null of dynamodb:Attributes',
-    'a write without attributes in its context',
-    withoutNull('dynamodb:Attributes'),
-  ],
-  [
-    'dynamodb:Select',
-    'a requester reads all attributes while listing only some',
-    without('dynamodb:Select'),
-  ],
-  [
-    'ssm:resourceTag/baton',
-    'a command to a machine without the tag',
-    without('ssm:resourceTag/baton'),
-  ],
-  [
-    'ec2:ResourceTag/baton',
-    'fence stops a machine without the tag',
-    without('ec2:ResourceTag/baton'),
-  ],
-  ['kms:GranteePrincipal', 'a grant to a role that is not a node', without('kms:GranteePrincipal')],
-  ['kms:GranteePrincipal', 'a grant into another account', without('kms:GranteePrincipal')],
-  ['kms:GrantOperations', 'a grant for more than Decrypt', without('kms:GrantOperations')],
-  [
-    'kms:GrantConstraintType',
-    'a grant for more contexts than one',
-    without('kms:GrantConstraintType'),
-  ],
-  [
-    'Null of kms:EncryptionContext:term',
-    'a grant for every term',
-    withoutNull('kms:EncryptionContext:term'),
-  ],
-  [
-    'Null of kms:EncryptionContext:node',
-    'a grant for every node',
-    withoutNull('kms:EncryptionContext:node'),
-  ],
-  [
-    'Null of kms:EncryptionContext:validator',
-    'a grant for every validator',
-    withoutNull('kms:EncryptionContext:validator'),
-  ],
-  [
-    'kms:EncryptionContextKeys',
-    'release-key passes on what was sealed for another node',
-    without('kms:EncryptionContextKeys'),
-  ],
-  [
-    'kms:ReEncryptOnSameKey',
-    'release-key moves the sealed key under another key',
-    without('kms:ReEncryptOnSameKey'),
-  ],
-  ['aws:PrincipalArn', 'an administrator gives a grant', without('aws:PrincipalArn', 'CustodyKey')],
-  [
-    'kms:EncryptionContext:term',
-    'a custodian gives a grant in a later term',
-    without('kms:EncryptionContext:term'),
-  ],
-  [
-    'kms:ViaService',
-    "an administrator uses the table's key past the table",
-    without('kms:ViaService'),
-  ],
-  [
-    'kms:CallerAccount',
-    "another account uses the table's key through DynamoDB",
-    without('kms:CallerAccount'),
-  ],
-  [
-    'kms:GrantIsForAWSResource',
     "a user creates a grant on the table's key that is not for DynamoDB",
     without('kms:GrantIsForAWSResource'),
   ],
+  ["another account's alarm uses the key", without('aws:SourceAccount', 'TableKey')],
+  ["another account's alarm publishes to the topic", without('aws:SourceAccount', 'TopicPolicy')],
+  ['another rule fills the queue', without('aws:SourceArn', 'DeadLetterQueuePolicy')],
+  ["another workflow assumes the workflow's role", without('aws:SourceArn', 'FailoverRole')],
+  ['another log group uses the key', without('kms:EncryptionContext:aws:logs:arn')],
+  ['a role without a second factor', without('aws:MultiFactorAuthPresent')],
+  ["a session under another user's name", without('sts:RoleSessionName')],
+  ['a deployer passes a role to a machine', without('iam:PassedToService')],
+  ['a deployer creates a role with a wider boundary', without('iam:PermissionsBoundary')],
+  ["a node signs with another validator's key", without('aws:ResourceTag/baton-validator')],
+  ['a node signs by another algorithm', without('kms:SigningAlgorithm')],
+  ['a node signs a digest', without('kms:MessageType')],
   [
-    'aws:SourceAccount',
-    "another account's alarm uses the key",
-    without('aws:SourceAccount', 'TableKey'),
-  ],
-  [
-    'aws:SourceAccount',
-    "another account's alarm publishes to the topic",
-    without('aws:SourceAccount', 'TopicPolicy'),
-  ],
-  [
-    'aws:SourceArn',
-    'another rule fills the queue',
-    without('aws:SourceArn', 'DeadLetterQueuePolicy'),
-  ],
-  [
-    'aws:SourceArn',
-    "another workflow assumes the workflow's role",
-    without('aws:SourceArn', 'FailoverRole'),
-  ],
-  [
-    'kms:EncryptionContext:aws:logs:arn',
-    'another log group uses the key',
-    without('kms:EncryptionContext:aws:logs:arn'),
-  ],
-  [
-    'aws:MultiFactorAuthPresent',
-    'a role without a second factor',
-    without('aws:MultiFactorAuthPresent'),
-  ],
-  ['sts:RoleSessionName', "a session under another user's name", without('sts:RoleSessionName')],
-  ['iam:PassedToService', 'a deployer passes a role to a machine', without('iam:PassedToService')],
-  [
-    'iam:PermissionsBoundary',
-    'a deployer creates a role with a wider boundary',
-    without('iam:PermissionsBoundary'),
-  ],
-  [
-    'aws:ResourceTag/baton-validator',
-    "a node signs with another validator's key",
-    without('aws:ResourceTag/baton-validator'),
-  ],
-  ['kms:SigningAlgorithm', 'a node signs by another algorithm', without('kms:SigningAlgorithm')],
-  ['kms:MessageType', 'a node signs a digest', without('kms:MessageType')],
-  [
-    'the denial of signing',
     'an administrator signs with a key in KMS',
-    withoutDenial('OnlyTheNodesSign'),
+    withoutDenial('OnlyTheNodesSign', 'the denial of signing'),
   ],
   [
-    'the denial of signing',
     'a node that the key policy does not name signs in KMS',
-    withoutDenial('OnlyTheNodesSign'),
+    withoutDenial('OnlyTheNodesSign', 'the denial of signing'),
   ],
-  ['aws:SecureTransport', 'a message over plain HTTP', withoutDenial('OnlyEncrypted')],
+  ['a message over plain HTTP', withoutDenial('OnlyEncrypted', 'aws:SecureTransport')],
   [
-    'the denial of starting',
     'a user with both policies starts a failover',
-    withoutDenial('NeverRequest'),
+    withoutDenial('NeverRequest', 'the denial of starting'),
   ],
-  ['aws:PrincipalIsAWSService', 'an administrator closes a page', withoutDenial('OnlyBaton')],
-  ['cloudwatch:namespace', 'a node quiets an alarm', withoutDenial('NeverMeasure')],
+  ['an administrator closes a page', withoutDenial('OnlyBaton', 'aws:PrincipalIsAWSService')],
+  ['a node quiets an alarm', withoutDenial('NeverMeasure', 'cloudwatch:namespace')],
+  ["a deployer changes a neighbour's function", without('aws:ResourceTag/baton')],
+  ['a user with both policies approves', withoutDenial('NeverApprove', 'the denial of approving')],
   [
-    'aws:ResourceTag/baton',
-    "a deployer changes a neighbour's function",
-    without('aws:ResourceTag/baton'),
-  ],
-  ['the denial of approving', 'a user with both policies approves', withoutDenial('NeverApprove')],
-  [
-    'the denial on node and operator roles',
     'a deployer who may change roles becomes a node',
-    withoutDenial('NeverPeopleOrNodes'),
+    withoutDenial('NeverPeopleOrNodes', 'the denial on node and operator roles'),
   ],
 ];
 
-test.each(controls)('without %s: %s', async (_, description, change) => {
+test.for(controls)('a removal allows: %s', async ([description, { change }]) => {
   const one = denied.find((call) => call.why === description);
   if (!one) throw new Error(`no denied call is about: ${description}`);
   const place = one.in ?? 'home';
@@ -266,7 +171,7 @@ test('every kind of condition in the template has a control', () => {
       ),
     ),
   );
-  const held = new Set(controls.map(([key]) => key.replace('Null of ', '')));
+  const held = new Set(controls.map(([, { removed }]) => removed.replace('Null of ', '')));
   // A missing tag already disables its statement, so the Null check only makes that explicit.
   const redundantNullChecks = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
   expect([...kinds].filter((key) => !held.has(key) && !redundantNullChecks.test(key))).toEqual([]);

@@ -1,49 +1,44 @@
 import { describe, expect, test } from 'vitest';
-import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
+import { evaluateAccess, type Identity } from './ask.ts';
+import { call, type Call } from './denied/calls.ts';
 import * as names from './denied/names.ts';
 import { openSecret } from './requests.ts';
 
 /** Evaluates policies in combination: with AWS managed policies, and with each other. */
 
 const { home } = names.stacks;
-type Step = Omit<AccessRequest, 'who'>;
-const step = (action: string, resource: string, context = {}): Step => ({
-  action,
-  resource,
-  context,
-});
 const secrets = [
   names.slackParameter,
   `${names.slackParameter}.moving`,
   names.relayParameter,
   names.powerParameter,
 ];
-const onSecrets = (...actions: string[]): Step[] =>
-  actions.flatMap((action) => secrets.map((one) => step(`ssm:${action}`, one)));
+const onSecrets = (...actions: string[]): Call[] =>
+  actions.flatMap((action) => secrets.map((one) => call(`ssm:${action}`, one)));
 
-/** A caller has a power if any one of its steps is allowed. */
-const powers: Record<string, Step[]> = {
-  request: [step('execute-api:Invoke', names.requests)],
-  answer: [step('execute-api:Invoke', names.answers)],
+/** A caller has a power if any one of its calls is allowed. */
+const powers: Record<string, Call[]> = {
+  request: [call('execute-api:Invoke', names.requests)],
+  answer: [call('execute-api:Invoke', names.answers)],
   'start in any name': [
-    step('states:StartExecution', names.stateMachine),
-    step('lambda:InvokeFunction', names.functionArn('take-request')),
+    call('states:StartExecution', names.stateMachine),
+    call('lambda:InvokeFunction', names.functionArn('take-request')),
   ],
-  'answer in any name': [step('lambda:InvokeFunction', names.functionArn('answer'))],
-  publish: [step('sns:Publish', names.topic)],
+  'answer in any name': [call('lambda:InvokeFunction', names.functionArn('answer'))],
+  publish: [call('sns:Publish', names.topic)],
   'read an open secret': onSecrets('GetParameter', 'GetParameters', 'GetParameterHistory'),
   'read a locked secret': [openSecret(home)],
   'write a secret': onSecrets('PutParameter', 'DeleteParameter'),
-  'open a key': [step('kms:Decrypt', names.custody, names.vaulted)],
+  'open a key': [call('kms:Decrypt', names.custody, names.vaulted)],
 };
 
-const isAllowed = async (identity: Identity, one: Step) =>
+const isAllowed = async (identity: Identity, one: Call) =>
   (await evaluateAccess(home, { who: identity, ...one })).allowed;
 
 const listPowers = async (identity: Identity): Promise<string[]> => {
   const held = [];
-  for (const [power, steps] of Object.entries(powers)) {
-    if ((await Promise.all(steps.map((one) => isAllowed(identity, one)))).includes(true))
+  for (const [power, calls] of Object.entries(powers)) {
+    if ((await Promise.all(calls.map((one) => isAllowed(identity, one)))).includes(true))
       held.push(power);
   }
   return held;
@@ -75,13 +70,13 @@ describe('a machine', { timeout: 60_000 }, () => {
   test('that is a node keeps its own parameters and metrics', async () => {
     const node = holding('NodePolicy', core, agent, 'AmazonSSMReadOnlyAccess');
     const path = (to: string) => names.slackParameter.replace('/baton/slack', to);
-    expect(await isAllowed(node, step('ssm:GetParameter', path('/gaiad/peers')))).toBe(true);
-    expect(await isAllowed(node, step('ssm:GetParametersByPath', path('/gaiad')))).toBe(true);
-    expect(await isAllowed(node, step('ssm:GetParametersByPath', path('/baton')))).toBe(false);
+    expect(await isAllowed(node, call('ssm:GetParameter', path('/gaiad/peers')))).toBe(true);
+    expect(await isAllowed(node, call('ssm:GetParametersByPath', path('/gaiad')))).toBe(true);
+    expect(await isAllowed(node, call('ssm:GetParametersByPath', path('/baton')))).toBe(false);
     expect(
       await isAllowed(
         node,
-        step('cloudwatch:PutMetricData', names.metrics, { 'cloudwatch:namespace': 'CWAgent' }),
+        call('cloudwatch:PutMetricData', names.metrics, { 'cloudwatch:namespace': 'CWAgent' }),
       ),
     ).toBe(true);
   });

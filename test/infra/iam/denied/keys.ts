@@ -1,7 +1,7 @@
 import { contextKeys } from '../requests.ts';
+import { deniedTo, onCustodyKey } from './calls.ts';
 import {
   account,
-  custody,
   grant,
   role,
   roleArn,
@@ -14,171 +14,79 @@ import {
 /** Denied attempts to decrypt, move or grant access to a sealed validator key. */
 
 export const keys: readonly Denied[] = [
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:Decrypt',
-    resource: custody,
-    context: vaulted,
-    why: 'release-key opens the sealed key',
-  },
-  {
-    who: role('Reinstate'),
-    action: 'kms:Decrypt',
-    resource: custody,
-    context: sealedFor('2'),
-    why: 'reinstate opens a released key',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:GenerateDataKey',
-    resource: custody,
-    context: vaulted,
-    why: 'release-key seals another key',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:ReEncryptFrom',
-    resource: custody,
-    context: { ...sealedFor('1'), ...sameKey },
-    why: 'release-key passes on what was sealed for another node',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:ReEncryptTo',
-    resource: custody,
-    context: { ...vaulted, ...sameKey },
-    why: 'release-key seals for no node at all',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:ReEncryptTo',
-    resource: custody,
-    context: { ...sealedFor('2'), 'kms:ReEncryptOnSameKey': 'false' },
-    why: 'release-key moves the sealed key under another key',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({ 'kms:GranteePrincipal': roleArn('baton-assess') }),
-    why: 'a grant to a role that is not a node',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({ 'kms:GranteePrincipal': 'arn:aws:iam::999999999999:role/baton-node-amber' }),
-    why: 'a grant into another account',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({ 'kms:GranteePrincipal': `arn:aws:iam::${account}:user/robin` }),
-    why: 'a grant to an operator',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({
-      'kms:GranteePrincipal': `arn:aws:sts::${account}:assumed-role/baton-release-key/x`,
+  ...deniedTo(role('ReleaseKey'), {
+    'release-key opens the sealed key': onCustodyKey('Decrypt', vaulted),
+    'release-key seals another key': onCustodyKey('GenerateDataKey', vaulted),
+    'release-key passes on what was sealed for another node': onCustodyKey('ReEncryptFrom', {
+      ...sealedFor('1'),
+      ...sameKey,
     }),
-    why: 'a grant to itself',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({ 'kms:GrantOperations': ['Decrypt', 'GenerateDataKey'] }),
-    why: 'a grant for more than Decrypt',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({ 'kms:GrantOperations': ['CreateGrant'] }),
-    why: 'a grant to grant',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant({ 'kms:GrantConstraintType': 'EncryptionContextSubset' }),
-    why: 'a grant for more contexts than one',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: {
+    'release-key seals for no node at all': onCustodyKey('ReEncryptTo', { ...vaulted, ...sameKey }),
+    'release-key moves the sealed key under another key': onCustodyKey('ReEncryptTo', {
+      ...sealedFor('2'),
+      'kms:ReEncryptOnSameKey': 'false',
+    }),
+    'a grant to a role that is not a node': onCustodyKey(
+      'CreateGrant',
+      grant({ 'kms:GranteePrincipal': roleArn('baton-assess') }),
+    ),
+    'a grant into another account': onCustodyKey(
+      'CreateGrant',
+      grant({ 'kms:GranteePrincipal': 'arn:aws:iam::999999999999:role/baton-node-amber' }),
+    ),
+    'a grant to an operator': onCustodyKey(
+      'CreateGrant',
+      grant({ 'kms:GranteePrincipal': `arn:aws:iam::${account}:user/robin` }),
+    ),
+    'a grant to itself': onCustodyKey(
+      'CreateGrant',
+      grant({
+        'kms:GranteePrincipal': `arn:aws:sts::${account}:assumed-role/baton-release-key/x`,
+      }),
+    ),
+    'a grant for more than Decrypt': onCustodyKey(
+      'CreateGrant',
+      grant({ 'kms:GrantOperations': ['Decrypt', 'GenerateDataKey'] }),
+    ),
+    'a grant to grant': onCustodyKey(
+      'CreateGrant',
+      grant({ 'kms:GrantOperations': ['CreateGrant'] }),
+    ),
+    'a grant for more contexts than one': onCustodyKey(
+      'CreateGrant',
+      grant({ 'kms:GrantConstraintType': 'EncryptionContextSubset' }),
+    ),
+    'a grant without a constraint': onCustodyKey('CreateGrant', {
       'kms:GranteePrincipal': roleArn('baton-node-amber'),
       'kms:GrantOperations': ['Decrypt'],
       'kms:CallerAccount': account,
-    },
-    why: 'a grant without a constraint',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: {
+    }),
+    'a grant for every term': onCustodyKey('CreateGrant', {
       ...contextKeys({ validator: 'hub-1', node: 'i-1' }),
       'kms:GrantConstraintType': 'EncryptionContextEquals',
       'kms:GrantOperations': ['Decrypt'],
       'kms:GranteePrincipal': roleArn('baton-node-amber'),
-    },
-    why: 'a grant for every term',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: {
+    }),
+    'a grant for every node': onCustodyKey('CreateGrant', {
       ...contextKeys({ validator: 'hub-1', term: '2' }),
       'kms:GrantConstraintType': 'EncryptionContextEquals',
       'kms:GrantOperations': ['Decrypt'],
       'kms:GranteePrincipal': roleArn('baton-node-amber'),
-    },
-    why: 'a grant for every node',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: {
+    }),
+    'a grant for every validator': onCustodyKey('CreateGrant', {
       ...contextKeys({ node: 'i-1', term: '2' }),
       'kms:GrantConstraintType': 'EncryptionContextEquals',
       'kms:GrantOperations': ['Decrypt'],
       'kms:GranteePrincipal': roleArn('baton-node-amber'),
-    },
-    why: 'a grant for every validator',
-  },
-  {
-    who: role('ReleaseKey'),
-    action: 'kms:RevokeGrant',
-    resource: custody,
-    why: 'release-key revokes a grant',
-  },
-  {
-    who: role('Assess'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant(),
-    why: 'assess gives a grant',
-  },
-  {
-    who: role('Fence'),
-    action: 'kms:ReEncryptTo',
-    resource: custody,
-    context: { ...sealedFor('2'), ...sameKey },
-    why: 'fence seals a key for a node',
-  },
-  {
-    who: role('Answer'),
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: grant(),
-    why: 'answer gives a grant',
-  },
+    }),
+    'release-key revokes a grant': onCustodyKey('RevokeGrant'),
+  }),
+  ...deniedTo(role('Reinstate'), {
+    'reinstate opens a released key': onCustodyKey('Decrypt', sealedFor('2')),
+  }),
+  ...deniedTo(role('Assess'), { 'assess gives a grant': onCustodyKey('CreateGrant', grant()) }),
+  ...deniedTo(role('Fence'), {
+    'fence seals a key for a node': onCustodyKey('ReEncryptTo', { ...sealedFor('2'), ...sameKey }),
+  }),
+  ...deniedTo(role('Answer'), { 'answer gives a grant': onCustodyKey('CreateGrant', grant()) }),
 ];

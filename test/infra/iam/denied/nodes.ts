@@ -1,15 +1,6 @@
 import type { Context } from '../ask.ts';
-import {
-  account,
-  custody,
-  guardItem,
-  item,
-  node,
-  sealedFor,
-  table,
-  tableKey,
-  type Denied,
-} from './names.ts';
+import { call, completeTask, deniedTo, onCustodyKey, onTable } from './calls.ts';
+import { account, guardItem, item, node, sealedFor, tableKey, type Denied } from './names.ts';
 
 /**
  * Denied calls by a node. It may only read its lease and its own report, and write that report with
@@ -24,262 +15,102 @@ const report = (key: string): Context => ({
 });
 
 export const nodes: readonly Denied[] = [
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: report('watch#hub-1#silent#home'),
-    why: 'a node marks the holder as silent, so that its power is cut immediately',
-  },
-  {
-    who: own,
-    action: 'dynamodb:UpdateItem',
-    resource: table,
-    context: item('lease#hub-1'),
-    why: 'a node changes its lease',
-  },
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: report('lease#hub-1'),
-    why: 'a node replaces its lease',
-  },
-  {
-    who: own,
-    action: 'dynamodb:DeleteItem',
-    resource: table,
-    context: item('lease#hub-1'),
-    why: 'a node deletes its lease',
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('lease#hub-2'),
-    why: "a node reads another validator's lease",
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('node#hub-1#i-0b0b000000000002'),
-    why: "a node reads another node's report",
-  },
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: report('node#hub-1#i-0b0b000000000002'),
-    why: "a standby writes the active's proof that it gave up",
-  },
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: report('node#hub-2#i-0a11ce0000000001'),
-    why: 'a node reports for another validator',
-  },
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: {
+  ...deniedTo(own, {
+    'a node marks the holder as silent, so that its power is cut immediately': onTable(
+      'PutItem',
+      report('watch#hub-1#silent#home'),
+    ),
+    'a node changes its lease': onTable('UpdateItem', item('lease#hub-1')),
+    'a node replaces its lease': onTable('PutItem', report('lease#hub-1')),
+    'a node deletes its lease': onTable('DeleteItem', item('lease#hub-1')),
+    "a node reads another validator's lease": onTable('GetItem', item('lease#hub-2')),
+    "a node reads another node's report": onTable('GetItem', item('node#hub-1#i-0b0b000000000002')),
+    "a standby writes the active's proof that it gave up": onTable(
+      'PutItem',
+      report('node#hub-1#i-0b0b000000000002'),
+    ),
+    'a node reports for another validator': onTable(
+      'PutItem',
+      report('node#hub-2#i-0a11ce0000000001'),
+    ),
+    "a node writes an attribute that is not the guard's": onTable('PutItem', {
       'dynamodb:LeadingKeys': [ownReport],
       'dynamodb:Attributes': [...guardItem, 'holder'],
-    },
-    why: "a node writes an attribute that is not the guard's",
-  },
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: item(ownReport),
-    why: 'a write without attributes in its context',
-  },
-  {
-    who: own,
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: { 'dynamodb:Attributes': guardItem },
-    why: 'a write without a key in its context',
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    why: 'a read without a key in its context',
-  },
-  {
-    who: own,
-    action: 'dynamodb:UpdateItem',
-    resource: table,
-    context: item(ownReport),
-    why: 'a node updates its report in part',
-  },
-  {
-    who: own,
-    action: 'dynamodb:DeleteItem',
-    resource: table,
-    context: item(ownReport),
-    why: 'a node deletes its report, and with it its highest term seen',
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('vault#hub-1'),
-    why: 'a node reads the sealed key at rest',
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('config#hub-1'),
-    why: 'a node reads the configuration',
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item(`approval#${'a'.repeat(32)}`),
-    why: 'a node reads a task token',
-  },
-  {
-    who: own,
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('fleet'),
-    why: 'a node reads which validators there are',
-  },
-  {
-    who: own,
-    action: 'dynamodb:Query',
-    resource: table,
-    context: item('lease#hub-1'),
-    why: 'a node queries, even for its own lease',
-  },
-  { who: own, action: 'dynamodb:Scan', resource: table, why: 'a node reads the whole table' },
-  {
-    who: own,
-    action: 'dynamodb:BatchGetItem',
-    resource: table,
-    context: { 'dynamodb:LeadingKeys': ['lease#hub-1', 'lease#hub-2'] },
-    why: "a node reads another's lease beside its own",
-  },
-  {
-    who: own,
-    action: 'dynamodb:BatchWriteItem',
-    resource: table,
-    context: item(ownReport),
-    why: 'a node writes several items at once',
-  },
-  {
-    who: own,
-    action: 'dynamodb:PartiQLSelect',
-    resource: table,
-    context: item('lease#hub-1'),
-    why: 'a node reads by PartiQL',
-  },
-  { who: own, action: 'dynamodb:DeleteTable', resource: table, why: 'a node deletes the table' },
-  {
-    who: node({ tags: {} }),
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('lease#hub-1'),
-    why: 'a role without tags is not a node',
-  },
-  {
-    who: node({ tags: { 'baton-validator': 'hub-1' } }),
-    action: 'dynamodb:PutItem',
-    resource: table,
-    context: report('node#hub-1#'),
-    why: 'a role without a node tag cannot report',
-  },
-  {
-    who: node({ tags: { 'baton-validator': '*', 'baton-node': '*' } }),
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('lease#hub-2'),
-    why: 'a star in a tag is not a wildcard',
-  },
-  {
-    who: node({
+    }),
+    'a write without attributes in its context': onTable('PutItem', item(ownReport)),
+    'a write without a key in its context': onTable('PutItem', {
+      'dynamodb:Attributes': guardItem,
+    }),
+    'a read without a key in its context': onTable('GetItem'),
+    'a node updates its report in part': onTable('UpdateItem', item(ownReport)),
+    'a node deletes its report, and with it its highest term seen': onTable(
+      'DeleteItem',
+      item(ownReport),
+    ),
+    'a node reads the sealed key at rest': onTable('GetItem', item('vault#hub-1')),
+    'a node reads the configuration': onTable('GetItem', item('config#hub-1')),
+    'a node reads a task token': onTable('GetItem', item(`approval#${'a'.repeat(32)}`)),
+    'a node reads which validators there are': onTable('GetItem', item('fleet')),
+    'a node queries, even for its own lease': onTable('Query', item('lease#hub-1')),
+    'a node reads the whole table': onTable('Scan'),
+    "a node reads another's lease beside its own": onTable('BatchGetItem', {
+      'dynamodb:LeadingKeys': ['lease#hub-1', 'lease#hub-2'],
+    }),
+    'a node writes several items at once': onTable('BatchWriteItem', item(ownReport)),
+    'a node reads by PartiQL': onTable('PartiQLSelect', item('lease#hub-1')),
+    'a node deletes the table': onTable('DeleteTable'),
+    'a node decrypts without a grant': onCustodyKey('Decrypt', sealedFor('2')),
+    'a standby decrypts what is sealed for the active': onCustodyKey(
+      'Decrypt',
+      sealedFor('2', 'i-0b0b000000000002'),
+    ),
+    'a node seals something': onCustodyKey('GenerateDataKey', sealedFor('2')),
+    'a node seals a key for another node': onCustodyKey('ReEncryptFrom', sealedFor('2')),
+    'a node gives itself a grant': onCustodyKey('CreateGrant', {
+      ...sealedFor('2'),
+      'kms:GrantConstraintType': 'EncryptionContextEquals',
+      'kms:GrantOperations': ['Decrypt'],
+      'kms:GranteePrincipal': `arn:aws:iam::${account}:role/baton-node-amber`,
+    }),
+    "a node decrypts with the table's key itself": call('kms:Decrypt', tableKey, {
+      'kms:CallerAccount': account,
+    }),
+    'a node approves': completeTask,
+    'a node starts a failover': call(
+      'states:StartExecution',
+      `arn:aws:states:us-east-1:${account}:stateMachine:baton-failover`,
+    ),
+    'a node fences another': call(
+      'ssm:SendCommand',
+      `arn:aws:ssm:us-east-1:${account}:document/baton-fence`,
+    ),
+    'a node releases a key': call(
+      'lambda:InvokeFunction',
+      `arn:aws:lambda:us-east-1:${account}:function:baton-release-key`,
+    ),
+  }),
+  ...deniedTo(node({ tags: {} }), {
+    'a role without tags is not a node': onTable('GetItem', item('lease#hub-1')),
+  }),
+  ...deniedTo(node({ tags: { 'baton-validator': 'hub-1' } }), {
+    'a role without a node tag cannot report': onTable('PutItem', report('node#hub-1#')),
+  }),
+  ...deniedTo(node({ tags: { 'baton-validator': '*', 'baton-node': '*' } }), {
+    'a star in a tag is not a wildcard': onTable('GetItem', item('lease#hub-2')),
+  }),
+  ...deniedTo(
+    node({
       tags: {
         'baton-validator': 'hub-1',
         'baton-validator-2': 'hub-2',
         'baton-node': 'i-0a11ce0000000001',
       },
     }),
-    action: 'dynamodb:GetItem',
-    resource: table,
-    context: item('lease#hub-3'),
-    why: 'a node of two validators reads the lease of a third',
-  },
-  {
-    who: own,
-    action: 'kms:Decrypt',
-    resource: custody,
-    context: sealedFor('2'),
-    why: 'a node decrypts without a grant',
-  },
-  {
-    who: own,
-    action: 'kms:Decrypt',
-    resource: custody,
-    context: sealedFor('2', 'i-0b0b000000000002'),
-    why: 'a standby decrypts what is sealed for the active',
-  },
-  {
-    who: own,
-    action: 'kms:GenerateDataKey',
-    resource: custody,
-    context: sealedFor('2'),
-    why: 'a node seals something',
-  },
-  {
-    who: own,
-    action: 'kms:ReEncryptFrom',
-    resource: custody,
-    context: sealedFor('2'),
-    why: 'a node seals a key for another node',
-  },
-  {
-    who: own,
-    action: 'kms:CreateGrant',
-    resource: custody,
-    context: {
-      ...sealedFor('2'),
-      'kms:GrantConstraintType': 'EncryptionContextEquals',
-      'kms:GrantOperations': ['Decrypt'],
-      'kms:GranteePrincipal': `arn:aws:iam::${account}:role/baton-node-amber`,
+    {
+      'a node of two validators reads the lease of a third': onTable(
+        'GetItem',
+        item('lease#hub-3'),
+      ),
     },
-    why: 'a node gives itself a grant',
-  },
-  {
-    who: own,
-    action: 'kms:Decrypt',
-    resource: tableKey,
-    context: { 'kms:CallerAccount': account },
-    why: "a node decrypts with the table's key itself",
-  },
-  { who: own, action: 'states:SendTaskSuccess', resource: '*', why: 'a node approves' },
-  {
-    who: own,
-    action: 'states:StartExecution',
-    resource: `arn:aws:states:us-east-1:${account}:stateMachine:baton-failover`,
-    why: 'a node starts a failover',
-  },
-  {
-    who: own,
-    action: 'ssm:SendCommand',
-    resource: `arn:aws:ssm:us-east-1:${account}:document/baton-fence`,
-    why: 'a node fences another',
-  },
-  {
-    who: own,
-    action: 'lambda:InvokeFunction',
-    resource: `arn:aws:lambda:us-east-1:${account}:function:baton-release-key`,
-    why: 'a node releases a key',
-  },
+  ),
 ];
