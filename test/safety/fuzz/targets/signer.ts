@@ -25,12 +25,12 @@ interface Input {
 const seed = Buffer.alloc(32, 3);
 const publicKey = createPublicKey(toPrivateKey(seed));
 
-class Memory {
+class Memory implements Pick<StateFile, 'load' | 'loadPossiblyStale' | 'save'> {
   state: SignState | null = null;
   load(): SignState | null {
     return this.state;
   }
-  known(): SignState | null {
+  loadPossiblyStale(): SignState | null {
     return this.state;
   }
   save(state: SignState): void {
