@@ -7,16 +7,16 @@ import { type TaskReply, TaskTokens } from './asl/tokens.ts';
 import { startApprovalsApi } from './aws/approvals-api.ts';
 import { startDynamoFront } from './aws/dynamo-front.ts';
 import { localEc2 } from './aws/ec2.ts';
-import { alarmEvent, endEvent, targetsOf } from './aws/events.ts';
+import { alarmEvent, endEvent, findTargets } from './aws/events.ts';
 import { LocalKms } from './aws/kms.ts';
-import { secureParameterOf } from './aws/parameters.ts';
+import { createSecureParameter } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
-import { atEachSite, homeOnly, homeSite, namedIn } from './aws/sites.ts';
+import { perSite, homeOnly, homeSite, findResourcesByType } from './aws/sites.ts';
 import { localSns, localSts, type Published } from './aws/small.ts';
-import { documentOf, LocalSsm } from './aws/ssm.ts';
+import { parseDocument, LocalSsm } from './aws/ssm.ts';
 import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';
 import { LocalStates } from './aws/states.ts';
-import { Deliveries, publishedBy, subscriptionsOf } from './aws/subscriptions.ts';
+import { Deliveries, toPublished, listSubscriptions } from './aws/subscriptions.ts';
 import { account, region, stack, type Artifacts, type Deployment } from './deployment.ts';
 import { startDynamo } from './dynamo.ts';
 import { LambdaPool } from './lambda/pool.ts';
@@ -26,31 +26,31 @@ import { runSchedules } from './schedules.ts';
 import type { Resolved } from './template/index.ts';
 
 /**
- * AWS on one machine: what template.yaml makes of the code, behind loopback endpoints that the
- * unmodified SDK speaks to.
+ * AWS on one machine: what template.yaml deploys, behind loopback endpoints that the unmodified SDK
+ * calls.
  */
 
-const sessionOf = (role: string, session: string): string =>
+const toSessionArn = (role: string, session: string): string =>
   `arn:aws:sts::${account}:assumed-role/${role}/${session}`;
 export const people = {
-  custodian: sessionOf(`${stack}-custodian`, 'kim'),
-  requester: sessionOf(`${stack}-requester`, 'robin'),
-  approver: sessionOf(`${stack}-approver`, 'alex'),
-  second: sessionOf(`${stack}-approver`, 'sam'),
+  custodian: toSessionArn(`${stack}-custodian`, 'kim'),
+  requester: toSessionArn(`${stack}-requester`, 'robin'),
+  approver: toSessionArn(`${stack}-approver`, 'alex'),
+  second: toSessionArn(`${stack}-approver`, 'sam'),
 } as const;
 /** Each node has a role of its own. */
-export const nodePrincipal = (node: string): string => sessionOf(`baton-node-${node}`, node);
+export const nodePrincipal = (node: string): string => toSessionArn(`baton-node-${node}`, node);
 
-const mayMove = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
+const keyMoveActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 
-const keyPolicyOf = ({ functions }: Deployment): Record<string, readonly string[]> => ({
-  [people.custodian]: ['GenerateDataKey', ...mayMove],
+const buildKeyPolicy = ({ functions }: Deployment): Record<string, readonly string[]> => ({
+  [people.custodian]: ['GenerateDataKey', ...keyMoveActions],
   ...Object.fromEntries(
     functions
       .filter(
         ({ logicalId }) => logicalId === 'ReleaseKeyFunction' || logicalId === 'ReinstateFunction',
       )
-      .map(({ principal }) => [principal, mayMove]),
+      .map(({ principal }) => [principal, keyMoveActions]),
   ),
 });
 
@@ -58,7 +58,7 @@ export interface Cloud {
   readonly clock: Clock;
   readonly deployment: Deployment;
   readonly endpoints: Readonly<Record<string, string>>;
-  /** Where people answer, as `BATON_APPROVALS_URL`. */
+  /** The approvals endpoint, for `BATON_APPROVALS_URL`. */
   readonly approvalsUrl: string;
   readonly published: readonly Published[];
   readonly states: LocalStates;
@@ -66,13 +66,13 @@ export interface Cloud {
   readonly lambda: LambdaPool;
   credentials(arn: string): { accessKeyId: string; secretAccessKey: string };
   /**
-   * A CloudWatch alarm of this name goes to ALARM: its event goes where the template's rules send
-   * it.
+   * Puts the CloudWatch alarm of this name into ALARM, and routes its event by the template's
+   * rules.
    */
-  ring(alarm: string): Promise<void>;
+  triggerAlarm(alarm: string): Promise<void>;
   /**
-   * Starts every schedule of the template, at once and then at its rate; settles when the functions
-   * that they keep warm are.
+   * Starts every schedule of the template, immediately and then at its rate. Resolves once the
+   * first warm-ups have finished.
    */
   startSchedules(): Promise<void>;
   close(): Promise<void>;
@@ -83,30 +83,30 @@ export interface CloudOptions {
   readonly clock: Clock;
   readonly machines: Machines;
   readonly artifacts: Artifacts;
-  /** The stacks beside the home stack, in any account and Region. */
+  /** Stacks other than the home stack, in any account and Region. */
   readonly stacks?: () => readonly Resolved[];
-  /** Adds services, or stands before the cloud's own. */
+  /** Adds services, or wraps the cloud's own. */
   readonly extend?: (own: readonly Service[]) => Service[];
-  /** Judges every call to a service before it is served. */
+  /** Authorizes every call before it is served. */
   readonly onCall?: OnCall;
   readonly pace?: CloudPace;
-  /** Gets what a subscriber of the topic gets. */
-  readonly onPublish?: (one: Published) => void;
-  /** Where Slack is, and the content of its parameter. */
+  /** Receives every message on the topic. */
+  readonly onPublish?: (message: Published) => void;
+  /** Slack's URL, and the content of its parameter. */
   readonly slack?: { readonly url: string; readonly parameter: string };
-  /** Content of the relay's parameter: its webhooks may go to this machine alone. */
+  /** The content of the relay's parameter. Its webhooks may go only to this machine. */
   readonly relay?: string;
 }
 
-const credentialsEnv = (of: {
+const credentialsEnv = (credentials: {
   accessKeyId: string;
   secretAccessKey: string;
 }): Record<string, string> => ({
-  AWS_ACCESS_KEY_ID: of.accessKeyId,
-  AWS_SECRET_ACCESS_KEY: of.secretAccessKey,
+  AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+  AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
 });
 
-/** How the SDK finds the services: by its own variables. */
+/** The environment variables that point the SDK at the local services. */
 export const endpointsOf = (dynamo: string, aws: AwsServer): Record<string, string> => ({
   AWS_ENDPOINT_URL_DYNAMODB: dynamo,
   ...Object.fromEntries(
@@ -117,13 +117,13 @@ export const endpointsOf = (dynamo: string, aws: AwsServer): Record<string, stri
   ),
 });
 
-const replyOf = async (
+const runTask = async (
   call: TaskCall,
-  cloud: { lambda: LambdaPool; onPublish: (one: Published) => void },
+  cloud: { lambda: LambdaPool; onPublish: (message: Published) => void },
 ): Promise<TaskReply> => {
   const args = call.args as Record<string, unknown>;
   if (call.resource === 'arn:aws:states:::sns:publish') {
-    cloud.onPublish(publishedBy(args));
+    cloud.onPublish(toPublished(args));
     return { ok: true, result: { MessageId: 'local' } };
   }
   if (!call.resource.startsWith('arn:aws:states:::lambda:invoke')) {
@@ -132,12 +132,12 @@ const replyOf = async (
   const name = String(args['FunctionName']).split(':function:')[1] ?? '';
   const result = await cloud.lambda.invoke(name, args['Payload']);
   if (result.ok) {
-    const answered = {
+    const metadata = {
       StatusCode: 200,
       ExecutedVersion: '$LATEST',
       SdkResponseMetadata: { RequestId: randomHex(16) },
     };
-    return { ok: true, result: { Payload: result.payload, ...answered } };
+    return { ok: true, result: { Payload: result.payload, ...metadata } };
   }
   return {
     ok: false,
@@ -152,15 +152,15 @@ const notStarted = {
   errorMessage: 'not started',
 } as const;
 
-const ssmOf = (options: CloudOptions, deployment: Deployment, signal: AbortSignal): Service => {
+const createSsm = (options: CloudOptions, deployment: Deployment, signal: AbortSignal): Service => {
   const { clock, stacks = () => [] } = options;
   const parameters = Object.entries({
     slack: options.slack?.parameter,
     relay: options.relay,
   }).flatMap(([name, value]) =>
-    value === undefined ? [] : [secureParameterOf(deployment, `/${stack}/${name}`, value)],
+    value === undefined ? [] : [createSecureParameter(deployment, `/${stack}/${name}`, value)],
   );
-  return atEachSite(options.machines, (machines, site) => {
+  return perSite(options.machines, (machines, site) => {
     const isHome = isSameSite(site, homeSite);
     return new LocalSsm({
       machines,
@@ -171,15 +171,15 @@ const ssmOf = (options: CloudOptions, deployment: Deployment, signal: AbortSigna
       signal,
       get documents() {
         const added = [
-          ...namedIn(
-            stacks().filter((one) => isSameSite(one, site)),
+          ...findResourcesByType(
+            stacks().filter((deployed) => isSameSite(deployed, site)),
             'AWS::SSM::Document',
           ),
         ].map(([name, { Content: content }]) => ({ name, content }));
         return Object.fromEntries(
           [...(isHome ? deployment.documents : []), ...added].map(({ name, content }) => [
             name,
-            documentOf(content),
+            parseDocument(content),
           ]),
         );
       },
@@ -187,10 +187,10 @@ const ssmOf = (options: CloudOptions, deployment: Deployment, signal: AbortSigna
   });
 };
 
-const servicesOf = (
+const createServices = (
   options: CloudOptions,
   deployment: Deployment,
-  of: {
+  shared: {
     readonly published: Published[];
     readonly signal: AbortSignal;
     readonly open: AwsServer['principal'];
@@ -202,21 +202,21 @@ const servicesOf = (
     lambda: null,
     approvalsUrl: '',
   };
-  const deliveries = new Deliveries(subscriptionsOf(deployment), {
+  const deliveries = new Deliveries(listSubscriptions(deployment), {
     clock,
     invoke: async (name, event) => late.lambda?.invoke(name, event) ?? notStarted,
     randomHex,
-    signal: of.signal,
+    signal: shared.signal,
   });
-  const onPublish = (one: Published): void => {
-    of.published.push(one);
-    options.onPublish?.(one);
-    deliveries.publish(one);
+  const onPublish = (message: Published): void => {
+    shared.published.push(message);
+    options.onPublish?.(message);
+    deliveries.publish(message);
   };
   const invoke = async (call: TaskCall): Promise<TaskReply> => {
     await clock.sleep(durationMs(pace.betweenTasksMs));
     return late.lambda
-      ? replyOf(call, { lambda: late.lambda, onPublish })
+      ? runTask(call, { lambda: late.lambda, onPublish })
       : { ok: false, error: 'Lambda.ServiceException', cause: 'not started' };
   };
   const random = (): number => Number.parseInt(randomHex(4), 16) / 2 ** 32;
@@ -228,8 +228,8 @@ const servicesOf = (
       at: new Date(clock.epochMs()).toISOString(),
       detail,
     });
-    // Best effort, as EventBridge delivers it; what a function makes of it is in its log.
-    for (const name of targetsOf(deployment, event)) void late.lambda?.invoke(name, event);
+    // Best effort, like EventBridge. A function's result is only in its log.
+    for (const name of findTargets(deployment, event)) void late.lambda?.invoke(name, event);
   };
   const states = new LocalStates({
     arn: deployment.stateMachineArn,
@@ -243,7 +243,7 @@ const servicesOf = (
   const kms = new LocalKms({
     clock,
     keyId: deployment.custodyKey,
-    policy: keyPolicyOf(deployment),
+    policy: buildKeyPolicy(deployment),
     grantDelayMs: 300_000,
   });
   const atHome = [
@@ -251,9 +251,9 @@ const servicesOf = (
     kms,
     localSns(
       onPublish,
-      // Whoever runs the cloud gets every message too.
-      ['person', ...subscriptionsOf(deployment).keys()].map(
-        (one) => `${deployment.topicArn}:${one}`,
+      // The process that runs the cloud counts as a subscriber too.
+      ['person', ...listSubscriptions(deployment).keys()].map(
+        (id) => `${deployment.topicArn}:${id}`,
       ),
     ),
     localCloudFormation(deployment, () => late.approvalsUrl),
@@ -263,11 +263,11 @@ const servicesOf = (
   ];
   const all = [
     ...atHome.map(homeOnly),
-    localSts({ clock, open: of.open, stacks: () => [deployment.resolved, ...stacks()] }),
-    atEachSite(options.machines, (machines) =>
+    localSts({ clock, open: shared.open, stacks: () => [deployment.resolved, ...stacks()] }),
+    perSite(options.machines, (machines) =>
       localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
     ),
-    ssmOf(options, deployment, of.signal),
+    createSsm(options, deployment, shared.signal),
   ];
   return { states, kms, all, late };
 };
@@ -278,7 +278,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   const dynamo = await startDynamo(deployment.table);
   const published: Published[] = [];
   const stop = new AbortController();
-  const { states, kms, all, late } = servicesOf(options, deployment, {
+  const { states, kms, all, late } = createServices(options, deployment, {
     published,
     signal: stop.signal,
     open: (arn) => aws.principal(arn),
@@ -292,7 +292,8 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
       })
     : null;
   const endpoints = endpointsOf(front?.endpoint ?? dynamo.endpoint, aws);
-  const credentialsOf = (arn: string): Record<string, string> => credentialsEnv(aws.principal(arn));
+  const getCredentialsEnv = (arn: string): Record<string, string> =>
+    credentialsEnv(aws.principal(arn));
   const slackEnv = options.slack ? { LOCAL_SLACK_URL: options.slack.url } : {};
   const pool = new LambdaPool({
     clock,
@@ -300,13 +301,13 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     functions: deployment.functions.map(
       ({ name, variables, timeoutMs, principal, handler: [, exported] }) => ({
         name,
-        file: bundles.find((one) => one.name === name)?.file ?? '',
+        file: bundles.find((bundle) => bundle.name === name)?.file ?? '',
         exported,
         env: {
           ...variables,
           ...endpoints,
           ...slackEnv,
-          ...credentialsOf(principal),
+          ...getCredentialsEnv(principal),
           AWS_REGION: region,
           BATON_RELAY_REACH: 'loopback',
         },
@@ -316,15 +317,18 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   });
   late.lambda = pool;
   await pool.start();
-  const nameOf = (id: string): string | undefined =>
+  const getFunctionName = (id: string): string | undefined =>
     deployment.functions.find(({ logicalId }) => logicalId === id)?.name;
-  const [answer = '', slack] = [nameOf('AnswerFunction'), nameOf('SlackFunction')];
+  const [answerFunction = '', slack] = [
+    getFunctionName('AnswerFunction'),
+    getFunctionName('SlackFunction'),
+  ];
   const api = await startApprovalsApi({
     region,
     clock,
     holder: (key) => aws.holder(key),
-    invoke: (event) => pool.invoke(answer, event),
-    invokeRequest: (event) => pool.invoke(nameOf('TakeRequestFunction') ?? '', event),
+    invoke: (event) => pool.invoke(answerFunction, event),
+    invokeRequest: (event) => pool.invoke(getFunctionName('TakeRequestFunction') ?? '', event),
     invokeSlack: slack === undefined ? undefined : (event) => pool.invoke(slack, event),
   });
   late.approvalsUrl = api.url;
@@ -338,7 +342,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     kms,
     lambda: pool,
     credentials: (arn) => aws.principal(arn),
-    ring: async (alarm) => {
+    triggerAlarm: async (alarm) => {
       const at = new Date(clock.epochMs()).toISOString();
       const event = alarmEvent({
         id: randomHex(16),
@@ -348,7 +352,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
         at,
         reason: 'Threshold crossed: no signature.',
       });
-      await Promise.all(targetsOf(deployment, event).map((name) => pool.invoke(name, event)));
+      await Promise.all(findTargets(deployment, event).map((name) => pool.invoke(name, event)));
     },
     startSchedules: () => runSchedules(deployment, pool, clock, stop.signal),
     close: async () => {

@@ -8,12 +8,12 @@ import {
   type Resource,
   type Template,
 } from './template/index.ts';
-import { isTree, textOf, treeOf, type Tree } from './template/read.ts';
+import { isTree, requireString, requireTree, type Tree } from './template/read.ts';
 
 /**
- * What template.yaml makes of the code, for one account and Region: functions with their variables
- * and time-outs, the workflow with its substitutions, documents, schedules. The local cloud runs
- * exactly that.
+ * What template.yaml deploys in one account and Region: functions with their variables and
+ * timeouts, the workflow with its substitutions, documents and schedules. The local cloud runs
+ * exactly this.
  */
 
 export const account = '123456789012';
@@ -24,14 +24,14 @@ export interface DeployedFunction {
   readonly logicalId: string;
   readonly name: string;
   readonly arn: string;
-  /** Entry point in CodeUri, with how SAM builds it. */
+  /** SAM's build properties, including the entry point in CodeUri. */
   readonly build: Tree;
   /** File stem of the built module, and its exported function. */
   readonly handler: readonly [string, string];
   readonly codeUri: string;
   readonly timeoutMs: number;
   readonly variables: Readonly<Record<string, string>>;
-  /** As STS names the function's own sessions. */
+  /** The STS ARN of the function's sessions. */
   readonly principal: string;
 }
 
@@ -49,7 +49,7 @@ export interface Deployment {
   readonly table: string;
   readonly custodyKey: string;
   readonly topicArn: string;
-  /** Name in SSM, and content. */
+  /** Each document's name in SSM, and its content. */
   readonly documents: readonly { readonly name: string; readonly content: unknown }[];
   readonly schedules: readonly Schedule[];
 }
@@ -63,22 +63,25 @@ const rates: Readonly<Record<string, number>> = {
   days: 86_400_000,
 };
 
-const ofType = (resolved: Resolved, type: string): [string, Resource][] =>
-  Object.entries(resolved.resources).filter(([, one]) => one.Type === type);
+const listResources = (resolved: Resolved, type: string): [string, Resource][] =>
+  Object.entries(resolved.resources).filter(([, resource]) => resource.Type === type);
 
 const roleSession = (resolved: Resolved, roleArn: string, session: string): string =>
   `arn:${resolved.partition}:sts::${resolved.account}:assumed-role/${basename(roleArn)}/${session}`;
 
-const functionOf = (
+const toFunction = (
   resolved: Resolved,
   template: Template,
-  [logicalId, { Properties: of, Metadata }]: [string, Resource],
+  [logicalId, { Properties: properties, Metadata }]: [string, Resource],
 ): DeployedFunction => {
-  const name = textOf(`${logicalId}.FunctionName`, of['FunctionName']);
-  const [file = '', exported = ''] = textOf(`${logicalId}.Handler`, of['Handler']).split('.');
-  const variables = treeOf(
+  const name = requireString(`${logicalId}.FunctionName`, properties['FunctionName']);
+  const [file = '', exported = ''] = requireString(
+    `${logicalId}.Handler`,
+    properties['Handler'],
+  ).split('.');
+  const variables = requireTree(
     `${logicalId}.Environment`,
-    treeOf(logicalId, of['Environment'])['Variables'],
+    requireTree(logicalId, properties['Environment'])['Variables'],
   );
   return {
     logicalId,
@@ -86,35 +89,41 @@ const functionOf = (
     arn: resolved.attribute(logicalId, 'Arn'),
     build: isTree(Metadata['BuildProperties']) ? Metadata['BuildProperties'] : {},
     handler: [file, exported],
-    codeUri: join(template.folder, textOf(`${logicalId}.CodeUri`, of['CodeUri'])),
-    timeoutMs: Number(of['Timeout']) * 1_000,
+    codeUri: join(template.folder, requireString(`${logicalId}.CodeUri`, properties['CodeUri'])),
+    timeoutMs: Number(properties['Timeout']) * 1_000,
     variables: Object.fromEntries(
-      Object.entries(variables).map(([key, value]) => [key, textOf(`${logicalId} ${key}`, value)]),
+      Object.entries(variables).map(([key, value]) => [
+        key,
+        requireString(`${logicalId} ${key}`, value),
+      ]),
     ),
-    principal: roleSession(resolved, textOf(`${logicalId}.Role`, of['Role']), name),
+    principal: roleSession(resolved, requireString(`${logicalId}.Role`, properties['Role']), name),
   };
 };
 
-const scheduleOf = ([id, { Properties: of }]: [string, Resource]): Schedule => {
-  const expression = textOf(id, of['ScheduleExpression']);
+const toSchedule = ([id, { Properties: properties }]: [string, Resource]): Schedule => {
+  const expression = requireString(id, properties['ScheduleExpression']);
   const [, count = '', unit = ''] = /^rate\((\d+) (\w+)\)$/.exec(expression) ?? [];
   const unitMs = rates[unit];
   if (unitMs === undefined) throw new Error(`${id}: ${expression} is no rate that can be run here`);
-  const target = treeOf(id, of['Target']);
+  const target = requireTree(id, properties['Target']);
   return {
     everyMs: Number(count) * unitMs,
-    target: textOf(id, target['Arn']),
-    input: JSON.parse(textOf(id, target['Input'])) as unknown,
+    target: requireString(id, target['Arn']),
+    input: JSON.parse(requireString(id, target['Input'])) as unknown,
   };
 };
 
-const definitionOf = (template: Template, of: Tree): Definition => {
+const readDefinition = (template: Template, properties: Tree): Definition => {
   const substitutions = Object.entries(
-    treeOf('DefinitionSubstitutions', of['DefinitionSubstitutions']),
+    requireTree('DefinitionSubstitutions', properties['DefinitionSubstitutions']),
   );
   return loadDefinition(
-    readFileSync(join(template.folder, textOf('DefinitionUri', of['DefinitionUri'])), 'utf8'),
-    Object.fromEntries(substitutions.map(([key, value]) => [key, textOf(key, value)])),
+    readFileSync(
+      join(template.folder, requireString('DefinitionUri', properties['DefinitionUri'])),
+      'utf8',
+    ),
+    Object.fromEntries(substitutions.map(([key, value]) => [key, requireString(key, value)])),
   );
 };
 
@@ -125,23 +134,25 @@ export const deploymentOf = (
 ): Deployment => {
   const template = loadTemplate(file);
   const resolved = resolveTemplate(template, { region, account, stack, parameters });
-  const [workflow] = ofType(resolved, 'AWS::Serverless::StateMachine');
+  const [workflow] = listResources(resolved, 'AWS::Serverless::StateMachine');
   if (!workflow) throw new Error(`${file} holds no state machine`);
   return {
     resolved,
-    functions: ofType(resolved, 'AWS::Serverless::Function').map((one) =>
-      functionOf(resolved, template, one),
+    functions: listResources(resolved, 'AWS::Serverless::Function').map((entry) =>
+      toFunction(resolved, template, entry),
     ),
-    definition: definitionOf(template, workflow[1].Properties),
+    definition: readDefinition(template, workflow[1].Properties),
     stateMachineArn: resolved.ref(workflow[0]),
     table: resolved.ref('LeaseTable'),
     custodyKey: resolved.attribute('CustodyKey', 'Arn'),
     topicArn: resolved.ref('Topic'),
-    documents: ofType(resolved, 'AWS::SSM::Document').map(([id, { Properties: of }]) => ({
-      name: textOf(id, of['Name']),
-      content: of['Content'],
-    })),
-    schedules: ofType(resolved, 'AWS::Scheduler::Schedule').map(scheduleOf),
+    documents: listResources(resolved, 'AWS::SSM::Document').map(
+      ([id, { Properties: properties }]) => ({
+        name: requireString(id, properties['Name']),
+        content: properties['Content'],
+      }),
+    ),
+    schedules: listResources(resolved, 'AWS::Scheduler::Schedule').map(toSchedule),
   };
 };
 
@@ -151,7 +162,7 @@ export interface Bundle {
   readonly bytes: number;
 }
 
-/** A deployment together with the modules that its functions are. */
+/** A deployment with the bundles of its functions. */
 export interface Artifacts {
   readonly deployment: Deployment;
   readonly bundles: readonly Bundle[];

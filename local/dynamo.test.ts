@@ -11,21 +11,21 @@ import { expect, test } from 'vitest';
 import { TableCheck } from '../adapters/aws/table.ts';
 import { localCredentials, startDynamo } from './dynamo.ts';
 
-test('a table that is restored is another one, and tells what it was made of', async () => {
+test('a restored table has a new identity, and names its source', async () => {
   const dynamo = await startDynamo('baton');
   const client = new DynamoDBClient({ endpoint: dynamo.endpoint, ...localCredentials });
-  const identityOf = (table: string) => new TableCheck({ client, table }).identity();
+  const readIdentity = (table: string) => new TableCheck({ client, table }).identity();
   const pk = { S: 'fleet' };
   try {
     await client.send(new PutItemCommand({ TableName: 'baton', Item: { pk, n: { N: '1' } } }));
-    const first = await identityOf('baton');
+    const first = await readIdentity('baton');
     expect(first?.id).toMatch(/^[0-9a-f-]{30,36}$/);
     expect(first?.restored).toBe(null);
     const backup = await dynamo.backup();
     await client.send(new PutItemCommand({ TableName: 'baton', Item: { pk, n: { N: '2' } } }));
     for (const to of ['baton-2', 'baton']) {
       await dynamo.restore(backup, to);
-      const found = await identityOf(to);
+      const found = await readIdentity(to);
       expect(found?.id).not.toBe(first?.id);
       expect(found?.restored?.from).toMatch(/:table\/baton$/);
       expect(found?.restored?.atMs).toBe(backup.atMs);
@@ -39,12 +39,12 @@ test('a table that is restored is another one, and tells what it was made of', a
   }
 });
 
-/** What would have ended this process. */
-const uncaughtDuring = async (act: () => Promise<void>): Promise<string[]> => {
+/** Collects the errors that would have ended this process. */
+const uncaughtDuring = async (action: () => Promise<void>): Promise<string[]> => {
   const uncaught: string[] = [];
   process.setUncaughtExceptionCaptureCallback((error) => uncaught.push(String(error)));
   try {
-    await act();
+    await action();
     await sleep(200);
   } finally {
     process.setUncaughtExceptionCaptureCallback(null);
@@ -52,7 +52,7 @@ const uncaughtDuring = async (act: () => Promise<void>): Promise<string[]> => {
   return uncaught;
 };
 
-test('closing the table amid writes does not end the process', async () => {
+test('closing the table during writes does not end the process', async () => {
   const uncaught = await uncaughtDuring(async () => {
     let calls = 0;
     const dynamo = await startDynamo('baton', () => (calls += 1));
@@ -69,7 +69,7 @@ test('closing the table amid writes does not end the process', async () => {
   expect(uncaught).toEqual([]);
 });
 
-test('a caller that dies amid its request does not end the process', async () => {
+test('a caller that dies during its request does not end the process', async () => {
   const uncaught = await uncaughtDuring(async () => {
     let calls = 0;
     const dynamo = await startDynamo('baton', () => (calls += 1));

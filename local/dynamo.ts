@@ -17,7 +17,7 @@ import { systemClock } from '../adapters/os/clock.ts';
 import { closeServer, listen } from './loopback.ts';
 
 /**
- * DynamoDB in this process: dynalite, taught to answer a refused write with the old item (ALL_OLD).
+ * An in-process DynamoDB: dynalite, patched to return the old item for a refused write (ALL_OLD).
  */
 
 interface ConditionError extends Error {
@@ -44,21 +44,21 @@ interface Database {
 
 const require = createRequire(import.meta.url);
 const field = 'ReturnValuesOnConditionCheckFailure';
-let taught = false;
-let newest: Store | undefined;
+let isPatched = false;
+let latestStore: Store | undefined;
 
-const teach = (): void => {
-  if (taught) return;
-  taught = true;
+const patchDynalite = (): void => {
+  if (isPatched) return;
+  isPatched = true;
   const db = require('dynalite/db') as Database;
-  const judge = db.checkConditional;
+  const originalCheck = db.checkConditional;
   db.checkConditional = (data, existing) => {
-    const error = judge(data, existing);
+    const error = originalCheck(data, existing);
     if (error?.body && data[field] === 'ALL_OLD' && existing) error.body.Item = existing;
     return error;
   };
   const { create } = db;
-  db.create = (options) => (newest = create(options));
+  db.create = (options) => (latestStore = create(options));
   for (const action of ['putItem', 'updateItem', 'deleteItem']) {
     const { types } = require(`dynalite/validations/${action}`) as Validation;
     types[field] = { type: 'String', enum: ['ALL_OLD', 'NONE'] };
@@ -66,15 +66,15 @@ const teach = (): void => {
 };
 
 /**
- * dynalite throws out of reach when a caller dies amid its request, and when a write outlives the
- * store. So nobody hears of the first, and the store, which is only memory, is never closed.
+ * dynalite throws uncatchable errors when a caller dies during its request, and when a write
+ * outlives the store. So the first is ignored, and the in-memory store is never closed.
  */
-const keepFromThrowing = (server: Server): void => {
+const suppressUncaughtErrors = (server: Server): void => {
   server.on('request', (request: IncomingMessage) => request.removeAllListeners('error'));
   server.close = Server.prototype.close.bind(server);
 };
 
-/** A backup: what stood in the table, and when. */
+/** A backup: the table's items, and when they were read. */
 export interface Backup {
   readonly items: readonly Record<string, AttributeValue>[];
   readonly atMs: number;
@@ -84,8 +84,8 @@ export interface LocalDynamo {
   readonly endpoint: string;
   backup(): Promise<Backup>;
   /**
-   * Makes a table of a backup, as DynamoDB does: another one, with an id of its own, which tells
-   * where it comes from. One of that name goes first.
+   * Restores a backup as DynamoDB does: into a new table with its own id, which names its source.
+   * An existing table of that name is deleted first.
    */
   restore(backup: Backup, to: string): Promise<void>;
   close(): Promise<void>;
@@ -103,7 +103,7 @@ export const localCredentials = {
   credentials: { accessKeyId: 'AKLOCALROOT', secretAccessKey: 'local' },
 };
 
-const backupOf = async (client: DynamoDBClient, table: string): Promise<Backup> => {
+const createBackup = async (client: DynamoDBClient, table: string): Promise<Backup> => {
   const { Items: items = [] } = await client.send(
     new ScanCommand({ TableName: table, ConsistentRead: true }),
   );
@@ -128,20 +128,20 @@ const restoreTo = async (
   await waitUntilTableExists(waiting, { TableName: to });
   for (const Item of backup.items) await client.send(new PutItemCommand({ TableName: to, Item }));
   const { tableDb } = store as Store;
-  const made = await new Promise<TableRecord>((resolve, reject) => {
+  const created = await new Promise<TableRecord>((resolve, reject) => {
     tableDb.get(to, (error, found) => {
       if (error) reject(error);
       else resolve(found);
     });
   });
-  const SourceTableArn = String(made['TableArn']).replace(/[^/]+$/, from);
+  const SourceTableArn = String(created['TableArn']).replace(/[^/]+$/, from);
   const RestoreSummary = {
     SourceTableArn,
     RestoreDateTime: backup.atMs / 1_000,
     RestoreInProgress: false,
   };
   await new Promise<void>((resolve, reject) => {
-    tableDb.put(to, { ...made, RestoreSummary }, (error) => {
+    tableDb.put(to, { ...created, RestoreSummary }, (error) => {
       if (error) reject(error);
       else resolve();
     });
@@ -150,23 +150,23 @@ const restoreTo = async (
 
 /**
  * Starts an empty table on a free loopback port.
- * @param onCall told of each request before it is served: its action, for example UpdateItem.
+ * @param onCall called with each request's action, such as UpdateItem, before it is served.
  */
 export const startDynamo = async (
   table = 'baton',
   onCall?: (action: string) => void,
 ): Promise<LocalDynamo> => {
-  teach();
+  patchDynalite();
   const server = dynalite({ createTableMs: 0, deleteTableMs: 0 });
-  const store = newest;
-  keepFromThrowing(server);
+  const store = latestStore;
+  suppressUncaughtErrors(server);
   if (onCall) {
     server.prependListener('request', (request: IncomingMessage) => {
       onCall(String(request.headers['x-amz-target']).split('.')[1] ?? '');
     });
   }
   const endpoint = await listen(server);
-  const within = async <T>(act: (client: DynamoDBClient) => Promise<T>): Promise<T> => {
+  const withClient = async <T>(action: (client: DynamoDBClient) => Promise<T>): Promise<T> => {
     const client = new DynamoDBClient({
       endpoint,
       ...localCredentials,
@@ -177,21 +177,21 @@ export const startDynamo = async (
         throwOnRequestTimeout: true,
       }),
     });
-    return act(client).finally(() => {
+    return action(client).finally(() => {
       client.destroy();
     });
   };
   try {
-    await within((client) => client.send(new CreateTableCommand(tableDefinition(table))));
+    await withClient((client) => client.send(new CreateTableCommand(tableDefinition(table))));
   } catch (cause) {
     await closeServer(server);
     throw cause;
   }
   return {
     endpoint,
-    backup: () => within((client) => backupOf(client, table)),
+    backup: () => withClient((client) => createBackup(client, table)),
     restore: (backup, to) =>
-      within((client) => restoreTo(client, { store, backup, from: table, to })),
+      withClient((client) => restoreTo(client, { store, backup, from: table, to })),
     close: () => closeServer(server),
   };
 };

@@ -20,7 +20,7 @@ export interface FaultWindow {
   readonly takeover: Signature | null;
 }
 
-/** An independent record of who signed, usually the chain. It never asks Baton. */
+/** An independent record of who signed, usually the chain. It never queries Baton. */
 export interface Witness<Counts> {
   head(): Promise<number> | number;
   /** Waits until a second signer at this height would have shown. */

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage, Server } from 'node:http';
 import { type AddressInfo, createServer, type Server as NetServer } from 'node:net';
 
-/** Servers of the local cloud: on loopback, on a free port, and gone when they are closed. */
+/** Helpers for the local cloud's servers, which listen on a free loopback port. */
 
 /** @returns the base URL. */
 export const listen = async (server: Server): Promise<string> => {
@@ -11,7 +11,7 @@ export const listen = async (server: Server): Promise<string> => {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 };
 
-/** Ends its connections too. */
+/** Also closes its connections. */
 export const closeServer = async (server: Server): Promise<void> => {
   server.closeAllConnections();
   await new Promise<void>((resolve) => {
@@ -21,8 +21,8 @@ export const closeServer = async (server: Server): Promise<void> => {
   });
 };
 
-/** The body of a request. @throws what `tooLarge` makes when it is larger than `maxBytes`. */
-export const bytesOf = async (
+/** Reads a request's body. @throws the result of `tooLarge` if it exceeds `maxBytes`. */
+export const readRequestBytes = async (
   request: IncomingMessage,
   maxBytes: number,
   tooLarge: () => Error,
@@ -42,7 +42,7 @@ const firstPort = 20_000;
 const pairs = 6_000;
 let nextPair = process.pid * 61;
 
-const take = async (port: number): Promise<NetServer | null> => {
+const tryListen = async (port: number): Promise<NetServer | null> => {
   const server = createServer((socket) => socket.destroy());
   server.listen(port, '127.0.0.1').unref();
   return once(server, 'listening').then(
@@ -52,14 +52,14 @@ const take = async (port: number): Promise<NetServer | null> => {
 };
 
 /**
- * A loopback port for a program that cannot choose one, or that starts again on the same one. This
- * process holds the next port until it ends, which keeps other callers off this one.
+ * A loopback port for a program that cannot choose one, or that restarts on the same one. This
+ * process holds the next port until it exits, which reserves this one against other callers.
  */
 export const freePort = async (): Promise<number> => {
   for (let tried = 0; tried < pairs; tried += 1) {
     nextPair += 1;
     const port = firstPort + 2 * (nextPair % pairs);
-    const server = (await take(port + 1)) && (await take(port));
+    const server = (await tryListen(port + 1)) && (await tryListen(port));
     if (server === null) continue;
     await once(server.close(), 'close');
     return port;

@@ -2,7 +2,8 @@ import type { Site } from '../core/config/site.ts';
 import { account, region, stack } from './deployment.ts';
 
 /**
- * The machines as SSM and EC2 reach them. The node sandbox implements it; tests bring their own.
+ * The machines, as SSM and EC2 see them. The node sandbox implements this, and tests have their own
+ * fakes.
  */
 
 export interface ScriptResult {
@@ -12,7 +13,7 @@ export interface ScriptResult {
 }
 
 export interface LocalMachine {
-  /** The agent answers: powered on, not frozen, not cut off. */
+  /** True if the agent responds: the machine is powered on, not frozen, and not cut off. */
   reachable(): boolean;
   /** Runs a script as the agent would, as root of the machine. */
   run(
@@ -20,9 +21,9 @@ export interface LocalMachine {
     env: Readonly<Record<string, string>>,
     timeoutMs: number,
   ): Promise<ScriptResult>;
-  /** Cuts the power; resolves when nothing of it runs any more. */
+  /** Cuts the power. Resolves when nothing on the machine is running. */
   powerOff(): Promise<void>;
-  /** `terminated`: it is gone for good. */
+  /** `terminated` is permanent. */
   state(): 'running' | 'stopped' | 'terminated';
 }
 
@@ -38,6 +39,6 @@ export interface Machines {
   recordOf?(nodeId: string): MachineRecord | undefined;
 }
 
-/** Unless it is said otherwise, a machine stands at home and carries the stack's tag. */
-export const recordOf = (machines: Machines, nodeId: string): MachineRecord =>
+/** By default, a machine is in the home site and has the stack's tag. */
+export const getMachineRecord = (machines: Machines, nodeId: string): MachineRecord =>
   machines.recordOf?.(nodeId) ?? { account, region, tag: stack };

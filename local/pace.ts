@@ -1,6 +1,6 @@
-/** How long AWS takes for what this machine does at once. */
+/** How long AWS takes for steps that are instant on this machine. */
 export interface CloudPace {
-  /** From the moment at which an instance is down until EC2 shows it as stopped. */
+  /** From when an instance is down until EC2 shows it as stopped. */
   readonly settleMs: number;
   /** From the end of one task of an execution until the code of the next runs. */
   readonly betweenTasksMs: number;

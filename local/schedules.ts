@@ -4,8 +4,8 @@ import type { Deployment } from './deployment.ts';
 import type { LambdaPool } from './lambda/pool.ts';
 
 /**
- * EventBridge Scheduler: at once and then at its rate, whether or not the invocation before has
- * ended. Settles when what keeps functions warm has done so once.
+ * A fake EventBridge Scheduler. It invokes each target immediately and then at its rate, even if
+ * the previous invocation is still running. Resolves once the first warm-ups have finished.
  */
 export const runSchedules = async (
   { schedules }: Deployment,

@@ -1,34 +1,34 @@
 import { BatonError } from '../core/errors.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 
-const lookMs = durationMs(50);
+const pollMs = durationMs(50);
 
 /**
- * Looks again and again until there is something to see.
- * @throws BatonError DrillFailed when the time is over.
+ * Polls until there is a result.
+ * @throws BatonError DrillFailed on timeout.
  */
 export const until = async <T>(
   clock: Clock,
   limitMs: number,
-  what: string,
-  look: () => Promise<T | null | undefined | false>,
+  description: string,
+  poll: () => Promise<T | null | undefined | false>,
 ): Promise<T> => {
   const startedMs = clock.monotonicMs();
-  let trouble: unknown;
+  let lastError: unknown;
   while (elapsedMs(startedMs, clock.monotonicMs()) < limitMs) {
-    // A look that fails is a look that saw nothing; the last trouble is told if it never comes.
-    const found = await look().catch((error: unknown) => {
-      trouble = error;
+    // A failed poll counts as no result. The last error is reported on timeout.
+    const result = await poll().catch((error: unknown) => {
+      lastError = error;
       return null;
     });
-    if (found !== null && found !== undefined && found !== false) return found;
-    await clock.sleep(lookMs);
+    if (result !== null && result !== undefined && result !== false) return result;
+    await clock.sleep(pollMs);
   }
   throw new BatonError(
     'DrillFailed',
-    `${what} did not happen within ${limitMs / 1_000} s${trouble instanceof Error ? ` (${trouble.message})` : ''}`,
+    `${description} did not happen within ${limitMs / 1_000} s${lastError instanceof Error ? ` (${lastError.message})` : ''}`,
     {
-      cause: trouble,
+      cause: lastError,
       fix: 'Run the drill again with --keep and read the logs in its folder.',
     },
   );

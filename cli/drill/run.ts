@@ -88,7 +88,8 @@ class Drill {
     if (fault === 'freeze') amber.sandbox.freeze();
     if (fault === 'cut') amber.sandbox.cut();
     if (fault === 'destroy') await amber.sandbox.destroy();
-    if (this.#scenario.byAlarm) await this.#world.cloud.ring(`${stack}-failover-${validator}`);
+    if (this.#scenario.byAlarm)
+      await this.#world.cloud.triggerAlarm(`${stack}-failover-${validator}`);
     this.report(fault === 'none' ? `Asked for: ${about}.` : `Broken: ${about}.`);
   }
 

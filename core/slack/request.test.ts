@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import {
   toFormBody,
   makeClickPayload,
-  signatureOf,
+  signRequest,
   signingSecret,
   makeSubmission,
 } from '../../test/support/slack.ts';
@@ -25,7 +25,7 @@ const at = (offsetMs: number, of: { secret?: string; body?: Uint8Array } = {}) =
   const timestamp = String((nowMs + offsetMs) / 1_000);
   return {
     timestamp,
-    signature: signatureOf(of.secret ?? signingSecret, timestamp, of.body ?? body),
+    signature: signRequest(of.secret ?? signingSecret, timestamp, of.body ?? body),
     body,
   };
 };
@@ -55,7 +55,7 @@ describe('a signature', () => {
           const timestamp = String(seconds);
           const request = {
             timestamp,
-            signature: signatureOf(secret, timestamp, payload),
+            signature: signRequest(secret, timestamp, payload),
             body: payload,
           };
           expect(isFromSlack(request, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(true);
@@ -107,7 +107,7 @@ describe('a signature', () => {
     'x1700000000',
   ])('refuses the timestamp %j, even with a valid signature', (timestamp) => {
     expect(
-      verify({ timestamp, signature: signatureOf(signingSecret, timestamp, body), body }),
+      verify({ timestamp, signature: signRequest(signingSecret, timestamp, body), body }),
     ).toBe(false);
   });
 });

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { deploymentOf } from '../../local/deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
-import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
+import { readRequestBytes, closeServer, listen } from '../../local/loopback.ts';
 import { handlerFiles } from '../../test/infra/deploy/function-names.ts';
 import { run, t, v } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
@@ -26,7 +26,7 @@ const driven = { validator: v, term: t(2), claim: run('one') };
 
 const requests: string[] = [];
 const server = createServer((request, response) => {
-  void bytesOf(request, 100_000, () => new Error('too large')).then((body) => {
+  void readRequestBytes(request, 100_000, () => new Error('too large')).then((body) => {
     const { TableName: _table, ...of } = JSON.parse(body.toString('utf8') || '{}') as Record<
       string,
       unknown

@@ -9,7 +9,7 @@ import {
   makeSlackEvent,
   toFormBody,
   makeClickPayload,
-  signatureOf,
+  signRequest,
   signingSecret,
   makeSubmission,
   team,
@@ -220,7 +220,7 @@ describe('nothing is parsed unless Slack has signed it', () => {
     ['an empty signature', headers({ 'x-slack-signature': '' })],
     [
       'two signatures',
-      headers({ 'x-slack-signature': [signatureOf(signingSecret, '1700000000', clickPayload())] }),
+      headers({ 'x-slack-signature': [signRequest(signingSecret, '1700000000', clickPayload())] }),
     ],
     ['no time', headers({ 'x-slack-request-timestamp': undefined })],
     [

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
 /**
- * The part of Amazon States Language (JSONata) that Baton's state machine uses. Anything else is
- * refused when it is loaded, never ignored.
+ * The subset of the Amazon States Language (JSONata) that Baton's state machine uses. Anything else
+ * is rejected on load, never ignored.
  */
 
 const jsonata = z.string();
@@ -100,23 +100,23 @@ export const definitionSchema = z.strictObject({
 });
 export type Definition = z.infer<typeof definitionSchema>;
 
-const nextsOf = (state: State): string[] => {
-  const found: string[] = [];
-  if ('Next' in state && state.Next !== undefined) found.push(state.Next);
+const listNextStates = (state: State): string[] => {
+  const names: string[] = [];
+  if ('Next' in state && state.Next !== undefined) names.push(state.Next);
   if (state.Type === 'Choice') {
-    found.push(
+    names.push(
       ...state.Choices.map(({ Next }) => Next),
       ...(state.Default === undefined ? [] : [state.Default]),
     );
   }
-  if (state.Type === 'Task') found.push(...(state.Catch ?? []).map(({ Next }) => Next));
-  return found;
+  if (state.Type === 'Task') names.push(...(state.Catch ?? []).map(({ Next }) => Next));
+  return names;
 };
 
 /**
- * A definition with its substitutions filled in, checked: every Next exists, every state is
- * reached, every state goes on or ends.
- * @throws Error that names what is wrong.
+ * Applies the substitutions and validates the definition: every Next exists, every state is
+ * reachable, and every state continues or ends.
+ * @throws Error that names the problem.
  */
 export const loadDefinition = (
   text: string,
@@ -138,9 +138,10 @@ export const loadDefinition = (
     ) {
       throw new Error(`state ${name} needs either Next or End`);
     }
-    for (const next of nextsOf(state)) reached.add(next);
+    for (const next of listNextStates(state)) reached.add(next);
   }
-  const lost = Object.keys(definition.States).filter((name) => !reached.has(name));
-  if (lost.length > 0) throw new Error(`states that nothing leads to: ${lost.join(', ')}`);
+  const unreachable = Object.keys(definition.States).filter((name) => !reached.has(name));
+  if (unreachable.length > 0)
+    throw new Error(`states that nothing leads to: ${unreachable.join(', ')}`);
   return definition;
 };

@@ -4,7 +4,10 @@ import { loadDefinition } from './definition.ts';
 import { Interpretation, type HistoryEntry, type RunResult } from './interpreter.ts';
 import { type TaskReply, TaskTokens } from './tokens.ts';
 
-/** The interpreter keeps what Step Functions promises; what it does not know it refuses to load. */
+/**
+ * The interpreter behaves as Step Functions documents, and refuses to load what it does not
+ * support.
+ */
 
 type States = Record<string, unknown>;
 const machine = (states: States, startAt = Object.keys(states)[0] ?? ''): string =>
@@ -18,7 +21,7 @@ const task = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
 });
 const caught = { ErrorEquals: ['States.ALL'], Next: 'Caught', Output: '{% $states.errorOutput %}' };
 
-interface Ran {
+interface RunOutcome {
   readonly result: RunResult;
   readonly tookMs: number;
   readonly events: HistoryEntry[];
@@ -36,7 +39,7 @@ const execute = async (
       clock: VirtualClock,
     ) => Promise<TaskReply>;
   } = {},
-): Promise<Ran> => {
+): Promise<RunOutcome> => {
   const clock = new VirtualClock();
   let count = 0;
   const tokens = new TaskTokens(() => `t${(count += 1)}`);
@@ -61,7 +64,7 @@ const fail = async (): Promise<TaskReply> => ({ ok: false, error: 'Bad', cause: 
 const silence = (): Promise<TaskReply> => new Promise(() => undefined);
 
 describe('a task', () => {
-  test('that does not answer ends in States.Timeout, after exactly its time', async () => {
+  test('that does not respond ends in States.Timeout, exactly at its timeout', async () => {
     const { result, tookMs } = await execute(
       { A: task({ TimeoutSeconds: 7 }) },
       { reply: silence },
@@ -69,7 +72,7 @@ describe('a task', () => {
     expect(result).toMatchObject({ status: 'FAILED', error: 'States.Timeout' });
     expect(tookMs).toBe(7_000);
   });
-  test('may have its time from an expression', async () => {
+  test('may take its timeout from an expression', async () => {
     expect(
       (
         await execute(
@@ -79,7 +82,7 @@ describe('a task', () => {
       ).tookMs,
     ).toBe(8_000);
   });
-  test('is tried again with backoff up to its bound, then caught', async () => {
+  test('is retried with backoff up to its limit, then caught', async () => {
     const retry = [
       {
         ErrorEquals: ['Bad'],
@@ -97,7 +100,7 @@ describe('a task', () => {
     expect(tookMs).toBe(1_000 + 2_000 + 3_000);
     expect(result).toEqual({ status: 'SUCCEEDED', output: { Error: 'Bad', Cause: 'because' } });
   });
-  test('is not tried again for an error that no retrier names', async () => {
+  test('is not retried for an error that no retrier names', async () => {
     const { calls, result } = await execute(
       { A: task({ Retry: [{ ErrorEquals: ['Other'] }] }) },
       { reply: fail },
@@ -105,7 +108,7 @@ describe('a task', () => {
     expect(calls).toBe(1);
     expect(result).toMatchObject({ status: 'FAILED', error: 'Bad', cause: 'because' });
   });
-  test('jitter comes from the given randomness', async () => {
+  test('takes its jitter from the injected randomness', async () => {
     const retry = [
       { ErrorEquals: ['Bad'], IntervalSeconds: 4, MaxAttempts: 1, JitterStrategy: 'FULL' },
     ];
@@ -137,7 +140,7 @@ describe('a task token', () => {
     Arguments: { token: '{% $states.context.Task.Token %}' },
     TimeoutSeconds: 60,
   });
-  test('is answered while it is waited for', async () => {
+  test('accepts a response while the task waits', async () => {
     const reply = async (_: number, args: unknown, tokens: TaskTokens): Promise<TaskReply> => {
       tokens.answer((args as { token: string }).token, { ok: true, result: { yes: 1 } });
       return { ok: true, result: {} };
@@ -147,7 +150,7 @@ describe('a task token', () => {
       output: { yes: 1 },
     });
   });
-  test('that is answered too late, or twice, or never was, is TaskTimedOut', async () => {
+  test('that is late, reused or unknown gives TaskTimedOut', async () => {
     let kept: TaskTokens | undefined;
     const reply = async (_: number, __: unknown, tokens: TaskTokens): Promise<TaskReply> => {
       kept = tokens;
@@ -158,7 +161,7 @@ describe('a task token', () => {
     expect(() => kept?.answer('t1', { ok: true, result: {} })).toThrow('Task Timed Out');
     expect(() => kept?.answer('nobody', { ok: true, result: {} })).toThrow('Task Timed Out');
   });
-  test('whose heartbeat stays away ends before its time', async () => {
+  test('without a heartbeat ends before its timeout', async () => {
     const { result, tookMs } = await execute({ A: { ...waiting, HeartbeatSeconds: 5 } });
     expect(result).toMatchObject({ status: 'FAILED', error: 'States.Timeout' });
     expect(tookMs).toBe(5_000);
@@ -171,7 +174,7 @@ describe('choices, waits and ends', () => {
     Yes: { Type: 'Succeed', Output: 'yes' },
     No: { Type: 'Succeed', Output: 'no' },
   });
-  test('take the first that holds, else the default', async () => {
+  test('take the first matching rule, or else the default', async () => {
     expect(
       (await execute(choose('{% $states.input.a = 1 %}'), { input: { a: 1 } })).result,
     ).toMatchObject({ output: 'yes' });
@@ -179,7 +182,7 @@ describe('choices, waits and ends', () => {
       (await execute(choose('{% $states.input.a = 1 %}'), { input: { a: 2 } })).result,
     ).toMatchObject({ output: 'no' });
   });
-  test('a condition that is no yes or no fails, it does not pass for no', async () => {
+  test('a non-boolean condition fails instead of counting as false', async () => {
     expect((await execute(choose('{% $states.input.missing %}'))).result).toMatchObject({
       status: 'FAILED',
       error: 'States.QueryEvaluationError',
@@ -189,7 +192,7 @@ describe('choices, waits and ends', () => {
       error: 'States.QueryEvaluationError',
     });
   });
-  test('a wait lasts as long as it says', async () => {
+  test('a wait lasts its configured time', async () => {
     expect(
       (
         await execute(
@@ -199,7 +202,7 @@ describe('choices, waits and ends', () => {
       ).tookMs,
     ).toBe(90_000);
   });
-  test('a failure says its error and cause', async () => {
+  test('a failure reports its error and cause', async () => {
     expect(
       (
         await execute(
@@ -209,7 +212,7 @@ describe('choices, waits and ends', () => {
       ).result,
     ).toMatchObject({ status: 'FAILED', error: 'Denied', cause: 'by alex' });
   });
-  test('a loop without end is ended at 25,000 events', async () => {
+  test('an endless loop is stopped at 25,000 events', async () => {
     const { result, events } = await execute({
       A: { Type: 'Pass', Next: 'B' },
       B: { Type: 'Pass', Next: 'A' },
@@ -249,7 +252,7 @@ test('a redrive begins at the state that failed, with its input and variables', 
   });
 });
 
-describe('what is not known is refused when it is loaded', () => {
+describe('unsupported features are rejected on load', () => {
   test.each<[string, States]>([
     ['JSONPath fields', { A: { ...task(), ResultPath: '$.x' } }],
     ['a map state', { A: { Type: 'Map', End: true } }],
@@ -264,14 +267,14 @@ describe('what is not known is refused when it is loaded', () => {
   ])('%s', (_, states) => {
     expect(() => loadDefinition(machine(states), {})).toThrow();
   });
-  test('a substitution that is missing', () => {
+  test('a missing substitution', () => {
     expect(() => loadDefinition(machine({ A: task({ Resource: '${Missing}' }) }), {})).toThrow(
       'no substitution for ${Missing}',
     );
   });
 });
 
-describe('Wait until a moment', () => {
+describe('Wait until a timestamp', () => {
   const until = (Timestamp: string): Record<string, unknown> => ({
     Later: { Type: 'Wait', Timestamp, End: true },
   });
@@ -286,11 +289,14 @@ describe('Wait until a moment', () => {
       tookMs,
     });
   });
-  test.each(['soon', '2023-11-14', '2023-13-14T22:13:20Z', 5, null])('%j is none', async (at) => {
-    const { result } = await execute(until('{% $states.input.at %}'), { input: { at } });
-    expect(result).toMatchObject({ status: 'FAILED', error: 'States.QueryEvaluationError' });
-  });
-  test.each([{}, { Seconds: 1, Timestamp: 'x' }])('%j is no Wait', (of) => {
+  test.each(['soon', '2023-11-14', '2023-13-14T22:13:20Z', 5, null])(
+    '%j is rejected',
+    async (at) => {
+      const { result } = await execute(until('{% $states.input.at %}'), { input: { at } });
+      expect(result).toMatchObject({ status: 'FAILED', error: 'States.QueryEvaluationError' });
+    },
+  );
+  test.each([{}, { Seconds: 1, Timestamp: 'x' }])('%j is not a valid Wait', (of) => {
     expect(() =>
       loadDefinition(machine({ Later: { Type: 'Wait', End: true, ...of } }), {}),
     ).toThrow('expected either Seconds or Timestamp');

@@ -5,8 +5,8 @@ import { matchesError, StateError } from './state-error.ts';
 import type { TaskTokens, TaskReply } from './tokens.ts';
 
 /**
- * Runs a state machine: one state after the other, with timeouts, heartbeats, retries, catchers,
- * variables and task tokens.
+ * Runs a state machine one state at a time, with timeouts, heartbeats, retries, catchers, variables
+ * and task tokens.
  */
 
 export interface TaskCall {
@@ -41,7 +41,7 @@ export interface RunOptions {
   readonly from?: Checkpoint;
 }
 
-/** The state about to run, with its input and the variables: what a redrive needs. */
+/** The next state to run, with its input and the variables. A redrive starts from this. */
 export interface Checkpoint {
   readonly state: string;
   readonly input: unknown;
@@ -69,11 +69,11 @@ interface StateResult {
 export class Interpretation {
   readonly #options: RunOptions;
   #events = 0;
-  #at: Checkpoint;
+  #checkpoint: Checkpoint;
 
   constructor(options: RunOptions) {
     this.#options = options;
-    this.#at = options.from ?? {
+    this.#checkpoint = options.from ?? {
       state: options.definition.StartAt,
       input: options.execution.input,
       variables: {},
@@ -93,23 +93,23 @@ export class Interpretation {
     });
   }
 
-  #scope(input: unknown, more: Record<string, unknown> = {}, token?: string): Scope {
+  #scope(input: unknown, extra: Record<string, unknown> = {}, token?: string): Scope {
     const { execution, clock } = this.#options;
     const context = {
       Execution: { Id: execution.id, Name: execution.name, Input: execution.input },
-      State: { Name: this.#at.state, EnteredTime: clock.epochMs() },
+      State: { Name: this.#checkpoint.state, EnteredTime: clock.epochMs() },
       ...(token === undefined ? {} : { Task: { Token: token } }),
     };
-    return { states: { input, context, ...more }, variables: this.#at.variables };
+    return { states: { input, context, ...extra }, variables: this.#checkpoint.variables };
   }
 
   async #assign(
     value: Readonly<Record<string, unknown>> | undefined,
     scope: Scope,
   ): Promise<Readonly<Record<string, unknown>>> {
-    if (value === undefined) return this.#at.variables;
+    if (value === undefined) return this.#checkpoint.variables;
     const assigned = (await evaluate(value, scope, 'Assign')) as Record<string, unknown>;
-    return { ...this.#at.variables, ...assigned };
+    return { ...this.#checkpoint.variables, ...assigned };
   }
 
   /** Runs to the end. Never rejects. */
@@ -120,25 +120,31 @@ export class Interpretation {
     });
     try {
       for (;;) {
-        const state = definition.States[this.#at.state];
+        const state = definition.States[this.#checkpoint.state];
         if (!state) {
-          throw new StateError('States.Runtime', `state ${this.#at.state} does not exist`);
+          throw new StateError('States.Runtime', `state ${this.#checkpoint.state} does not exist`);
         }
-        this.#record(`${state.Type}StateEntered`, { state: this.#at.state, input: this.#at.input });
+        this.#record(`${state.Type}StateEntered`, {
+          state: this.#checkpoint.state,
+          input: this.#checkpoint.input,
+        });
         const step = await this.#enter(state);
-        this.#record(`${state.Type}StateExited`, { state: this.#at.state, output: step.output });
+        this.#record(`${state.Type}StateExited`, {
+          state: this.#checkpoint.state,
+          output: step.output,
+        });
         if (step.next === null) {
           this.#record('ExecutionSucceeded', { output: step.output });
           return { status: 'SUCCEEDED', output: step.output };
         }
-        this.#at = { state: step.next, input: step.output, variables: step.variables };
+        this.#checkpoint = { state: step.next, input: step.output, variables: step.variables };
       }
     } catch (error) {
-      return this.#ended(error);
+      return this.#toFailure(error);
     }
   }
 
-  #ended(thrown: unknown): RunResult {
+  #toFailure(thrown: unknown): RunResult {
     if (this.#options.signal.aborted) {
       const timedOut = this.#options.signal.reason === 'States.Timeout';
       this.#options.onEvent?.({
@@ -150,7 +156,7 @@ export class Interpretation {
         status: timedOut ? 'TIMED_OUT' : 'ABORTED',
         error: timedOut ? 'States.Timeout' : 'Aborted',
         cause: '',
-        at: this.#at,
+        at: this.#checkpoint,
       };
     }
     const error =
@@ -162,11 +168,11 @@ export class Interpretation {
       error: error.error,
       cause: error.message,
     });
-    return { status: 'FAILED', error: error.error, cause: error.message, at: this.#at };
+    return { status: 'FAILED', error: error.error, cause: error.message, at: this.#checkpoint };
   }
 
   async #enter(state: State): Promise<StateResult> {
-    const { input } = this.#at;
+    const { input } = this.#checkpoint;
     switch (state.Type) {
       case 'Task':
         return this.#task(state);
@@ -218,7 +224,7 @@ export class Interpretation {
               ? input
               : await evaluate(state.Output, this.#scope(input), 'Output'),
           next: null,
-          variables: this.#at.variables,
+          variables: this.#checkpoint.variables,
         };
       case 'Fail':
         throw new StateError(
@@ -246,7 +252,7 @@ export class Interpretation {
     state: Extract<State, { Type: 'Task' | 'Pass' | 'Wait' }>,
     result: unknown,
   ): Promise<StateResult> {
-    const scope = this.#scope(this.#at.input, { result });
+    const scope = this.#scope(this.#checkpoint.input, { result });
     const output =
       state.Output === undefined ? result : await evaluate(state.Output, scope, 'Output');
     return { output, next: state.Next ?? null, variables: await this.#assign(state.Assign, scope) };
@@ -265,11 +271,11 @@ export class Interpretation {
       const retrier = state.Retry?.find(({ ErrorEquals }) =>
         matchesError(ErrorEquals, failure.error),
       );
-      const made = retrier ? (attempts.get(retrier) ?? 0) : 0;
-      if (retrier && made < (retrier.MaxAttempts ?? 3)) {
-        attempts.set(retrier, made + 1);
+      const retries = retrier ? (attempts.get(retrier) ?? 0) : 0;
+      if (retrier && retries < (retrier.MaxAttempts ?? 3)) {
+        attempts.set(retrier, retries + 1);
         await this.#options.clock.sleep(
-          durationMs(this.#retryDelayMs(retrier, made)),
+          durationMs(this.#retryDelayMs(retrier, retries)),
           this.#options.signal,
         );
         continue;
@@ -278,22 +284,22 @@ export class Interpretation {
         matchesError(ErrorEquals, failure.error),
       );
       if (!catcher) throw failure;
-      return this.#caught(catcher, failure);
+      return this.#catch(catcher, failure);
     }
   }
 
-  #retryDelayMs(retrier: Retrier, made: number): number {
+  #retryDelayMs(retrier: Retrier, retries: number): number {
     const full =
       Math.min(
-        (retrier.IntervalSeconds ?? 1) * (retrier.BackoffRate ?? 2) ** made,
+        (retrier.IntervalSeconds ?? 1) * (retrier.BackoffRate ?? 2) ** retries,
         retrier.MaxDelaySeconds ?? Infinity,
       ) * 1_000;
     return retrier.JitterStrategy === 'FULL' ? full * this.#options.random() : full;
   }
 
-  async #caught(catcher: Catcher, failure: StateError): Promise<StateResult> {
+  async #catch(catcher: Catcher, failure: StateError): Promise<StateResult> {
     const errorOutput = { Error: failure.error, Cause: failure.message };
-    const scope = this.#scope(this.#at.input, { errorOutput });
+    const scope = this.#scope(this.#checkpoint.input, { errorOutput });
     const output =
       catcher.Output === undefined ? errorOutput : await evaluate(catcher.Output, scope, 'Output');
     return { output, next: catcher.Next, variables: await this.#assign(catcher.Assign, scope) };
@@ -301,12 +307,12 @@ export class Interpretation {
 
   async #attempt(state: TaskState): Promise<unknown> {
     const { clock, tokens, signal } = this.#options;
-    const waits = state.Resource.endsWith('.waitForTaskToken');
-    const token = waits ? tokens.create() : undefined;
-    const scope = this.#scope(this.#at.input, {}, token);
+    const waitsForToken = state.Resource.endsWith('.waitForTaskToken');
+    const token = waitsForToken ? tokens.create() : undefined;
+    const scope = this.#scope(this.#checkpoint.input, {}, token);
     const args =
       state.Arguments === undefined
-        ? this.#at.input
+        ? this.#checkpoint.input
         : await evaluate(state.Arguments, scope, 'Arguments');
     const timeoutMs = Number(await evaluate(state.TimeoutSeconds, scope, 'TimeoutSeconds')) * 1_000;
     const heartbeatMs =
@@ -314,9 +320,9 @@ export class Interpretation {
         ? null
         : Number(await evaluate(state.HeartbeatSeconds, scope, 'HeartbeatSeconds')) * 1_000;
     const controller = new AbortController();
-    const ends = AbortSignal.any([signal, controller.signal]);
-    this.#record('TaskScheduled', { state: this.#at.state, input: args });
-    const timeout = clock.sleep(durationMs(timeoutMs), ends).then((): TaskReply => ({
+    const attemptSignal = AbortSignal.any([signal, controller.signal]);
+    this.#record('TaskScheduled', { state: this.#checkpoint.state, input: args });
+    const timeout = clock.sleep(durationMs(timeoutMs), attemptSignal).then((): TaskReply => ({
       ok: false,
       error: 'States.Timeout',
       // As on AWS.
@@ -326,26 +332,29 @@ export class Interpretation {
       const called = this.#options.invoke({
         resource: state.Resource,
         args,
-        state: this.#at.state,
-        signal: ends,
+        state: this.#checkpoint.state,
+        signal: attemptSignal,
       });
-      const answered =
+      const completed =
         token === undefined
           ? called
           : called.then((reply) => {
               if (!reply.ok) return reply;
-              if (!ends.aborted) {
-                this.#record('TaskSubmitted', { state: this.#at.state, output: reply.result });
+              if (!attemptSignal.aborted) {
+                this.#record('TaskSubmitted', {
+                  state: this.#checkpoint.state,
+                  output: reply.result,
+                });
               }
-              return tokens.wait(token, { clock, heartbeatMs, signal: ends });
+              return tokens.wait(token, { clock, heartbeatMs, signal: attemptSignal });
             });
-      const reply = await Promise.race([answered, timeout]);
+      const reply = await Promise.race([completed, timeout]);
       if (reply.ok) {
-        this.#record('TaskSucceeded', { state: this.#at.state, output: reply.result });
+        this.#record('TaskSucceeded', { state: this.#checkpoint.state, output: reply.result });
         return reply.result;
       }
       this.#record(reply.error === 'States.Timeout' ? 'TaskTimedOut' : 'TaskFailed', {
-        state: this.#at.state,
+        state: this.#checkpoint.state,
         error: reply.error,
         cause: reply.cause,
       });

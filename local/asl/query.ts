@@ -2,7 +2,8 @@ import jsonata from 'jsonata';
 import { StateError } from './state-error.ts';
 
 /**
- * JSONata as Step Functions runs it: `{% … %}` strings are expressions, everything else is itself.
+ * JSONata as Step Functions runs it: `{% … %}` strings are expressions, and everything else is
+ * literal.
  */
 
 export interface Scope {
@@ -14,18 +15,18 @@ const expression = /^\{%([\s\S]*)%\}$/;
 
 // JSONata marks its sequences with extra properties; a round trip through JSON leaves the plain
 // value.
-const plain = (value: unknown): unknown =>
+const toPlainValue = (value: unknown): unknown =>
   value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown);
 
 const compiled = new Map<string, jsonata.Expression>();
 
 const compile = (text: string): jsonata.Expression => {
-  const known = compiled.get(text);
-  if (known) return known;
-  const made = jsonata(text);
-  made.registerFunction('parse', (json: string) => JSON.parse(json) as unknown, '<s:x>');
-  compiled.set(text, made);
-  return made;
+  const cached = compiled.get(text);
+  if (cached) return cached;
+  const parsed = jsonata(text);
+  parsed.registerFunction('parse', (json: string) => JSON.parse(json) as unknown, '<s:x>');
+  compiled.set(text, parsed);
+  return parsed;
 };
 
 const evaluateText = async (text: string, scope: Scope, field: string): Promise<unknown> => {
@@ -45,11 +46,11 @@ const evaluateText = async (text: string, scope: Scope, field: string): Promise<
       `${field}: the expression gives nothing: ${text.trim()}`,
     );
   }
-  return plain(result);
+  return toPlainValue(result);
 };
 
 /**
- * The value with every expression in it evaluated.
+ * Evaluates every expression in a value.
  * @throws StateError States.QueryEvaluationError.
  */
 export const evaluate = async (value: unknown, scope: Scope, field: string): Promise<unknown> => {
@@ -58,12 +59,12 @@ export const evaluate = async (value: unknown, scope: Scope, field: string): Pro
     return text === undefined ? value : evaluateText(text, scope, field);
   }
   if (Array.isArray(value)) {
-    return Promise.all(value.map((one, index) => evaluate(one, scope, `${field}[${index}]`)));
+    return Promise.all(value.map((item, index) => evaluate(item, scope, `${field}[${index}]`)));
   }
   if (value !== null && typeof value === 'object') {
     const entries = await Promise.all(
       Object.entries(value).map(
-        async ([key, one]) => [key, await evaluate(one, scope, `${field}.${key}`)] as const,
+        async ([key, item]) => [key, await evaluate(item, scope, `${field}.${key}`)] as const,
       ),
     );
     return Object.fromEntries(entries);

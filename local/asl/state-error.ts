@@ -1,4 +1,4 @@
-/** An error of a state, by the name that Retry and Catch match. */
+/** A state's error, with the name that Retry and Catch match. */
 export class StateError extends Error {
   readonly error: string;
   constructor(error: string, cause: string) {
@@ -8,9 +8,11 @@ export class StateError extends Error {
 }
 
 /** Errors that `States.ALL` does not match. */
-const never: readonly string[] = ['States.DataLimitExceeded', 'States.Runtime'];
+const uncatchable: readonly string[] = ['States.DataLimitExceeded', 'States.Runtime'];
 
 export const matchesError = (names: readonly string[], error: string): boolean =>
   names.includes(error) ||
-  (names.includes('States.ALL') && !never.includes(error)) ||
-  (names.includes('States.TaskFailed') && error !== 'States.Timeout' && !never.includes(error));
+  (names.includes('States.ALL') && !uncatchable.includes(error)) ||
+  (names.includes('States.TaskFailed') &&
+    error !== 'States.Timeout' &&
+    !uncatchable.includes(error));

@@ -1,7 +1,7 @@
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { StateError } from './state-error.ts';
 
-/** What a task gave: its result, or the error that Retry and Catch match. */
+/** A task's outcome: its result, or the error that Retry and Catch match. */
 export type TaskReply =
   | { readonly ok: true; readonly result: unknown }
   | { readonly ok: false; readonly error: string; readonly cause: string };
@@ -13,8 +13,7 @@ interface WaitingTask {
 }
 
 /**
- * Task tokens that are waited for. A token that nobody waits for any more is answered as the
- * service does: TaskTimedOut.
+ * The pending task tokens. As in the real service, a token whose task has ended gives TaskTimedOut.
  */
 export class TaskTokens {
   readonly #waiting = new Map<string, WaitingTask>();
@@ -35,22 +34,22 @@ export class TaskTokens {
   }
 
   #find(token: string): WaitingTask {
-    const found = this.#waiting.get(token);
-    if (!found) {
+    const task = this.#waiting.get(token);
+    if (!task) {
       throw new StateError('TaskTimedOut', 'Task Timed Out: the task is not waited for any more');
     }
-    return found;
+    return task;
   }
 
-  /** @throws StateError TaskTimedOut when the task has ended. */
+  /** @throws StateError TaskTimedOut if the task has ended. */
   answer(token: string, reply: TaskReply): void {
-    const found = this.#find(token);
+    const task = this.#find(token);
     this.#waiting.delete(token);
-    if (found.settle) found.settle(reply);
+    if (task.settle) task.settle(reply);
     else {
-      // The answer may come before the task that handed the token out has returned.
-      found.early = reply;
-      this.#waiting.set(token, { ...found, settle: null, early: reply });
+      // The response may arrive before the task that issued the token has returned.
+      task.early = reply;
+      this.#waiting.set(token, { ...task, settle: null, early: reply });
     }
   }
 
@@ -58,29 +57,32 @@ export class TaskTokens {
     this.#find(token).beats += 1;
   }
 
-  /** The answer for a token; a heartbeat that stays away ends it. */
+  /** Waits for the token's response. A missed heartbeat ends the wait. */
   async wait(
     token: string,
-    of: { clock: Clock; heartbeatMs: number | null; signal: AbortSignal },
+    options: { clock: Clock; heartbeatMs: number | null; signal: AbortSignal },
   ): Promise<TaskReply> {
-    const found = this.#find(token);
-    if (found.early) return found.early;
-    const answered = new Promise<TaskReply>((resolve) => {
-      found.settle = resolve;
+    const task = this.#find(token);
+    if (task.early) return task.early;
+    const completed = new Promise<TaskReply>((resolve) => {
+      task.settle = resolve;
     });
-    return of.heartbeatMs === null
-      ? answered
-      : Promise.race([answered, this.#missedBeat(found, of.clock, of.heartbeatMs, of.signal)]);
+    return options.heartbeatMs === null
+      ? completed
+      : Promise.race([
+          completed,
+          this.#missedBeat(task, options.clock, options.heartbeatMs, options.signal),
+        ]);
   }
 
   async #missedBeat(
-    found: WaitingTask,
+    task: WaitingTask,
     clock: Clock,
     heartbeatMs: number,
     signal: AbortSignal,
   ): Promise<TaskReply> {
-    for (let seen = -1; seen !== found.beats;) {
-      seen = found.beats;
+    for (let lastBeats = -1; lastBeats !== task.beats;) {
+      lastBeats = task.beats;
       await clock.sleep(durationMs(heartbeatMs), signal);
     }
     return {

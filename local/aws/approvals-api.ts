@@ -7,12 +7,12 @@ import { z } from 'zod';
 import { elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
-import { bytesOf, closeServer, listen } from '../loopback.ts';
+import { readRequestBytes, closeServer, listen } from '../loopback.ts';
 
 /**
- * API Gateway's HTTP API for the approvals endpoint: its IAM authorizer before the routes of
- * requests and answers, which nothing passes unsigned, and none before the route of Slack, where it
- * is deployed.
+ * A fake API Gateway HTTP API for the approvals endpoint. The `/requests` and `/answers` routes are
+ * behind the IAM authorizer, which rejects unsigned calls. The Slack route, if deployed, has no
+ * authorizer.
  */
 
 export interface ApprovalsApi {
@@ -23,18 +23,18 @@ export interface ApprovalsApi {
 export interface ApprovalsApiOptions {
   readonly region: string;
   readonly clock: Clock;
-  /** Whose access key it is. */
+  /** Looks up the owner of an access key. */
   readonly holder: (accessKeyId: string) => { arn: string; secretAccessKey: string } | undefined;
   readonly invoke: (event: unknown) => Promise<InvokeResult>;
-  /** What stands behind `POST /requests`. */
+  /** The handler of `POST /requests`. */
   readonly invokeRequest?: ((event: unknown) => Promise<InvokeResult>) | undefined;
-  /** What stands behind `POST /slack`. */
+  /** The handler of `POST /slack`. */
   readonly invokeSlack?: ((event: unknown) => Promise<InvokeResult>) | undefined;
   readonly throttle?: { readonly perSecond: number; readonly burst: number };
 }
 
-/** What the gateway answers by itself. */
-class Gateway extends Error {
+/** An error response from the gateway itself. */
+class GatewayError extends Error {
   readonly status: number;
   constructor(status: number, message: string) {
     super(message);
@@ -43,11 +43,11 @@ class Gateway extends Error {
 }
 
 const slackRoute = 'POST /slack';
-/** As template.yaml throttles by default. */
+/** The default throttle in template.yaml. */
 export const defaultThrottle = { perSecond: 5, burst: 10 };
 const maxBodyBytes = 10_485_760;
-const longestSkewMs = 300_000;
-const forbidden = (): Gateway => new Gateway(403, 'Forbidden');
+const maxSkewMs = 300_000;
+const forbidden = (): GatewayError => new GatewayError(403, 'Forbidden');
 
 const authorization = new RegExp(
   [
@@ -58,7 +58,7 @@ const authorization = new RegExp(
 );
 const amzDate = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
-const headersOf = (request: IncomingMessage): Record<string, string> =>
+const flattenHeaders = (request: IncomingMessage): Record<string, string> =>
   Object.fromEntries(
     Object.entries(request.headers).map(([name, value]) => [
       name,
@@ -67,16 +67,17 @@ const headersOf = (request: IncomingMessage): Record<string, string> =>
   );
 
 /**
- * Whose signature it is.
- * @throws Gateway 403 unless it is a signature of exactly this request, made within five minutes.
+ * Identifies the caller.
+ * @throws GatewayError 403 unless the signature matches exactly this request, and is less than five
+ * minutes old.
  */
-const callerOf = async (
+const authenticate = async (
   request: IncomingMessage,
   body: Buffer,
   options: ApprovalsApiOptions,
 ): Promise<{ accessKeyId: string; arn: string }> => {
-  const headers = headersOf(request);
-  const given = authorization.exec(headers['authorization'] ?? '')?.groups ?? {};
+  const headers = flattenHeaders(request);
+  const credential = authorization.exec(headers['authorization'] ?? '')?.groups ?? {};
   const {
     key: accessKeyId = '',
     day = '',
@@ -84,7 +85,7 @@ const callerOf = async (
     service = '',
     names = '',
     signature = '',
-  } = given;
+  } = credential;
   const [date = '', ...parts] = amzDate.exec(headers['x-amz-date'] ?? '') ?? [];
   const holder = options.holder(accessKeyId);
   if (
@@ -98,11 +99,11 @@ const callerOf = async (
   }
   const [year = 0, month = 1, ...rest] = parts.map(Number);
   const signedMs = Date.UTC(year, month - 1, ...rest);
-  if (Math.abs(options.clock.epochMs() - signedMs) > longestSkewMs) throw forbidden();
+  if (Math.abs(options.clock.epochMs() - signedMs) > maxSkewMs) throw forbidden();
   const signed = names.split(';');
   if (!signed.includes('host') || !signed.includes('x-amz-date')) throw forbidden();
-  // The hash of the body is made anew: the one in the header is only what the caller says.
-  const kept = Object.fromEntries(
+  // Recompute the body's hash, because the caller controls the one in the header.
+  const signedHeaders = Object.fromEntries(
     signed
       .filter((name) => name !== 'x-amz-content-sha256')
       .map((name) => [name, headers[name] ?? '']),
@@ -115,11 +116,11 @@ const callerOf = async (
     credentials: { accessKeyId, secretAccessKey: holder.secretAccessKey },
   });
   const [path = '/'] = (request.url ?? '/').split('?');
-  const again = await signer.sign(
-    new HttpRequest({ method: request.method ?? '', path, headers: kept, body }),
+  const resigned = await signer.sign(
+    new HttpRequest({ method: request.method ?? '', path, headers: signedHeaders, body }),
     { signingDate: new Date(signedMs) },
   );
-  const expected = authorization.exec(again.headers['authorization'] ?? '')?.groups ?? {};
+  const expected = authorization.exec(resigned.headers['authorization'] ?? '')?.groups ?? {};
   if (
     expected['names'] !== names ||
     !timingSafeEqual(Buffer.from(expected['signature'] ?? ''), Buffer.from(signature))
@@ -132,7 +133,7 @@ const callerOf = async (
 const isText = (type: string | undefined): boolean =>
   /^(text\/|application\/(json|xml|javascript)\b)/.test(type ?? '');
 
-const iamOf = (
+const buildIamContext = (
   caller: { accessKeyId: string; arn: string },
   account: string,
 ): Record<string, unknown> => ({
@@ -146,13 +147,13 @@ const iamOf = (
 });
 
 /** The event in payload format 2.0. */
-const eventOf = (
+const buildEvent = (
   request: IncomingMessage,
   body: Buffer,
-  of: { routeKey: string; caller: { accessKeyId: string; arn: string } | null; clock: Clock },
+  options: { routeKey: string; caller: { accessKeyId: string; arn: string } | null; clock: Clock },
 ): Record<string, unknown> => {
-  const { routeKey, caller, clock } = of;
-  const headers = headersOf(request);
+  const { routeKey, caller, clock } = options;
+  const headers = flattenHeaders(request);
   const [rawPath = '', rawQueryString = ''] = (request.url ?? '').split('?');
   const account = caller?.arn.split(':')[4] ?? 'local';
   const text = isText(headers['content-type']);
@@ -165,7 +166,7 @@ const eventOf = (
     requestContext: {
       accountId: account,
       apiId: 'local',
-      ...(caller ? { authorizer: { iam: iamOf(caller, account) } } : {}),
+      ...(caller ? { authorizer: { iam: buildIamContext(caller, account) } } : {}),
       domainName: headers['host'],
       domainPrefix: 'local',
       http: {
@@ -192,8 +193,8 @@ const integrationResponse = z.looseObject({
   isBase64Encoded: z.boolean().default(false),
 });
 
-/** A bucket of tokens, as API Gateway throttles a route. */
-const throttleOf = (
+/** A token bucket, which is how API Gateway throttles a route. */
+const createThrottle = (
   { perSecond, burst }: { perSecond: number; burst: number },
   clock: Clock,
 ): (() => boolean) => {
@@ -211,7 +212,7 @@ const throttleOf = (
 
 const sendError = (response: ServerResponse, error: unknown): void => {
   const { status, message } =
-    error instanceof Gateway ? error : new Gateway(500, 'Internal Server Error');
+    error instanceof GatewayError ? error : new GatewayError(500, 'Internal Server Error');
   response
     .writeHead(status, { 'content-type': 'application/json' })
     .end(JSON.stringify({ message }));
@@ -219,7 +220,7 @@ const sendError = (response: ServerResponse, error: unknown): void => {
 
 export const startApprovalsApi = async (options: ApprovalsApiOptions): Promise<ApprovalsApi> => {
   const { clock } = options;
-  const mayPass = throttleOf(options.throttle ?? defaultThrottle, clock);
+  const takeToken = createThrottle(options.throttle ?? defaultThrottle, clock);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const routeKey = `${request.method} ${(request.url ?? '').split('?')[0]}`;
     const invoke = {
@@ -227,18 +228,18 @@ export const startApprovalsApi = async (options: ApprovalsApiOptions): Promise<A
       'POST /requests': options.invokeRequest,
       [slackRoute]: options.invokeSlack,
     }[routeKey];
-    if (!invoke) throw new Gateway(404, 'Not Found');
-    if (!mayPass()) throw new Gateway(429, 'Too Many Requests');
-    const body = await bytesOf(
+    if (!invoke) throw new GatewayError(404, 'Not Found');
+    if (!takeToken()) throw new GatewayError(429, 'Too Many Requests');
+    const body = await readRequestBytes(
       request,
       maxBodyBytes,
-      () => new Gateway(413, 'Request Entity Too Large'),
+      () => new GatewayError(413, 'Request Entity Too Large'),
     );
-    const caller = routeKey === slackRoute ? null : await callerOf(request, body, options);
-    const result = await invoke(eventOf(request, body, { routeKey, caller, clock }));
-    const found = integrationResponse.safeParse(result.ok ? result.payload : undefined);
-    if (!found.success) throw new Gateway(500, 'Internal Server Error');
-    const { statusCode, headers, body: text, isBase64Encoded } = found.data;
+    const caller = routeKey === slackRoute ? null : await authenticate(request, body, options);
+    const result = await invoke(buildEvent(request, body, { routeKey, caller, clock }));
+    const parsed = integrationResponse.safeParse(result.ok ? result.payload : undefined);
+    if (!parsed.success) throw new GatewayError(500, 'Internal Server Error');
+    const { statusCode, headers, body: text, isBase64Encoded } = parsed.data;
     response
       .writeHead(statusCode, headers)
       .end(Buffer.from(text, isBase64Encoded ? 'base64' : 'utf8'));

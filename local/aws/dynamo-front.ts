@@ -1,11 +1,11 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { closeServer, listen } from '../loopback.ts';
-import { bodyOf, ServiceError, type Caller, type OnCall } from './server.ts';
+import { readBody, ServiceError, type Caller, type OnCall } from './server.ts';
 import { requireHome } from './sites.ts';
 
 /**
- * Stands before the local DynamoDB, which knows no callers: each call is judged, then handed on as
- * it came.
+ * A proxy in front of the local DynamoDB, which does not know callers. It authorizes each call,
+ * then forwards it unchanged.
  */
 
 export interface DynamoFront {
@@ -19,7 +19,7 @@ interface FrontOptions {
   readonly onCall: OnCall;
 }
 
-const passed = [
+const forwardedHeaders = [
   'content-type',
   'x-amz-target',
   'authorization',
@@ -32,20 +32,20 @@ const forward = async (
   response: ServerResponse,
   { upstream, callerOf, onCall }: FrontOptions,
 ): Promise<void> => {
-  const body = await bodyOf(request);
+  const body = await readBody(request);
   const [target = '', action = ''] = String(request.headers['x-amz-target'] ?? '').split('.');
   const caller = callerOf(request);
   requireHome(caller);
   await onCall({ caller, target, action, input: JSON.parse(body) as Record<string, unknown> });
   const headers = Object.fromEntries(
-    passed.flatMap((name) =>
+    forwardedHeaders.flatMap((name) =>
       request.headers[name] === undefined ? [] : [[name, String(request.headers[name])]],
     ),
   );
-  const answer = await fetch(upstream, { method: 'POST', headers, body });
+  const upstreamResponse = await fetch(upstream, { method: 'POST', headers, body });
   response
-    .writeHead(answer.status, { 'content-type': 'application/x-amz-json-1.0' })
-    .end(await answer.text());
+    .writeHead(upstreamResponse.status, { 'content-type': 'application/x-amz-json-1.0' })
+    .end(await upstreamResponse.text());
 };
 
 export const startDynamoFront = async (options: FrontOptions): Promise<DynamoFront> => {
@@ -55,11 +55,11 @@ export const startDynamoFront = async (options: FrontOptions): Promise<DynamoFro
         response.destroy();
         return;
       }
-      const told = JSON.stringify({
+      const body = JSON.stringify({
         __type: `com.amazon.coral.service#${error.code}`,
         message: error.message,
       });
-      response.writeHead(400, { 'content-type': 'application/x-amz-json-1.0' }).end(told);
+      response.writeHead(400, { 'content-type': 'application/x-amz-json-1.0' }).end(body);
     });
   });
   return { endpoint: await listen(server), close: () => closeServer(server) };

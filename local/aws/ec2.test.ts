@@ -10,8 +10,8 @@ import { localEc2, type Launched } from './ec2.ts';
 import { startAwsServer, type AwsServer } from './server.ts';
 
 /**
- * The EC2 of this machine, spoken to by the real adapter: what the service refuses or shows late,
- * it refuses and shows late.
+ * The local EC2, called through the real adapter. It refuses and lags wherever the real service
+ * does.
  */
 
 const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
@@ -19,7 +19,7 @@ const { signal } = new AbortController();
 let server: AwsServer | undefined;
 afterEach(() => server?.close());
 
-const worldOf = async (
+const setUp = async (
   launched: Launched = {},
   of: { lagMs?: number; settleMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {},
 ) => {
@@ -57,21 +57,21 @@ const worldOf = async (
   return { log, start, power: new Power({ client }) };
 };
 
-const ask = { validator: v, node: amber, term: t(2), power: { kind: 'ec2' } } as const;
+const request = { validator: v, node: amber, term: t(2), power: { kind: 'ec2' } } as const;
 const fence = async (power: Power) => {
-  const by = ec2Switch(power, systemClock);
-  const ordered = await by.off(ask, signal).catch(() => false);
+  const powerSwitch = ec2Switch(power, systemClock);
+  const ordered = await powerSwitch.off(request, signal).catch(() => false);
   return provePoweredOff(fencing(), {
-    request: ask,
+    request,
     ordered,
-    reading: await by.state(ask, signal),
+    reading: await powerSwitch.state(request, signal),
     atMs: 5,
   });
 };
 
-describe('an order', () => {
-  test('stops, and asked again EC2 names the state in its answer', async () => {
-    const { log, power } = await worldOf();
+describe('a stop order', () => {
+  test('stops the instance, and a repeated order returns the new state', async () => {
+    const { log, power } = await setUp();
     expect(await power.off(amber)).toBe('stopping');
     await systemClock.sleep(durationMs(20));
     expect([await power.off(amber), await power.state(amber), log]).toEqual([
@@ -81,9 +81,9 @@ describe('an order', () => {
     ]);
     expect((await fence(power)).outcome).toBe('proof');
   });
-  test('is what the view knows of only later', async () => {
+  test('shows in DescribeInstances only later', async () => {
     const slow = { lagMs: 60_000, settleMs: 60_000, state: 'stopped' } as const;
-    const { power, start } = await worldOf({}, slow);
+    const { power, start } = await setUp({}, slow);
     expect(await power.state(amber)).toBe('stopped');
     start();
     expect(await power.state(amber)).toBe('stopped');
@@ -92,30 +92,30 @@ describe('an order', () => {
       reason: 'EC2 shows the instance as stopped, but answered the order with stopping',
     });
   });
-  test('leaves the memory of a machine that was hibernated', async () => {
-    const { power } = await worldOf(
+  test('leaves the memory of a hibernated instance intact', async () => {
+    const { power } = await setUp(
       { hibernates: true, reason: 'Client.UserInitiatedHibernate' },
       { state: 'stopped' },
     );
     expect((await fence(power)).outcome).toBe('none');
-    await expect(ec2Switch(power, systemClock).off(ask, signal)).rejects.toThrow(
+    await expect(ec2Switch(power, systemClock).off(request, signal)).rejects.toThrow(
       'it is set up to hibernate',
     );
   });
-  test('for one that is terminated is refused, and its state is proof', async () => {
-    const { power } = await worldOf({}, { state: 'terminated' });
+  test('for a terminated instance is refused, and that state is proof', async () => {
+    const { power } = await setUp({}, { state: 'terminated' });
     await expect(power.off(amber)).rejects.toThrow('IncorrectInstanceState');
     expect((await fence(power)).outcome).toBe('proof');
   });
-  test('for one that nobody knows is no proof', async () => {
-    const { power } = await worldOf();
+  test('for an unknown instance is no proof', async () => {
+    const { power } = await setUp();
     await expect(power.off(birch)).rejects.toThrow('InvalidInstanceID.NotFound');
   });
 });
 
 describe('the fence test', () => {
   test('stops nothing', async () => {
-    const { log, power } = await worldOf();
+    const { log, power } = await setUp();
     expect(await power.test(amber)).toEqual({
       works: true,
       code: 'works',
@@ -143,13 +143,13 @@ describe('the fence test', () => {
       'UnsupportedOperation',
       'is a Spot instance of a one-time request, so EC2 cannot stop it',
     ],
-  ])('refuses %s, as the order is', async (_, launched, refusal, words) => {
-    const { power } = await worldOf(launched);
+  ])('refuses %s, as a real order would', async (_, launched, refusal, message) => {
+    const { power } = await setUp(launched);
     await expect(power.off(amber)).rejects.toThrow(refusal);
     expect(await power.test(amber)).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: expect.stringContaining(words) as string,
+      how: expect.stringContaining(message) as string,
     });
   });
   test.each<[string, Launched, string]>([
@@ -159,24 +159,24 @@ describe('the fence test', () => {
       { spot: { type: 'persistent', interruption: 'hibernate' } },
       'EC2 hibernates the Spot instance',
     ],
-  ])('refuses %s, whose stop proves nothing', async (_, launched, words) => {
-    const { power } = await worldOf(launched);
+  ])('refuses %s, whose stop proves nothing', async (_, launched, message) => {
+    const { power } = await setUp(launched);
     expect(await power.test(amber)).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: expect.stringContaining(words) as string,
+      how: expect.stringContaining(message) as string,
     });
   });
-  test('refuses a machine that is gone', async () => {
-    const { power } = await worldOf({}, { state: 'terminated' });
+  test('refuses a terminated instance', async () => {
+    const { power } = await setUp({}, { state: 'terminated' });
     expect(await power.test(amber)).toMatchObject({
       works: false,
       code: 'PowerUnusable',
       how: expect.stringContaining('soon forgets it') as string,
     });
   });
-  test('takes a Spot instance that can be stopped, and warns of an Auto Scaling group', async () => {
-    const { power } = await worldOf({
+  test('accepts a stoppable Spot instance, and warns about an Auto Scaling group', async () => {
+    const { power } = await setUp({
       spot: { type: 'persistent', interruption: 'stop' },
       group: 'validators',
     });

@@ -1,16 +1,16 @@
 import { durationMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
-import { type MachineRecord, type Machines, recordOf } from '../machines.ts';
-import { ServiceError, textOf, type Service } from './server.ts';
+import { type MachineRecord, type Machines, getMachineRecord } from '../machines.ts';
+import { ServiceError, getText, type Service } from './server.ts';
 
 /**
- * EC2: as much of it as Baton calls, and no kinder. An order takes its time, what is shown is of a
- * while ago, a dry run looks at nothing of the instance, and some instances cannot be stopped, or
- * keep their memory when they are.
+ * A fake of the EC2 calls that Baton makes, as strict as the real service. A stop takes time,
+ * descriptions lag, and a dry run does not inspect the instance. Some instances cannot be stopped,
+ * or keep their memory when they are.
  */
 
 export type InstanceState = 'pending' | 'running' | 'stopping' | 'stopped' | 'terminated';
 
-/** How an instance was launched, where it is no plain one on demand with an EBS root. */
+/** How an instance was launched, if it is not a plain on-demand one with an EBS root. */
 export interface Launched {
   readonly hibernates?: boolean;
   /** Stop protection. */
@@ -22,16 +22,16 @@ export interface Launched {
   };
   /** Its Auto Scaling group. */
   readonly group?: string;
-  /** Why it was stopped, when it was not by an order to EC2. */
+  /** Why it stopped, if not through StopInstances. */
   readonly reason?: string;
 }
 
 export interface Ec2Options {
   readonly machines: Machines;
   readonly clock: Clock;
-  /** `stopped` comes only after the machine is really down and so much time has passed. */
+  /** The state becomes `stopped` this long after the machine is really down. */
   readonly settleMs: number;
-  /** How old the view of DescribeInstances is. Answers to orders are of now. */
+  /** How far DescribeInstances lags. Responses to stop requests are always current. */
   readonly lagMs?: number;
   readonly launched?: Readonly<Record<string, Launched>>;
 }
@@ -45,29 +45,33 @@ export interface Instances {
   view(id: string): Launched & Partial<MachineRecord> & { state: InstanceState };
 }
 
-const requestOf = (id: string): string => id.replace(/^i-/, 'sir-');
+const toSpotRequestId = (id: string): string => id.replace(/^i-/, 'sir-');
 
-/** Why a real order is refused that a dry run lets pass. */
-const refusalOf = (id: string, state: InstanceState, of: Launched): ServiceError | null => {
+/** The error for a real stop request that a dry run would not report. */
+const findStopError = (
+  id: string,
+  state: InstanceState,
+  launched: Launched,
+): ServiceError | null => {
   if (state === 'terminated') {
     return new ServiceError(
       'IncorrectInstanceState',
       `The instance '${id}' is not in a state from which it can be stopped.`,
     );
   }
-  if (of.protected) {
+  if (launched.protected) {
     return new ServiceError(
       'OperationNotPermitted',
       `The instance '${id}' may not be stopped. Modify its 'disableApiStop' attribute.`,
     );
   }
-  if (of.instanceStore) {
+  if (launched.instanceStore) {
     return new ServiceError(
       'UnsupportedOperation',
       `The instance '${id}' does not have an 'ebs' root device type.`,
     );
   }
-  if (of.spot?.type === 'one-time') {
+  if (launched.spot?.type === 'one-time') {
     return new ServiceError(
       'UnsupportedOperation',
       `The instance '${id}' is of a one-time Spot request.`,
@@ -92,7 +96,7 @@ const describeInstance = (id: string, view: ReturnType<Instances['view']>): obje
     RootDeviceType: view.instanceStore ? 'instance-store' : 'ebs',
     HibernationOptions: { Configured: view.hibernates === true },
     ...(reason && state !== 'running' && { StateReason: { Code: reason, Message: reason } }),
-    ...(view.spot && { InstanceLifecycle: 'spot', SpotInstanceRequestId: requestOf(id) }),
+    ...(view.spot && { InstanceLifecycle: 'spot', SpotInstanceRequestId: toSpotRequestId(id) }),
     Tags: tags.flatMap(([Key, Value]) => (Value === undefined ? [] : { Key, Value })),
   };
 };
@@ -153,8 +157,8 @@ class LocalEc2 implements Instances {
   readonly #options: Ec2Options;
   readonly #stopping = new Set<string>();
   readonly #ordered = new Set<string>();
-  /** Each change of a state, when it was first met. */
-  readonly #seen = new Map<
+  /** Each state change, with the time when it was first observed. */
+  readonly #history = new Map<
     string,
     { readonly atMs: MonotonicMs; readonly state: InstanceState }[]
   >();
@@ -167,37 +171,38 @@ class LocalEc2 implements Instances {
     return this.#options.machines.get(id) !== undefined;
   }
 
-  #launchedOf(id: string): Launched {
+  #getLaunched(id: string): Launched {
     return this.#options.launched?.[id] ?? {};
   }
 
-  #stateOf(id: string): InstanceState {
+  #getState(id: string): InstanceState {
     const machine = this.#options.machines.get(id);
     const state = this.#stopping.has(id) ? 'stopping' : (machine?.state() ?? 'terminated');
-    const seen = this.#seen.get(id) ?? [];
-    this.#seen.set(id, seen);
-    if (seen.at(-1)?.state !== state) seen.push({ atMs: this.#options.clock.monotonicMs(), state });
+    const history = this.#history.get(id) ?? [];
+    this.#history.set(id, history);
+    if (history.at(-1)?.state !== state)
+      history.push({ atMs: this.#options.clock.monotonicMs(), state });
     return state;
   }
 
-  /** As it was a while ago; of an instance that was not known then, its first state. */
-  #viewOf(id: string): InstanceState {
-    const now = this.#stateOf(id);
+  /** The state `lagMs` ago, or the first known state if the instance is newer than that. */
+  #getLaggedState(id: string): InstanceState {
+    const now = this.#getState(id);
     const untilMs = this.#options.clock.monotonicMs() - (this.#options.lagMs ?? 0);
-    const seen = this.#seen.get(id) ?? [];
-    return (seen.findLast(({ atMs }) => atMs <= untilMs) ?? seen[0])?.state ?? now;
+    const history = this.#history.get(id) ?? [];
+    return (history.findLast(({ atMs }) => atMs <= untilMs) ?? history[0])?.state ?? now;
   }
 
   stop(id: string): ReturnType<Instances['stop']> {
-    const before = this.#stateOf(id);
-    const refusal = refusalOf(id, before, this.#launchedOf(id));
+    const previous = this.#getState(id);
+    const refusal = findStopError(id, previous, this.#getLaunched(id));
     if (refusal) throw refusal;
-    if (before === 'running') {
+    if (previous === 'running') {
       this.#stopping.add(id);
       this.#ordered.add(id);
       const settled = (): void => {
         this.#stopping.delete(id);
-        this.#stateOf(id);
+        this.#getState(id);
       };
       void this.#options.machines
         .get(id)
@@ -205,21 +210,21 @@ class LocalEc2 implements Instances {
         .then(() => this.#options.clock.sleep(durationMs(this.#options.settleMs)))
         .then(settled, settled);
     }
-    return { previous: before, current: this.#stateOf(id) };
+    return { previous, current: this.#getState(id) };
   }
 
   view(id: string): ReturnType<Instances['view']> {
     return {
       ...(this.#ordered.has(id) && { reason: 'Client.UserInitiatedShutdown' }),
-      ...this.#launchedOf(id),
-      ...recordOf(this.#options.machines, id),
-      state: this.#viewOf(id),
+      ...this.#getLaunched(id),
+      ...getMachineRecord(this.#options.machines, id),
+      state: this.#getLaggedState(id),
     };
   }
 
   #requests(input: Record<string, unknown>): object {
-    const id = textOf(input, 'SpotInstanceRequestId.1').replace(/^sir-/, 'i-');
-    const { spot } = this.#launchedOf(id);
+    const id = getText(input, 'SpotInstanceRequestId.1').replace(/^sir-/, 'i-');
+    const { spot } = this.#getLaunched(id);
     if (!spot) {
       throw new ServiceError(
         'InvalidSpotInstanceRequestID.NotFound',
@@ -227,7 +232,7 @@ class LocalEc2 implements Instances {
       );
     }
     const request = {
-      SpotInstanceRequestId: requestOf(id),
+      SpotInstanceRequestId: toSpotRequestId(id),
       Type: spot.type,
       InstanceInterruptionBehavior: spot.interruption,
     };
@@ -237,16 +242,19 @@ class LocalEc2 implements Instances {
   handle(action: string, input: Record<string, unknown>): object {
     if (action === 'DescribeSpotInstanceRequests') return this.#requests(input);
     if (action === 'DescribeInstanceAttribute') {
-      const id = textOf(input, 'InstanceId');
+      const id = getText(input, 'InstanceId');
       requireInstance(this, id);
       if (input['Attribute'] !== 'disableApiStop') {
         throw new ServiceError('InvalidParameterValue', 'this attribute is not served here');
       }
-      return { InstanceId: id, DisableApiStop: { Value: this.#launchedOf(id).protected === true } };
+      return {
+        InstanceId: id,
+        DisableApiStop: { Value: this.#getLaunched(id).protected === true },
+      };
     }
     const ids = Object.keys(input).filter((key) => key.startsWith('InstanceId.'));
     return serveInstances(this, action, {
-      InstanceIds: ids.map((key) => textOf(input, key)),
+      InstanceIds: ids.map((key) => getText(input, key)),
       DryRun: input['DryRun'] === 'true',
     });
   }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { deploymentOf } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
-import { alarmEvent, endEvent, matches, targetsOf } from './events.ts';
+import { alarmEvent, endEvent, matches, findTargets } from './events.ts';
 
 const deployment = deploymentOf(templateFile, {});
 const event = (alarm: string) =>
@@ -16,20 +16,22 @@ const event = (alarm: string) =>
 
 describe('an alarm’s event', () => {
   test('goes to start-on-alarm when the alarm is named for a validator', () => {
-    expect(targetsOf(deployment, event('baton-failover-hub-1'))).toEqual(['baton-start-on-alarm']);
+    expect(findTargets(deployment, event('baton-failover-hub-1'))).toEqual([
+      'baton-start-on-alarm',
+    ]);
   });
   test.each(['baton-WatcherSilent', 'failover-hub-1', 'other-failover-hub-1'])(
-    'goes nowhere when it is named %s',
+    'is not routed if the alarm is named %s',
     (alarm) => {
-      expect(targetsOf(deployment, event(alarm))).toEqual([]);
+      expect(findTargets(deployment, event(alarm))).toEqual([]);
     },
   );
-  test('goes nowhere when the alarm is well again', () => {
+  test('is not routed when the alarm returns to OK', () => {
     const well = structuredClone(event('baton-failover-hub-1')) as {
       detail: { state: { value: string } };
     };
     well.detail.state.value = 'OK';
-    expect(targetsOf(deployment, well as never)).toEqual([]);
+    expect(findTargets(deployment, well as never)).toEqual([]);
   });
 });
 
@@ -45,23 +47,23 @@ describe('the end of an execution', () => {
       detail: { executionArn: 'arn:x', stateMachineArn, name: 'hub-1.t1.e', status },
     });
   test.each(['SUCCEEDED', 'FAILED', 'TIMED_OUT', 'ABORTED'])(
-    '%s goes to announce, where there is Slack',
+    '%s goes to announce, if Slack is enabled',
     (status) => {
-      expect([targetsOf(withSlack, end(status)), targetsOf(deployment, end(status))]).toEqual([
+      expect([findTargets(withSlack, end(status)), findTargets(deployment, end(status))]).toEqual([
         ['baton-announce'],
         [],
       ]);
     },
   );
-  test('goes nowhere when it has not ended, or is of another state machine', () => {
+  test('is not routed while it runs, or for another state machine', () => {
     expect([
-      targetsOf(withSlack, end('RUNNING')),
-      targetsOf(withSlack, end('FAILED', `${machine}-2`)),
+      findTargets(withSlack, end('RUNNING')),
+      findTargets(withSlack, end('FAILED', `${machine}-2`)),
     ]).toEqual([[], []]);
   });
 });
 
-test('a pattern that is not known here is refused, not ignored', () => {
+test('an unsupported pattern is rejected, not ignored', () => {
   expect(() => matches({ a: [{ suffix: 'x' }] }, { a: 'x' })).toThrow(
     'the pattern {"suffix":"x"} is not known here',
   );

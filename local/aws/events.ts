@@ -1,46 +1,44 @@
 import type { Deployment } from '../deployment.ts';
-import { isTree, listOf, textOf, treeOf, type Tree } from '../template/read.ts';
+import { isTree, requireList, requireString, requireTree, type Tree } from '../template/read.ts';
 
-/** EventBridge: which functions of the template an event goes to. */
+/** A fake EventBridge, which routes events to the template's functions. */
 
-/**
- * As far as the template uses it: a list of exact values, or of prefixes. Anything else is refused.
- */
+/** Supports what the template uses: exact values and prefixes. Anything else is rejected. */
 const matchesOne = (pattern: unknown, value: unknown): boolean => {
   if (typeof pattern === 'string') return value === pattern;
-  const { prefix, ...other } = treeOf('pattern', pattern);
+  const { prefix, ...other } = requireTree('pattern', pattern);
   if (typeof prefix !== 'string' || Object.keys(other).length > 0) {
     throw new Error(`the pattern ${JSON.stringify(pattern)} is not known here`);
   }
   return typeof value === 'string' && value.startsWith(prefix);
 };
 
-/** @throws Error for a pattern that is not known here. */
+/** @throws Error for an unsupported pattern. */
 export const matches = (pattern: Tree, event: Tree): boolean =>
-  Object.entries(pattern).every(([field, wanted]) => {
+  Object.entries(pattern).every(([field, expected]) => {
     const value = event[field];
-    if (isTree(wanted)) return isTree(value) && matches(wanted, value);
-    return listOf(field, wanted).some((one) => matchesOne(one, value));
+    if (isTree(expected)) return isTree(value) && matches(expected, value);
+    return requireList(field, expected).some((alternative) => matchesOne(alternative, value));
   });
 
-/** Names of the functions that get this event. */
-export const targetsOf = ({ resolved, functions }: Deployment, event: Tree): string[] =>
+/** The names of the functions that receive this event. */
+export const findTargets = ({ resolved, functions }: Deployment, event: Tree): string[] =>
   Object.values(resolved.resources)
     .filter(
       ({ Type, Properties }) =>
         Type === 'AWS::Events::Rule' &&
-        matches(treeOf('EventPattern', Properties['EventPattern']), event),
+        matches(requireTree('EventPattern', Properties['EventPattern']), event),
     )
-    .flatMap(({ Properties }) => listOf('Targets', Properties['Targets']))
+    .flatMap(({ Properties }) => requireList('Targets', Properties['Targets']))
     .map((target) => {
-      const arn = textOf('Arn', treeOf('target', target)['Arn']);
-      const name = functions.find((one) => one.arn === arn)?.name;
+      const arn = requireString('Arn', requireTree('target', target)['Arn']);
+      const name = functions.find((deployed) => deployed.arn === arn)?.name;
       if (name === undefined) throw new Error(`${arn} is no function of the template`);
       return name;
     });
 
-/** The event of a CloudWatch alarm that went to ALARM, as EventBridge gives it to a function. */
-export const alarmEvent = (of: {
+/** The EventBridge event for a CloudWatch alarm that entered ALARM. */
+export const alarmEvent = (options: {
   id: string;
   alarm: string;
   region: string;
@@ -49,23 +47,23 @@ export const alarmEvent = (of: {
   reason: string;
 }): Tree => ({
   version: '0',
-  id: of.id,
+  id: options.id,
   'detail-type': 'CloudWatch Alarm State Change',
   source: 'aws.cloudwatch',
-  account: of.account,
-  time: of.at,
-  region: of.region,
-  resources: [`arn:aws:cloudwatch:${of.region}:${of.account}:alarm:${of.alarm}`],
+  account: options.account,
+  time: options.at,
+  region: options.region,
+  resources: [`arn:aws:cloudwatch:${options.region}:${options.account}:alarm:${options.alarm}`],
   detail: {
-    alarmName: of.alarm,
-    state: { value: 'ALARM', reason: of.reason, timestamp: of.at },
-    previousState: { value: 'OK', timestamp: of.at },
+    alarmName: options.alarm,
+    state: { value: 'ALARM', reason: options.reason, timestamp: options.at },
+    previousState: { value: 'OK', timestamp: options.at },
     configuration: { metrics: [] },
   },
 });
 
-/** The event of an execution that ended. @param of.detail as Step Functions tells it. */
-export const endEvent = (of: {
+/** The event for an execution that ended. @param options.detail in the format of Step Functions. */
+export const endEvent = (options: {
   id: string;
   region: string;
   account: string;
@@ -73,12 +71,12 @@ export const endEvent = (of: {
   detail: Tree;
 }): Tree => ({
   version: '0',
-  id: of.id,
+  id: options.id,
   'detail-type': 'Step Functions Execution Status Change',
   source: 'aws.states',
-  account: of.account,
-  time: of.at,
-  region: of.region,
-  resources: [of.detail['executionArn']],
-  detail: of.detail,
+  account: options.account,
+  time: options.at,
+  region: options.region,
+  resources: [options.detail['executionArn']],
+  detail: options.detail,
 });

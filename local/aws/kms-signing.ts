@@ -5,11 +5,11 @@ import { toPrivateKey } from '../../adapters/os/ed25519.ts';
 import { rootArn, ServiceError, type Caller } from './server.ts';
 
 /**
- * Asymmetric keys of KMS that sign: what KMS refuses by key spec, usage, algorithm, message type
- * and length is refused here too, and so is who may not.
+ * Fake asymmetric KMS signing keys. They enforce the same rules as KMS for key spec, usage,
+ * algorithm, message type, length and permissions.
  */
 
-/** What a caller may do with a key, by its ARN; the account's root may do everything. */
+/** The actions that each caller ARN may perform on a key. The account's root may do everything. */
 export type SigningPolicy = Readonly<Record<string, readonly string[]>>;
 
 interface SigningKey {
@@ -24,7 +24,7 @@ export interface LocalSigningOptions {
   readonly clock: Pick<Clock, 'sleep'>;
   readonly region: string;
   readonly account: string;
-  /** Who may do what with keys that CreateKey makes. */
+  /** The policy of keys that CreateKey creates. */
   readonly policy?: SigningPolicy;
   /** How long a signature takes. */
   readonly signMs?: number;
@@ -44,7 +44,7 @@ const specs = {
 } as const;
 type Spec = keyof typeof specs;
 
-const longestMessage = 4_096;
+const maxMessageBytes = 4_096;
 const invalidUsage = (message: string): ServiceError =>
   new ServiceError('InvalidKeyUsageException', message);
 
@@ -56,21 +56,24 @@ const checkSign = ({ spec }: SigningKey, input: SigningInput): Buffer => {
   if (typeof message !== 'string' || message === '') {
     throw new ServiceError('ValidationException', 'Message is missing');
   }
-  const wanted = Object.entries<string | null>(specs[spec].algorithms).find(
+  const supported = Object.entries<string | null>(specs[spec].algorithms).find(
     ([name]) => name === algorithm,
   );
-  if (!wanted) throw invalidUsage(`${algorithm} is no algorithm of ${spec}`);
-  if (wanted[1] !== null && type !== wanted[1]) {
-    throw new ServiceError('ValidationException', `${algorithm} requires MessageType ${wanted[1]}`);
+  if (!supported) throw invalidUsage(`${algorithm} is no algorithm of ${spec}`);
+  if (supported[1] !== null && type !== supported[1]) {
+    throw new ServiceError(
+      'ValidationException',
+      `${algorithm} requires MessageType ${supported[1]}`,
+    );
   }
   if (algorithm !== 'ED25519_SHA_512') {
     throw new ServiceError('UnsupportedOperationException', `${algorithm} is not served here`);
   }
   const bytes = Buffer.from(message, 'base64');
-  if (bytes.length > longestMessage) {
+  if (bytes.length > maxMessageBytes) {
     throw new ServiceError(
       'ValidationException',
-      `Message has ${bytes.length} bytes, at most ${longestMessage}`,
+      `Message has ${bytes.length} bytes, at most ${maxMessageBytes}`,
     );
   }
   return bytes;
@@ -79,7 +82,7 @@ const checkSign = ({ spec }: SigningKey, input: SigningInput): Buffer => {
 export class LocalSigning {
   readonly #options: LocalSigningOptions;
   readonly #keys = new Map<string, SigningKey>();
-  /** Signatures that were given. */
+  /** How many signatures were made. */
   signed = 0;
 
   constructor(options: LocalSigningOptions) {
@@ -94,7 +97,7 @@ export class LocalSigning {
     return arn;
   }
 
-  /** A key whose material was imported. @param seed 32 bytes. */
+  /** Adds a key with imported material. @param seed 32 bytes. */
   importEd25519(seed: Buffer, policy: SigningPolicy): string {
     return this.#add('ECC_NIST_EDWARDS25519', toPrivateKey(seed), policy);
   }
@@ -132,35 +135,35 @@ export class LocalSigning {
     };
   }
 
-  /** The key itself for who may: whether it is there is told to nobody else. */
+  /** Finds the key, and checks that the caller may use it. */
   #use(action: string, { KeyId: id }: SigningInput, caller: Caller): SigningKey {
-    const found = [...this.#keys.values()].find(
+    const signingKey = [...this.#keys.values()].find(
       ({ arn }) => arn === id || arn.endsWith(`/${String(id)}`),
     );
-    if (!found) {
+    if (!signingKey) {
       throw new ServiceError('NotFoundException', `key ${JSON.stringify(id)} does not exist`);
     }
-    if (caller.arn !== rootArn && found.policy[caller.arn]?.includes(action) !== true) {
+    if (caller.arn !== rootArn && signingKey.policy[caller.arn]?.includes(action) !== true) {
       throw new ServiceError(
         'AccessDeniedException',
-        `${caller.arn} is not authorized to perform kms:${action} on ${found.arn}`,
+        `${caller.arn} is not authorized to perform kms:${action} on ${signingKey.arn}`,
       );
     }
-    if (!found.enabled && action !== 'EnableKey') {
-      throw new ServiceError('DisabledException', `${found.arn} is disabled`);
+    if (!signingKey.enabled && action !== 'EnableKey') {
+      throw new ServiceError('DisabledException', `${signingKey.arn} is disabled`);
     }
-    return found;
+    return signingKey;
   }
 
   async #sign(input: SigningInput, caller: Caller): Promise<unknown> {
-    const found = this.#use('Sign', input, caller);
-    const bytes = checkSign(found, input);
+    const signingKey = this.#use('Sign', input, caller);
+    const bytes = checkSign(signingKey, input);
     const { signMs = 0, clock } = this.#options;
     if (signMs > 0) await clock.sleep(durationMs(signMs));
     this.signed += 1;
     return {
-      KeyId: found.arn,
-      Signature: sign(null, bytes, found.key).toString('base64'),
+      KeyId: signingKey.arn,
+      Signature: sign(null, bytes, signingKey.key).toString('base64'),
       SigningAlgorithm: input['SigningAlgorithm'],
     };
   }
@@ -177,7 +180,7 @@ export class LocalSigning {
     };
   }
 
-  /** Undefined for what is none of its actions. */
+  /** Returns undefined for an action that it does not handle. */
   handle(action: string, input: SigningInput, caller: Caller): Promise<unknown> | undefined {
     if (action === 'Sign') return this.#sign(input, caller);
     if (action === 'GetPublicKey') return Promise.resolve(this.#publicKey(input, caller));

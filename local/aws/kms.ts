@@ -6,7 +6,7 @@ import type { LocalSigning } from './kms-signing.ts';
 import { rootArn, ServiceError, type Caller, type Service } from './server.ts';
 
 /**
- * KMS with one symmetric key, and those that sign, if any: blobs are bound to their encryption
+ * A fake KMS with one symmetric key and optional signing keys. Blobs are bound to their encryption
  * context, and grants decide who may decrypt which.
  */
 
@@ -23,15 +23,15 @@ interface Grant {
 export interface LocalKmsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly keyId: string;
-  /** Who may call what by the key policy; everybody else needs a grant. */
+  /** The key policy: the actions of each caller. Any other caller needs a grant. */
   readonly policy: Readonly<Record<string, readonly string[]>>;
-  /** How long a grant takes to be seen without its token, in milliseconds. */
+  /** How long a grant takes to apply without its token, in milliseconds. */
   readonly grantDelayMs: number;
   /** Custody keys of other stacks in this Region. */
   readonly others?: readonly LocalKms[];
   /** Validators' own keys. */
   readonly signing?: LocalSigning;
-  /** Of an earlier life, so that what was sealed then opens; drawn when absent. */
+  /** The key material of an earlier run, so that its blobs still decrypt. Random by default. */
   readonly master?: Buffer;
   /** The simulator passes a seeded source. */
   readonly randomHex?: (bytes: number) => string;
@@ -40,7 +40,7 @@ export interface LocalKmsOptions {
 type KmsInput = Record<string, unknown>;
 type EncryptionContext = Record<string, string>;
 
-const text = (input: KmsInput, name: string): string => {
+const requireText = (input: KmsInput, name: string): string => {
   const value = input[name];
   if (typeof value !== 'string' || value === '') {
     throw new ServiceError('ValidationException', `${name} is missing`);
@@ -48,14 +48,14 @@ const text = (input: KmsInput, name: string): string => {
   return value;
 };
 
-const contextOf = (value: unknown): EncryptionContext => {
-  const found = (value ?? {}) as Record<string, unknown>;
-  for (const [key, one] of Object.entries(found)) {
-    if (typeof one !== 'string') {
+const parseContext = (value: unknown): EncryptionContext => {
+  const entries = (value ?? {}) as Record<string, unknown>;
+  for (const [key, item] of Object.entries(entries)) {
+    if (typeof item !== 'string') {
       throw new ServiceError('ValidationException', `the context value of ${key} is not a string`);
     }
   }
-  return found as EncryptionContext;
+  return entries as EncryptionContext;
 };
 
 export class LocalKms implements Service {
@@ -116,7 +116,7 @@ export class LocalKms implements Service {
     }
   }
 
-  #granted(
+  #hasGrant(
     caller: Caller,
     action: string,
     context: EncryptionContext,
@@ -139,7 +139,7 @@ export class LocalKms implements Service {
     tokens: unknown = [],
   ): void {
     if (caller.arn === rootArn || this.#options.policy[caller.arn]?.includes(action)) return;
-    if (this.#granted(caller, action, context, Array.isArray(tokens) ? tokens : [])) return;
+    if (this.#hasGrant(caller, action, context, Array.isArray(tokens) ? tokens : [])) return;
     throw new ServiceError(
       'AccessDeniedException',
       `${caller.arn} is not authorized to perform kms:${action}`,
@@ -148,7 +148,7 @@ export class LocalKms implements Service {
 
   #generateDataKey(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input);
-    const context = contextOf(input['EncryptionContext']);
+    const context = parseContext(input['EncryptionContext']);
     this.#authorize(caller, 'GenerateDataKey', context);
     const plain = this.#random(32);
     return {
@@ -160,23 +160,23 @@ export class LocalKms implements Service {
 
   #reEncrypt(input: KmsInput, caller: Caller): unknown {
     const target =
-      this.#options.others?.find((one) => one.#options.keyId === input['DestinationKeyId']) ?? this;
+      this.#options.others?.find((kms) => kms.#options.keyId === input['DestinationKeyId']) ?? this;
     target.#checkKey(input, 'DestinationKeyId');
-    const from = contextOf(input['SourceEncryptionContext']);
-    const to = contextOf(input['DestinationEncryptionContext']);
+    const from = parseContext(input['SourceEncryptionContext']);
+    const to = parseContext(input['DestinationEncryptionContext']);
     this.#authorize(caller, 'ReEncryptFrom', from);
     target.#authorize(caller, 'ReEncryptTo', to);
-    const blob = target.encrypt(this.#decrypt(text(input, 'CiphertextBlob'), from), to);
+    const blob = target.encrypt(this.#decrypt(requireText(input, 'CiphertextBlob'), from), to);
     return { KeyId: target.#options.keyId, SourceKeyId: this.#options.keyId, CiphertextBlob: blob };
   }
 
   #decryptFor(input: KmsInput, caller: Caller): unknown {
     this.#checkKey(input);
-    const context = contextOf(input['EncryptionContext']);
+    const context = parseContext(input['EncryptionContext']);
     this.#authorize(caller, 'Decrypt', context, input['GrantTokens']);
     return {
       KeyId: this.#options.keyId,
-      Plaintext: this.#decrypt(text(input, 'CiphertextBlob'), context).toString('base64'),
+      Plaintext: this.#decrypt(requireText(input, 'CiphertextBlob'), context).toString('base64'),
     };
   }
 
@@ -184,30 +184,30 @@ export class LocalKms implements Service {
     this.#checkKey(input);
     this.#authorize(caller, 'CreateGrant', {});
     const constraints = (input['Constraints'] ?? {}) as KmsInput;
-    const wanted = {
-      name: text(input, 'Name'),
-      grantee: text(input, 'GranteePrincipal'),
+    const requested = {
+      name: requireText(input, 'Name'),
+      grantee: requireText(input, 'GranteePrincipal'),
       operations: (input['Operations'] ?? []) as string[],
-      context: contextOf(constraints['EncryptionContextEquals']),
+      context: parseContext(constraints['EncryptionContextEquals']),
     };
-    if (Object.keys(wanted.context).length === 0) {
+    if (Object.keys(requested.context).length === 0) {
       throw new ServiceError(
         'ValidationException',
         'a grant without EncryptionContextEquals is not served here',
       );
     }
-    const same = this.#grants.find(
+    const existing = this.#grants.find(
       ({ name, grantee, operations, context }) =>
-        canonicalJson({ name, grantee, operations, context }) === canonicalJson(wanted),
+        canonicalJson({ name, grantee, operations, context }) === canonicalJson(requested),
     );
-    const made = same ?? {
-      ...wanted,
+    const created = existing ?? {
+      ...requested,
       id: this.#random(32).toString('hex'),
       token: `grant-token-${this.#random(48).toString('base64')}`,
       createdMs: this.#options.clock.monotonicMs(),
     };
-    if (!same) this.#grants.push(made);
-    return { GrantId: made.id, GrantToken: made.token };
+    if (!existing) this.#grants.push(created);
+    return { GrantId: created.id, GrantToken: created.token };
   }
 
   async handle(action: string, input: KmsInput, caller: Caller): Promise<unknown> {

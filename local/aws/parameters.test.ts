@@ -3,12 +3,12 @@ import { afterAll, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { deploymentOf } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
-import { secureParameterOf } from './parameters.ts';
+import { createSecureParameter } from './parameters.ts';
 import { startAwsServer } from './server.ts';
 import { LocalSsm } from './ssm.ts';
 
 const deployment = deploymentOf(templateFile, { SlackEnabled: 'true' });
-const parameter = secureParameterOf(deployment, '/baton/slack', 'the secret');
+const parameter = createSecureParameter(deployment, '/baton/slack', 'the secret');
 const server = await startAwsServer([
   new LocalSsm({
     machines: { get: () => undefined },
@@ -20,9 +20,9 @@ const server = await startAwsServer([
 ]);
 afterAll(() => server.close());
 
-const principalOf = (id: string): string =>
+const getPrincipal = (id: string): string =>
   deployment.functions.find(({ logicalId }) => logicalId === id)?.principal ?? '';
-const readBy = async (
+const readAs = async (
   arn: string,
   of: { Name?: string; WithDecryption?: boolean } = {},
 ): Promise<string> => {
@@ -38,31 +38,31 @@ const readBy = async (
   return Parameter?.Value ?? '';
 };
 
-test('those whom the template lets read it', async () => {
+test('principals that the template allows can read the parameter', async () => {
   for (const id of ['SlackFunction', 'RequestApprovalFunction']) {
-    expect(await readBy(principalOf(id))).toBe('the secret');
+    expect(await readAs(getPrincipal(id))).toBe('the secret');
   }
 });
 
-test('nobody else does, whether or not it is there', async () => {
+test('other principals cannot, whether or not it exists', async () => {
   for (const id of ['AnswerFunction', 'FenceFunction', 'ReleaseKeyFunction', 'WatchFunction']) {
-    await expect(readBy(principalOf(id))).rejects.toMatchObject({ name: 'AccessDeniedException' });
+    await expect(readAs(getPrincipal(id))).rejects.toMatchObject({ name: 'AccessDeniedException' });
   }
   await expect(
-    readBy('arn:aws:sts::123456789012:assumed-role/baton-approver/alex'),
+    readAs('arn:aws:sts::123456789012:assumed-role/baton-approver/alex'),
   ).rejects.toMatchObject({ name: 'AccessDeniedException' });
   await expect(
-    readBy(principalOf('SlackFunction'), { Name: '/other/slack' }),
+    readAs(getPrincipal('SlackFunction'), { Name: '/other/slack' }),
   ).rejects.toMatchObject({ name: 'ParameterNotFound' });
 });
 
-test('without decryption there is nothing to be read in it', async () => {
-  const text = await readBy(principalOf('SlackFunction'), { WithDecryption: false });
+test('without decryption, the value is unreadable', async () => {
+  const text = await readAs(getPrincipal('SlackFunction'), { WithDecryption: false });
   expect([text.length > 0, text.includes('secret')]).toEqual([true, false]);
 });
 
-test('a stack without Slack lets nobody read it', () => {
-  expect(secureParameterOf(deploymentOf(templateFile, {}), '/baton/slack', 'x').readers).toEqual(
-    [],
-  );
+test('in a stack without Slack, no principal can read it', () => {
+  expect(
+    createSecureParameter(deploymentOf(templateFile, {}), '/baton/slack', 'x').readers,
+  ).toEqual([]);
 });

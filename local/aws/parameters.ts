@@ -1,47 +1,51 @@
 import { account, region, type Deployment } from '../deployment.ts';
-import { textOf, treeOf } from '../template/read.ts';
+import { requireString, requireTree } from '../template/read.ts';
 import type { SecureParameter } from './ssm.ts';
 
-/** Who may read a parameter, as the template says it. */
+/** Derives from the template who may read a parameter. */
 
-const oneOrMore = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [value]);
+const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [value]);
 
 /**
- * The functions whose role may do `action` on exactly this resource, as STS names their sessions.
+ * The STS session ARNs of the functions whose role may perform `action` on exactly this resource.
  */
-export const allowedBy = (
+export const findAllowedPrincipals = (
   { resolved, functions }: Deployment,
   action: string,
   resource: string,
 ): readonly string[] => {
   const roles = Object.entries(resolved.resources).filter(
-    ([, { Type, Properties: of }]) =>
+    ([, { Type, Properties: properties }]) =>
       Type === 'AWS::IAM::Role' &&
-      oneOrMore(of['Policies'] ?? [])
+      toList(properties['Policies'] ?? [])
         .flatMap((policy) =>
-          oneOrMore(
-            treeOf('PolicyDocument', treeOf('Policies', policy)['PolicyDocument'])['Statement'],
+          toList(
+            requireTree('PolicyDocument', requireTree('Policies', policy)['PolicyDocument'])[
+              'Statement'
+            ],
           ),
         )
         .some((statement) => {
-          const { Effect, Action, Resource: on } = treeOf('Statement', statement);
+          const { Effect, Action, Resource: resources } = requireTree('Statement', statement);
           return (
             Effect === 'Allow' &&
-            oneOrMore(Action).includes(action) &&
-            oneOrMore(on).includes(resource)
+            toList(Action).includes(action) &&
+            toList(resources).includes(resource)
           );
         }),
   );
   const arns = roles.map(([id]) => resolved.attribute(id, 'Arn'));
   return functions
     .filter(({ logicalId }) =>
-      arns.includes(textOf(`${logicalId}.Role`, resolved.resources[logicalId]?.Properties['Role'])),
+      arns.includes(
+        requireString(`${logicalId}.Role`, resolved.resources[logicalId]?.Properties['Role']),
+      ),
     )
     .map(({ principal }) => principal);
 };
 
-/** Read by whoever the template lets, and nobody else. */
-export const secureParameterOf = (
+/** A parameter that only the principals allowed by the template can read. */
+export const createSecureParameter = (
   deployment: Deployment,
   name: string,
   value: string,
@@ -49,7 +53,7 @@ export const secureParameterOf = (
   name,
   value,
   key: deployment.resolved.ref('SecretsKeyAlias'),
-  readers: allowedBy(
+  readers: findAllowedPrincipals(
     deployment,
     'ssm:GetParameter',
     `arn:${deployment.resolved.partition}:ssm:${region}:${account}:parameter${name}`,

@@ -1,9 +1,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { bytesOf, closeServer, listen } from '../loopback.ts';
+import { readRequestBytes, closeServer, listen } from '../loopback.ts';
 
 /**
- * The AWS protocols that the SDK clients speak, on loopback: JSON 1.0/1.1 by X-Amz-Target, and the
- * query protocol.
+ * Serves the AWS protocols on loopback: JSON 1.0 and 1.1 by X-Amz-Target, the query protocol, and
+ * REST.
  */
 
 export interface Caller {
@@ -12,7 +12,7 @@ export interface Caller {
   readonly region?: string | undefined;
 }
 
-/** An error as the service would answer it. */
+/** An error in the service's own format. */
 export class ServiceError extends Error {
   readonly code: string;
   constructor(code: string, message: string) {
@@ -21,56 +21,57 @@ export class ServiceError extends Error {
   }
 }
 
-/** What a REST service answers. */
+/** The response of a REST service. */
 export interface RestReply {
   readonly body: unknown;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface Service {
-  /** `AWSStepFunctions`, `AmazonSSM`, `TrentService`; for the query protocol the API version. */
+  /**
+   * `AWSStepFunctions`, `AmazonSSM` or `TrentService`, or the API version for the query protocol.
+   */
   readonly target: string;
   /**
-   * Of a REST service: the action that a path stands for, or undefined when the path is another
-   * service's.
+   * For a REST service: the action at a path, or undefined if the path belongs to another service.
    */
   readonly actionAt?: (path: string) => string | undefined;
-  /** For JSON services the result; for query services the inner XML of the answer. */
+  /** Returns the result for JSON services, and the response's inner XML for query services. */
   handle(action: string, input: Record<string, unknown>, caller: Caller): Promise<unknown>;
 }
 
-/** One call as it came in. */
+/** One incoming call. */
 export interface Call {
   readonly caller: Caller;
-  /** As the SDK names it: DynamoDB, SFN, KMS and so on, by `target`. */
+  /** The service's `target`. */
   readonly target: string;
   readonly action: string;
   readonly input: Record<string, unknown>;
 }
-/** @throws ServiceError when it must not be served. */
+/** @throws ServiceError to reject the call. */
 export type OnCall = (call: Call) => void | Promise<void>;
 
 export interface AwsServer {
   readonly endpoint: string;
-  /** Credentials that make their caller known as `arn`. */
+  /** Credentials that identify their caller as `arn`. */
   principal(arn: string): { accessKeyId: string; secretAccessKey: string };
-  /** Who signed it. @throws ServiceError when the key is nobody's. */
+  /** Identifies who signed a request. @throws ServiceError if the access key is unknown. */
   callerOf(request: IncomingMessage): Caller;
-  /** Whose access key it is. */
+  /** Looks up the owner of an access key. */
   holder(accessKeyId: string): { arn: string; secretAccessKey: string } | undefined;
   close(): Promise<void>;
 }
 
-/** A text field of a request; empty when it is not there. */
-export const textOf = (input: Record<string, unknown>, name: string): string =>
+/** A string field of a request; empty if it is missing. */
+export const getText = (input: Record<string, unknown>, name: string): string =>
   typeof input[name] === 'string' ? input[name] : '';
 
 export const rootArn = 'arn:aws:iam::123456789012:root';
 const maxBodyBytes = 4_000_000;
 
-export const bodyOf = async (request: IncomingMessage): Promise<string> =>
+export const readBody = async (request: IncomingMessage): Promise<string> =>
   (
-    await bytesOf(
+    await readRequestBytes(
       request,
       maxBodyBytes,
       () => new ServiceError('RequestEntityTooLarge', 'the body is too large'),
@@ -80,8 +81,10 @@ export const bodyOf = async (request: IncomingMessage): Promise<string> =>
 export const escapeXml = (text: string): string =>
   text.replace(/[<>&'"]/g, (char) => `&#${char.charCodeAt(0)};`);
 
-/** Turns `A.1.B=c` pairs into a flat record; the services read the keys they know. */
-const queryInput = (
+/**
+ * Turns `A.1.B=c` pairs into a flat record, from which each service reads the keys that it knows.
+ */
+const parseQueryInput = (
   body: string,
 ): { action: string; version: string; input: Record<string, unknown> } => {
   const pairs = Object.fromEntries(new URLSearchParams(body));
@@ -98,27 +101,27 @@ const sendXml = (response: ServerResponse, status: number, xml: string): void =>
   response.writeHead(status, { 'content-type': 'text/xml' }).end(`<?xml version="1.0"?>${xml}`);
 };
 
-/** Access keys, and whose they are. */
-const principals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'> => {
-  const known = new Map<string, string>([['AKLOCALROOT', rootArn]]);
+/** The registry of access keys and their owners. */
+const createPrincipals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'> => {
+  const arnsByKey = new Map<string, string>([['AKLOCALROOT', rootArn]]);
   return {
     principal: (arn) => {
-      const own = [...known].find(([, value]) => value === arn)?.[0];
-      const accessKeyId = own ?? `AKLOCAL${String(known.size).padStart(6, '0')}`;
-      known.set(accessKeyId, arn);
+      const existing = [...arnsByKey].find(([, value]) => value === arn)?.[0];
+      const accessKeyId = existing ?? `AKLOCAL${String(arnsByKey.size).padStart(6, '0')}`;
+      arnsByKey.set(accessKeyId, arn);
       return { accessKeyId, secretAccessKey: 'local' };
     },
     callerOf: ({ headers }) => {
       const [, accessKeyId = '', region] =
         /Credential=([^/]+)\/(?:\d+\/([^/]+))?/.exec(headers.authorization ?? '') ?? [];
-      const arn = known.get(accessKeyId);
+      const arn = arnsByKey.get(accessKeyId);
       if (arn === undefined) {
         throw new ServiceError('UnrecognizedClientException', 'the access key is not known');
       }
       return { arn, region };
     },
     holder: (accessKeyId) => {
-      const arn = known.get(accessKeyId);
+      const arn = arnsByKey.get(accessKeyId);
       return arn === undefined ? undefined : { arn, secretAccessKey: 'local' };
     },
   };
@@ -128,7 +131,7 @@ export const startAwsServer = async (
   services: readonly Service[],
   onCall?: OnCall,
 ): Promise<AwsServer> => {
-  const callers = principals();
+  const callers = createPrincipals();
   const byTarget = new Map(services.map((service) => [service.target, service]));
   const serve = async (
     service: Service,
@@ -145,7 +148,7 @@ export const startAwsServer = async (
     response: ServerResponse,
     body: string,
   ): Promise<void> => {
-    const { action, version, input } = queryInput(body);
+    const { action, version, input } = parseQueryInput(body);
     try {
       const service = byTarget.get(version);
       if (!service) {
@@ -159,11 +162,11 @@ export const startAwsServer = async (
       );
     } catch (error) {
       const code = error instanceof ServiceError ? error.code : 'InternalFailure';
-      const told = `<Code>${escapeXml(code)}</Code><Message>${escapeXml((error as Error).message)}</Message>`;
+      const errorXml = `<Code>${escapeXml(code)}</Code><Message>${escapeXml((error as Error).message)}</Message>`;
       sendXml(
         response,
         error instanceof ServiceError ? 400 : 500,
-        `<Response><Errors><Error>${told}</Error></Errors><Error>${told}</Error><RequestID>local</RequestID></Response>`,
+        `<Response><Errors><Error>${errorXml}</Error></Errors><Error>${errorXml}</Error><RequestID>local</RequestID></Response>`,
       );
     }
   };
@@ -203,7 +206,7 @@ export const startAwsServer = async (
   ): Promise<void> => {
     const { pathname: path, searchParams } = new URL(request.url ?? '', 'http://localhost');
     try {
-      const service = services.find((one) => one.actionAt?.(path) !== undefined);
+      const service = services.find((candidate) => candidate.actionAt?.(path) !== undefined);
       if (!service) {
         throw new ServiceError('UnknownOperationException', `no service answers ${path}`);
       }
@@ -229,7 +232,7 @@ export const startAwsServer = async (
   const server = createServer((request, response) => {
     const atRoot = request.headers['x-amz-target'] === undefined ? handleQuery : handleJson;
     const handle = request.url === '/' ? atRoot : handleRest;
-    bodyOf(request)
+    readBody(request)
       .then((body) => handle(request, response, body))
       .catch(() => {
         response.destroy();

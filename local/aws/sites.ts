@@ -1,24 +1,24 @@
 import { isSameSite, type Site, siteName } from '../../core/config/site.ts';
 import { account, region } from '../deployment.ts';
-import { type Machines, recordOf } from '../machines.ts';
+import { type Machines, getMachineRecord } from '../machines.ts';
 import type { Resolved } from '../template/index.ts';
 import { type Caller, type Service, ServiceError } from './server.ts';
 
 /**
- * Accounts and Regions. A call lands in the account of its credentials and the Region of its
- * signature, and finds only what is there.
+ * Accounts and Regions. A call goes to the account of its credentials and the Region of its
+ * signature, and sees only the resources there.
  */
 
 export const homeSite: Site = { account, region };
 
-export const siteOfCall = (caller: Caller): Site => ({
+export const getCallSite = (caller: Caller): Site => ({
   account: caller.arn.split(':')[4] ?? '',
   region: caller.region ?? region,
 });
 
 /** @throws ServiceError. */
 export const requireHome = (caller: Caller): void => {
-  const site = siteOfCall(caller);
+  const site = getCallSite(caller);
   if (!isSameSite(site, homeSite)) {
     throw new ServiceError(
       'ResourceNotFoundException',
@@ -35,29 +35,31 @@ export const homeOnly = (service: Service): Service => ({
   },
 });
 
-/** One service for each site, which knows the machines of that site alone. */
-export const atEachSite = (
-  all: Machines,
-  make: (machines: Machines, site: Site) => Service,
+/** Creates one service per site, which sees only that site's machines. */
+export const perSite = (
+  allMachines: Machines,
+  createService: (machines: Machines, site: Site) => Service,
 ): Service => {
   const services = new Map<string, Service>();
-  const at = (site: Site): Service => {
+  const getService = (site: Site): Service => {
     const machines: Machines = {
-      get: (id) => (isSameSite(recordOf(all, id), site) ? all.get(id) : undefined),
-      recordOf: (id) => recordOf(all, id),
+      get: (id) =>
+        isSameSite(getMachineRecord(allMachines, id), site) ? allMachines.get(id) : undefined,
+      recordOf: (id) => getMachineRecord(allMachines, id),
     };
-    const service = services.get(siteName(site)) ?? make(machines, site);
+    const service = services.get(siteName(site)) ?? createService(machines, site);
     services.set(siteName(site), service);
     return service;
   };
   return {
-    target: at(homeSite).target,
-    handle: (action, input, caller) => at(siteOfCall(caller)).handle(action, input, caller),
+    target: getService(homeSite).target,
+    handle: (action, input, caller) =>
+      getService(getCallSite(caller)).handle(action, input, caller),
   };
 };
 
-/** Properties of each resource of this type, by its physical name. */
-export const namedIn = (
+/** The properties of each resource of this type, keyed by physical name. */
+export const findResourcesByType = (
   stacks: readonly Resolved[],
   type: string,
 ): Map<string, Readonly<Record<string, unknown>>> =>

@@ -1,9 +1,9 @@
 import type { Clock } from '../../core/safety/time.ts';
 import type { Resolved } from '../template/index.ts';
-import { ServiceError, textOf, type Service, type AwsServer } from './server.ts';
-import { namedIn, siteOfCall } from './sites.ts';
+import { ServiceError, getText, type Service, type AwsServer } from './server.ts';
+import { findResourcesByType, getCallSite } from './sites.ts';
 
-/** STS and SNS: as much of them as Baton calls. */
+/** Fakes of the STS and SNS calls that Baton makes. */
 
 interface Sessions {
   readonly clock: Clock;
@@ -13,21 +13,19 @@ interface Sessions {
 
 const sessionMs = 3_600_000;
 
-/**
- * The role must exist. Whether its trust policy lets the caller in is for whoever judges the calls.
- */
-const assume = ({ clock, stacks, open }: Sessions, input: Record<string, unknown>): string => {
-  const [, account, role = ''] = /:(\d{12}):role\/(.+)/.exec(textOf(input, 'RoleArn')) ?? [];
+/** The role must exist. Its trust policy is left to the `onCall` authorizer. */
+const assumeRole = ({ clock, stacks, open }: Sessions, input: Record<string, unknown>): string => {
+  const [, account, role = ''] = /:(\d{12}):role\/(.+)/.exec(getText(input, 'RoleArn')) ?? [];
   if (
-    !namedIn(
-      stacks().filter((one) => one.account === account),
+    !findResourcesByType(
+      stacks().filter((stack) => stack.account === account),
       'AWS::IAM::Role',
     ).has(role)
   ) {
     throw new ServiceError('AccessDenied', 'not authorized to perform: sts:AssumeRole');
   }
   const { accessKeyId, secretAccessKey } = open(
-    `arn:aws:sts::${account}:assumed-role/${role}/${textOf(input, 'RoleSessionName')}`,
+    `arn:aws:sts::${account}:assumed-role/${role}/${getText(input, 'RoleSessionName')}`,
   );
   const keys = `<AccessKeyId>${accessKeyId}</AccessKeyId><SecretAccessKey>${secretAccessKey}</SecretAccessKey><SessionToken>local</SessionToken>`;
   return `<Credentials>${keys}<Expiration>${new Date(clock.epochMs() + sessionMs).toISOString()}</Expiration></Credentials>`;
@@ -36,11 +34,11 @@ const assume = ({ clock, stacks, open }: Sessions, input: Record<string, unknown
 export const localSts = (sessions?: Sessions): Service => ({
   target: '2011-06-15',
   handle: async (action, input, caller) => {
-    if (action === 'AssumeRole' && sessions) return assume(sessions, input);
+    if (action === 'AssumeRole' && sessions) return assumeRole(sessions, input);
     if (action !== 'GetCallerIdentity') {
       throw new ServiceError('InvalidAction', `sts:${action} is not served here`);
     }
-    return `<Arn>${caller.arn}</Arn><UserId>LOCAL</UserId><Account>${siteOfCall(caller).account}</Account>`;
+    return `<Arn>${caller.arn}</Arn><UserId>LOCAL</UserId><Account>${getCallSite(caller).account}</Account>`;
   },
 });
 
@@ -52,20 +50,24 @@ export interface Published {
   readonly attributes: Readonly<Record<string, string>>;
 }
 
-/** `MessageAttributes.entry.N.…` of the query protocol. */
-const attributesIn = (input: Record<string, unknown>): Record<string, string> => {
-  const found: Record<string, string> = {};
-  for (let at = 1; typeof input[`MessageAttributes.entry.${at}.Name`] === 'string'; at += 1) {
-    found[textOf(input, `MessageAttributes.entry.${at}.Name`)] = textOf(
+/** Parses `MessageAttributes.entry.N.…` of the query protocol. */
+const parseAttributes = (input: Record<string, unknown>): Record<string, string> => {
+  const attributes: Record<string, string> = {};
+  for (
+    let index = 1;
+    typeof input[`MessageAttributes.entry.${index}.Name`] === 'string';
+    index += 1
+  ) {
+    attributes[getText(input, `MessageAttributes.entry.${index}.Name`)] = getText(
       input,
-      `MessageAttributes.entry.${at}.Value.StringValue`,
+      `MessageAttributes.entry.${index}.Value.StringValue`,
     );
   }
-  return found;
+  return attributes;
 };
 
 export const localSns = (
-  onPublish: (one: Published) => void,
+  onPublish: (published: Published) => void,
   subscriptions: readonly string[] = [],
 ): Service => {
   let count = 0;
@@ -86,9 +88,9 @@ export const localSns = (
       }
       onPublish({
         topic: input['TopicArn'],
-        subject: textOf(input, 'Subject'),
+        subject: getText(input, 'Subject'),
         message: input['Message'],
-        attributes: attributesIn(input),
+        attributes: parseAttributes(input),
       });
       count += 1;
       return `<MessageId>local-${count}</MessageId>`;

@@ -1,5 +1,5 @@
 import type { ScriptResult } from '../machines.ts';
-import { ServiceError, textOf } from './server.ts';
+import { ServiceError, getText } from './server.ts';
 
 /**
  * The commands that SSM Run Command has accepted, and what its API shows of them. The local cloud
@@ -44,14 +44,14 @@ export class CommandLog {
     this.#visibleAfterMs = visibleAfterMs;
   }
 
-  /** Answers SendCommand, after handing the new command to the agent. */
+  /** Handles SendCommand, and passes the new command to the agent. */
   send(id: string, input: Input, deliver: (command: SentCommand) => void): unknown {
     const [node = ''] = input['InstanceIds'] as string[];
     const command = {
       id,
       node,
-      document: textOf(input, 'DocumentName'),
-      comment: textOf(input, 'Comment'),
+      document: getText(input, 'DocumentName'),
+      comment: getText(input, 'Comment'),
       sentMs: this.#nowMs(),
       isStarted: false,
     };
@@ -87,7 +87,7 @@ export class CommandLog {
     };
   }
 
-  /** Answers ListCommands, as it would have `staleMs` ago. */
+  /** Handles ListCommands, with the state of `staleMs` ago. */
   list(input: Input, staleMs = 0): unknown {
     const atMs = this.#nowMs() - staleMs;
     const filters = (input['Filters'] ?? []) as { key: string; value: string }[];
@@ -109,7 +109,7 @@ export class CommandLog {
     };
   }
 
-  /** Answers GetCommandInvocation, as it would have `staleMs` ago. */
+  /** Handles GetCommandInvocation, with the state of `staleMs` ago. */
   getInvocation(input: Input, staleMs = 0): unknown {
     const atMs = this.#nowMs() - staleMs;
     const command = this.#commands.find(

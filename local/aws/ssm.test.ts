@@ -3,11 +3,14 @@ import type { Clock } from '../../core/safety/time.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
 import type { Caller } from './server.ts';
-import { documentOf, LocalSsm, type AgentWhim } from './ssm.ts';
+import { parseDocument, LocalSsm, type AgentQuirk } from './ssm.ts';
 
-/** The ends that SSM tells of a command, and agents that do not do as it tells. */
+/**
+ * The final statuses that SSM reports for a command, and agents that behave differently from that
+ * status.
+ */
 
-const document = documentOf({
+const document = parseDocument({
   schemaVersion: '2.2',
   description: 'Says something.',
   parameters: {},
@@ -20,13 +23,16 @@ const document = documentOf({
     },
   ],
 });
-const me: Caller = { arn: 'arn:aws:iam::123456789012:role/baton', id: 'x' } as unknown as Caller;
+const caller: Caller = {
+  arn: 'arn:aws:iam::123456789012:role/baton',
+  id: 'x',
+} as unknown as Caller;
 let ran: number[] = [];
 afterEach(() => {
   ran = [];
 });
 
-const machineOf = (
+const createMachine = (
   clock: Clock,
   of: Partial<LocalMachine> & { answer?: ScriptResult },
 ): LocalMachine => ({
@@ -40,22 +46,22 @@ const machineOf = (
   ...of,
 });
 
-/** What the service says of one command after each of these milliseconds. */
-const told = async (
-  of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentWhim },
+/** The status of one command after each of these delays in milliseconds. */
+const pollStatuses = async (
+  of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentQuirk },
   afterMs: readonly number[],
 ): Promise<unknown[]> => {
   const clock = new VirtualClock();
-  const machine = machineOf(clock, of);
+  const machine = createMachine(clock, of);
   const ssm = new LocalSsm({
     ...{ machines: { get: () => machine }, clock, documents: { say: document }, visibleAfterMs: 0 },
     whim: () => of.whim ?? {},
   });
-  const look = async (): Promise<unknown[]> => {
+  const poll = async (): Promise<unknown[]> => {
     const sent = (await ssm.handle(
       'SendCommand',
       { DocumentName: 'say', InstanceIds: ['i-1'], Comment: 'c', TimeoutSeconds: 30 },
-      me,
+      caller,
     )) as {
       Command: { CommandId: string };
     };
@@ -65,7 +71,7 @@ const told = async (
       const found = (await ssm.handle(
         'GetCommandInvocation',
         { CommandId: sent.Command.CommandId, InstanceId: 'i-1' },
-        me,
+        caller,
       )) as Record<string, string>;
       seen.push(
         `${found['Status']} ${found['StatusDetails']} ${found['StandardOutputContent']?.length}`,
@@ -73,33 +79,35 @@ const told = async (
     }
     return seen;
   };
-  return clock.run(look());
+  return clock.run(poll());
 };
 
-test('a machine that cannot be reached: given up after the time to deliver and the time to run', async () => {
-  expect(await told({ reachable: () => false }, [31_000, 89_000, 91_000])).toEqual([
+test('an unreachable machine times out after the delivery and execution timeouts', async () => {
+  expect(await pollStatuses({ reachable: () => false }, [31_000, 89_000, 91_000])).toEqual([
     'Pending Pending 0',
     'Pending Pending 0',
     'TimedOut DeliveryTimedOut 0',
   ]);
 });
-test('a machine that is gone for good', async () => {
-  expect(await told({ state: () => 'terminated' }, [10])).toEqual(['Failed Undeliverable 0']);
+test('a terminated machine is undeliverable', async () => {
+  expect(await pollStatuses({ state: () => 'terminated' }, [10])).toEqual([
+    'Failed Undeliverable 0',
+  ]);
 });
-test('a script that failed, and one that printed more than the service shows', async () => {
-  expect(await told({ answer: { exitCode: 1, stdout: 'no', stderr: '' } }, [10])).toEqual([
+test('a failed script, and one whose output is truncated', async () => {
+  expect(await pollStatuses({ answer: { exitCode: 1, stdout: 'no', stderr: '' } }, [10])).toEqual([
     'Failed Failed 2',
   ]);
   expect(
-    await told({ answer: { exitCode: 0, stdout: 'x'.repeat(30_000), stderr: '' } }, [10]),
+    await pollStatuses({ answer: { exitCode: 0, stdout: 'x'.repeat(30_000), stderr: '' } }, [10]),
   ).toEqual(['Success Success 24000']);
 });
-test('an agent that is late runs what the service has given up, and one that runs it twice tells it once', async () => {
-  expect(await told({ whim: { lateMs: 5_000 } }, [10, 6_000])).toEqual([
+test('a late agent runs a command that has timed out, and a command that runs twice is reported once', async () => {
+  expect(await pollStatuses({ whim: { lateMs: 5_000 } }, [10, 6_000])).toEqual([
     'TimedOut ExecutionTimedOut 0',
     'TimedOut ExecutionTimedOut 0',
   ]);
   expect(ran).toEqual([5_000]);
-  expect(await told({ whim: { times: 2 } }, [10])).toEqual(['Success Success 4']);
+  expect(await pollStatuses({ whim: { times: 2 } }, [10])).toEqual(['Success Success 4']);
   expect(ran.length).toBe(3);
 });

@@ -3,14 +3,14 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { type Machines, recordOf } from '../machines.ts';
-import { ServiceError, textOf, type Caller, type Service } from './server.ts';
+import { type Machines, getMachineRecord } from '../machines.ts';
+import { ServiceError, getText, type Caller, type Service } from './server.ts';
 import { CommandLog, type SentCommand } from './ssm-commands.ts';
 
 /**
- * SSM Run Command: holds parameters to the document, runs the document's script on the machine, and
- * tells no more than the service would. And Parameter Store, as far as a function reads a secret
- * from it.
+ * A fake SSM Run Command. It validates parameters against the document, runs the document's script
+ * on the machine, and reports no more than the real service would. It also serves the Parameter
+ * Store calls that functions use to read secrets.
  */
 
 const documentSchema = z.strictObject({
@@ -41,36 +41,37 @@ const documentSchema = z.strictObject({
 });
 export type SsmDocument = z.infer<typeof documentSchema>;
 
-/** A document, checked: the agent itself would let many of its mistakes pass. @throws ZodError. */
-export const documentOf = (content: unknown): SsmDocument => documentSchema.parse(content);
+/** Validates a document more strictly than the agent would. @throws ZodError. */
+export const parseDocument = (content: unknown): SsmDocument => documentSchema.parse(content);
 /** @throws ZodError. */
-export const documentIn = (text: string): SsmDocument => documentOf(parse(text));
+export const parseDocumentYaml = (text: string): SsmDocument => parseDocument(parse(text));
 
-export const readDocument = (file: string): SsmDocument => documentIn(readFileSync(file, 'utf8'));
+export const readDocument = (file: string): SsmDocument =>
+  parseDocumentYaml(readFileSync(file, 'utf8'));
 
-/** What the document runs on the node. */
+/** The script that the document runs on the node. */
 export const scriptOf = (document: SsmDocument): string =>
   document.mainSteps[0].inputs.runCommand.join('\n');
 
 /**
- * @throws ServiceError InvalidParameters as SendCommand does; unknown and missing parameters are
- * refused too.
+ * @throws ServiceError InvalidParameters, as SendCommand does. Unknown and missing parameters are
+ * rejected too.
  */
 export const checkParameters = (
   document: SsmDocument,
   given: Readonly<Record<string, readonly string[]>>,
 ): Record<string, string> => {
-  const wrong = (message: string): never => {
+  const reject = (message: string): never => {
     throw new ServiceError('InvalidParameters', message);
   };
   for (const name of Object.keys(given)) {
-    if (!document.parameters[name]) wrong(`parameter ${name} is not of this document`);
+    if (!document.parameters[name]) reject(`parameter ${name} is not of this document`);
   }
   return Object.fromEntries(
     Object.entries(document.parameters).map(([name, { allowedPattern }]) => {
-      const value = given[name]?.[0] ?? wrong(`parameter ${name} is missing`);
+      const value = given[name]?.[0] ?? reject(`parameter ${name} is missing`);
       if (!new RegExp(allowedPattern).test(value)) {
-        wrong(`parameter ${name} does not match ${allowedPattern}`);
+        reject(`parameter ${name} does not match ${allowedPattern}`);
       }
       return [name, value];
     }),
@@ -86,26 +87,26 @@ export interface SecureParameter {
 }
 
 /**
- * What an agent does with one command, as agents were seen to do: run it when the service has given
- * it up already, or once more than it tells.
+ * Misbehaviour seen in real agents: running a command after the service has timed it out, or
+ * running it more often than reported.
  */
-export interface AgentWhim {
+export interface AgentQuirk {
   readonly lateMs?: number;
   readonly times?: number;
 }
 
 export interface LocalSsmOptions {
   readonly machines: Machines;
-  /** Asked for each command. */
-  readonly whim?: (of: { readonly node: string; readonly document: string }) => AgentWhim;
+  /** Called for each command. */
+  readonly whim?: (command: { readonly node: string; readonly document: string }) => AgentQuirk;
   readonly clock: Clock;
   readonly documents: Readonly<Record<string, SsmDocument>>;
   /** How long GetCommandInvocation does not know a new command, in milliseconds. */
   readonly visibleAfterMs: number;
-  /** From SendCommand until the agent begins it. */
+  /** The delay from SendCommand until the agent starts the command. */
   readonly beginsAfterMs?: number | undefined;
   readonly parameters?: readonly SecureParameter[];
-  /** Ends what is waited for: no machine is reached after it. */
+  /** Aborts all waiting. No machine is reached afterwards. */
   readonly signal?: AbortSignal;
 }
 
@@ -136,7 +137,7 @@ export class LocalSsm implements Service {
       return;
     }
     if (beginsAfterMs > 0) await clock.sleep(durationMs(beginsAfterMs));
-    // The service waits for the time to deliver and the time to run.
+    // The service waits for the delivery timeout plus the execution timeout.
     while (!machine.reachable()) {
       if (signal?.aborted) return;
       if (clock.monotonicMs() - command.sentMs > limits.deliveryMs + limits.runMs) {
@@ -160,7 +161,7 @@ export class LocalSsm implements Service {
   }
 
   #sendCommand(input: Record<string, unknown>): unknown {
-    const name = textOf(input, 'DocumentName');
+    const name = getText(input, 'DocumentName');
     const document = this.#options.documents[name];
     if (!document) throw new ServiceError('InvalidDocument', `document ${name} does not exist`);
     const nodes = (input['InstanceIds'] ?? []) as string[];
@@ -188,23 +189,20 @@ export class LocalSsm implements Service {
     );
   }
 
-  /**
-   * Who may not read is told so before whether it is there. Without WithDecryption there is nothing
-   * to be read in it.
-   */
+  /** Checks the caller's permission. Without WithDecryption, the value is unreadable. */
   #getParameter(input: Record<string, unknown>, caller: Caller): unknown {
-    const name = textOf(input, 'Name');
-    const found = this.#options.parameters?.find((one) => one.name === name);
-    if (found && !found.readers.includes(caller.arn)) {
+    const name = getText(input, 'Name');
+    const parameter = this.#options.parameters?.find((candidate) => candidate.name === name);
+    if (parameter && !parameter.readers.includes(caller.arn)) {
       throw new ServiceError(
         'AccessDeniedException',
         `User: ${caller.arn} is not authorized to perform: ssm:GetParameter`,
       );
     }
-    if (!found) throw new ServiceError('ParameterNotFound', '');
+    if (!parameter) throw new ServiceError('ParameterNotFound', '');
     const value =
       input['WithDecryption'] === true
-        ? found.value
+        ? parameter.value
         : Buffer.from(randomHex(64), 'hex').toString('base64');
     return {
       Parameter: { Name: name, Type: 'SecureString', Value: value, Version: 1, DataType: 'text' },
@@ -212,7 +210,7 @@ export class LocalSsm implements Service {
   }
 
   #getDocument(input: Record<string, unknown>): unknown {
-    const name = textOf(input, 'Name');
+    const name = getText(input, 'Name');
     const document = this.#options.documents[name];
     if (!document) throw new ServiceError('InvalidDocument', `document ${name} does not exist`);
     return {
@@ -231,9 +229,11 @@ export class LocalSsm implements Service {
         'only InstanceIds is served here',
       );
     }
-    const known = filter.Values.flatMap((id) => {
+    const agents = filter.Values.flatMap((id) => {
       const machine = this.#options.machines.get(id);
-      const IamRole = id.startsWith('mi-') ? recordOf(this.#options.machines, id).role : undefined;
+      const IamRole = id.startsWith('mi-')
+        ? getMachineRecord(this.#options.machines, id).role
+        : undefined;
       return machine
         ? [
             {
@@ -245,7 +245,7 @@ export class LocalSsm implements Service {
           ]
         : [];
     });
-    return { InstanceInformationList: known };
+    return { InstanceInformationList: agents };
   }
 
   async handle(action: string, input: Record<string, unknown>, caller: Caller): Promise<unknown> {

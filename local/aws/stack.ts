@@ -1,14 +1,14 @@
 import type { Clock } from '../../core/safety/time.ts';
 import { stack, type Deployment } from '../deployment.ts';
 import type { LambdaPool } from '../lambda/pool.ts';
-import { escapeXml, ServiceError, textOf, type RestReply, type Service } from './server.ts';
+import { escapeXml, ServiceError, getText, type RestReply, type Service } from './server.ts';
 
 /**
- * What AWS tells about the deployed stack, read off the template: for `--stack`, `doctor` and
- * `fence-test`.
+ * Fakes of the AWS calls that describe the deployed stack, derived from the template. Used by
+ * `--stack`, `doctor` and `fence-test`.
  */
 
-const propertiesOf = (
+const listProperties = (
   { resolved }: Deployment,
   type: string,
 ): Readonly<Record<string, unknown>>[] =>
@@ -16,7 +16,7 @@ const propertiesOf = (
     .filter(({ Type }) => Type === type)
     .map(({ Properties }) => Properties);
 
-const only = (served: string, action: string): void => {
+const requireAction = (served: string, action: string): void => {
   if (action !== served) throw new ServiceError('InvalidAction', `${action} is not served here`);
 };
 
@@ -26,8 +26,8 @@ export const localCloudFormation = (
 ): Service => ({
   target: '2010-05-15',
   handle: async (action, input) => {
-    only('DescribeStacks', action);
-    const name = textOf(input, 'StackName');
+    requireAction('DescribeStacks', action);
+    const name = getText(input, 'StackName');
     if (name !== stack) {
       throw new ServiceError('ValidationError', `Stack with id ${name} does not exist`);
     }
@@ -38,8 +38,8 @@ export const localCloudFormation = (
       ([key, { Value }]) =>
         `<member><OutputKey>${key}</OutputKey><OutputValue>${escapeXml(Value)}</OutputValue></member>`,
     );
-    const about = `<StackName>${stack}</StackName><StackStatus>CREATE_COMPLETE</StackStatus>`;
-    return `<Stacks><member>${about}<Outputs>${outputs.join('')}</Outputs></member></Stacks>`;
+    const header = `<StackName>${stack}</StackName><StackStatus>CREATE_COMPLETE</StackStatus>`;
+    return `<Stacks><member>${header}<Outputs>${outputs.join('')}</Outputs></member></Stacks>`;
   },
 });
 
@@ -49,10 +49,12 @@ export const localCloudWatch = (deployment: Deployment, clock: Clock): Service =
   return {
     target: 'GraniteServiceVersion20100801',
     handle: async (action, input) => {
-      only('DescribeAlarms', action);
+      requireAction('DescribeAlarms', action);
       const alarms = (type: string): object[] =>
-        propertiesOf(deployment, type)
-          .filter(({ AlarmName }) => String(AlarmName).startsWith(textOf(input, 'AlarmNamePrefix')))
+        listProperties(deployment, type)
+          .filter(({ AlarmName }) =>
+            String(AlarmName).startsWith(getText(input, 'AlarmNamePrefix')),
+          )
           .map(({ AlarmName, AlarmActions, ActionsEnabled = true }) => ({
             AlarmName,
             AlarmActions,
@@ -71,14 +73,14 @@ export const localScheduler = (deployment: Deployment): Service => ({
   target: 'Scheduler',
   actionAt: (path) => (path === '/schedules' ? 'ListSchedules' : undefined),
   handle: async (_action, input): Promise<RestReply> => {
-    // CloudFormation names a schedule STACK-LOGICALID-RANDOM where the template does not.
+    // CloudFormation names a schedule STACK-LOGICALID-RANDOM if the template gives no name.
     const Schedules = Object.entries(deployment.resolved.resources)
       .filter(([, { Type }]) => Type === 'AWS::Scheduler::Schedule')
-      .map(([id, { Properties: of }]) => ({
-        Name: textOf(of, 'Name') || `${stack}-${id}-LOCAL`,
-        State: of['State'] ?? 'ENABLED',
+      .map(([id, { Properties: properties }]) => ({
+        Name: getText(properties, 'Name') || `${stack}-${id}-LOCAL`,
+        State: properties['State'] ?? 'ENABLED',
       }))
-      .filter(({ Name }) => Name.startsWith(textOf(input, 'NamePrefix')));
+      .filter(({ Name }) => Name.startsWith(getText(input, 'NamePrefix')));
     return { body: { Schedules } };
   },
 });
@@ -95,11 +97,11 @@ export const localLambda = ({ functions }: Deployment, invoke: LambdaPool['invok
     if (action === 'GetAccountSettings') {
       return { body: { AccountLimit: { UnreservedConcurrentExecutions: 1_000 } } };
     }
-    const [, name = ''] = invocation.exec(textOf(input, 'path')) ?? [];
-    if (!functions.some((one) => one.name === name)) {
+    const [, name = ''] = invocation.exec(getText(input, 'path')) ?? [];
+    if (!functions.some((deployed) => deployed.name === name)) {
       throw new ServiceError('ResourceNotFoundException', `Function not found: ${name}`);
     }
-    const result = await invoke(name, JSON.parse(textOf(input, 'body') || '{}'));
+    const result = await invoke(name, JSON.parse(getText(input, 'body') || '{}'));
     if (result.ok) return { body: result.payload };
     const { errorType, errorMessage } = result;
     return { body: { errorType, errorMessage }, headers: { 'x-amz-function-error': 'Unhandled' } };

@@ -10,9 +10,12 @@ import {
 } from '../asl/interpreter.ts';
 import { StateError } from '../asl/state-error.ts';
 import type { TaskTokens } from '../asl/tokens.ts';
-import { ServiceError, textOf, type Service } from './server.ts';
+import { ServiceError, getText, type Service } from './server.ts';
 
-/** Step Functions: executions of one state machine, with history, tokens, stop and redrive. */
+/**
+ * A fake Step Functions: executions of one state machine, with history, task tokens, stop and
+ * redrive.
+ */
 
 interface LocalExecution {
   readonly arn: string;
@@ -36,12 +39,12 @@ export interface LocalStatesOptions {
   readonly tokens: TaskTokens;
   readonly invoke: RunOptions['invoke'];
   readonly random: () => number;
-  /** Told of each execution that ended, as EventBridge is. */
+  /** Called for each execution that ends, like an EventBridge rule. */
   readonly onEnd?: (detail: Readonly<Record<string, unknown>>) => void;
 }
 
 const toWire = (event: HistoryEntry, region: string): Record<string, unknown> => {
-  const told: Record<string, unknown> = {
+  const wire: Record<string, unknown> = {
     id: event.id,
     type: event.type,
     timestamp: event.atMs / 1_000,
@@ -50,55 +53,55 @@ const toWire = (event: HistoryEntry, region: string): Record<string, unknown> =>
   const failed = { error: event.error, cause: event.cause };
   const task = { resource: 'invoke', resourceType: 'lambda' };
   if (event.type === 'ExecutionStarted') {
-    told['executionStartedEventDetails'] = { input: JSON.stringify(event.input ?? null) };
+    wire['executionStartedEventDetails'] = { input: JSON.stringify(event.input ?? null) };
   }
   if (event.type === 'ExecutionSucceeded') {
-    told['executionSucceededEventDetails'] = { output: JSON.stringify(event.output ?? null) };
+    wire['executionSucceededEventDetails'] = { output: JSON.stringify(event.output ?? null) };
   }
   if (event.type === 'TaskScheduled') {
-    told['taskScheduledEventDetails'] = {
+    wire['taskScheduledEventDetails'] = {
       ...task,
       region,
       parameters: JSON.stringify(event.input ?? null),
     };
   }
   if (event.type === 'TaskSubmitted') {
-    told['taskSubmittedEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
+    wire['taskSubmittedEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
   }
   if (event.type === 'TaskSucceeded') {
-    told['taskSucceededEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
+    wire['taskSucceededEventDetails'] = { ...task, output: JSON.stringify(event.output ?? null) };
   }
   if (event.type.endsWith('StateEntered')) {
-    told['stateEnteredEventDetails'] = {
+    wire['stateEnteredEventDetails'] = {
       name: event.state,
       input: JSON.stringify(event.input ?? null),
     };
   }
   if (event.type.endsWith('StateExited')) {
-    told['stateExitedEventDetails'] = {
+    wire['stateExitedEventDetails'] = {
       name: event.state,
       output: JSON.stringify(event.output ?? null),
     };
   }
-  if (event.type === 'TaskFailed') told['taskFailedEventDetails'] = { ...failed, ...task };
-  if (event.type === 'TaskTimedOut') told['taskTimedOutEventDetails'] = { ...failed, ...task };
-  if (event.type === 'ExecutionFailed') told['executionFailedEventDetails'] = failed;
-  return told;
+  if (event.type === 'TaskFailed') wire['taskFailedEventDetails'] = { ...failed, ...task };
+  if (event.type === 'TaskTimedOut') wire['taskTimedOutEventDetails'] = { ...failed, ...task };
+  if (event.type === 'ExecutionFailed') wire['executionFailedEventDetails'] = failed;
+  return wire;
 };
 
 type StatesInput = Record<string, unknown>;
 
-const outputOf = (input: StatesInput): unknown => {
+const parseOutput = (input: StatesInput): unknown => {
   try {
-    return JSON.parse(textOf(input, 'output')) as unknown;
+    return JSON.parse(getText(input, 'output')) as unknown;
   } catch {
     throw new ServiceError('InvalidOutput', 'the output is not JSON');
   }
 };
 
-const answered = (act: () => void): unknown => {
+const withServiceErrors = (action: () => void): unknown => {
   try {
-    act();
+    action();
     return {};
   } catch (error) {
     if (error instanceof StateError) throw new ServiceError(error.error, error.message);
@@ -147,11 +150,11 @@ export class LocalStates implements Service {
       execution.status = result.status;
       if (result.status === 'SUCCEEDED') execution.output = JSON.stringify(result.output);
       else Object.assign(execution, { error: result.error, cause: result.cause, at: result.at });
-      this.#options.onEnd?.(this.#detailOf(execution));
+      this.#options.onEnd?.(this.#buildEndDetail(execution));
     });
   }
 
-  #detailOf({
+  #buildEndDetail({
     arn,
     name,
     status,
@@ -162,7 +165,7 @@ export class LocalStates implements Service {
   }: LocalExecution): Record<string, unknown> {
     const stopDate = events.at(-1)?.atMs ?? startMs;
     const included = { included: true };
-    const given = {
+    const payloads = {
       input,
       inputDetails: included,
       output: output ?? null,
@@ -175,22 +178,22 @@ export class LocalStates implements Service {
       status,
       startDate: startMs,
       stopDate,
-      ...given,
+      ...payloads,
     };
   }
 
   #find(input: StatesInput): LocalExecution {
-    const arn = textOf(input, 'executionArn');
-    const found = this.#executions.get(arn);
-    if (!found) {
+    const arn = getText(input, 'executionArn');
+    const execution = this.#executions.get(arn);
+    if (!execution) {
       throw new ServiceError('ExecutionDoesNotExist', `Execution Does Not Exist: '${arn}'`);
     }
-    return found;
+    return execution;
   }
 
   #start(input: StatesInput): unknown {
-    const name = textOf(input, 'name');
-    const text = textOf(input, 'input') || '{}';
+    const name = getText(input, 'name');
+    const text = getText(input, 'input') || '{}';
     const { arn: machine, clock } = this.#options;
     if (input['stateMachineArn'] !== machine) {
       throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
@@ -199,15 +202,15 @@ export class LocalStates implements Service {
       throw new ServiceError('InvalidName', `Invalid Name: '${name}'`);
     }
     const arn = `${machine.replace(':stateMachine:', ':execution:')}:${name}`;
-    const known = this.#executions.get(arn);
+    const existing = this.#executions.get(arn);
     if (
-      known &&
-      known.status === 'RUNNING' &&
-      canonicalJson(JSON.parse(known.input)) === canonicalJson(JSON.parse(text))
+      existing &&
+      existing.status === 'RUNNING' &&
+      canonicalJson(JSON.parse(existing.input)) === canonicalJson(JSON.parse(text))
     ) {
-      return { executionArn: arn, startDate: known.startMs / 1_000 };
+      return { executionArn: arn, startDate: existing.startMs / 1_000 };
     }
-    if (known) {
+    if (existing) {
       throw new ServiceError('ExecutionAlreadyExists', `Execution Already Exists: '${arn}'`);
     }
     const execution: LocalExecution = {
@@ -238,7 +241,7 @@ export class LocalStates implements Service {
       cause,
     } = this.#find(input);
     const stopDate = status === 'RUNNING' ? undefined : (events.at(-1)?.atMs ?? startMs) / 1_000;
-    const told = {
+    const description = {
       name,
       status,
       startDate: startMs / 1_000,
@@ -248,7 +251,7 @@ export class LocalStates implements Service {
       error,
       cause,
     };
-    return { executionArn: arn, stateMachineArn: this.#options.arn, ...told };
+    return { executionArn: arn, stateMachineArn: this.#options.arn, ...description };
   }
 
   #history(input: StatesInput): unknown {
@@ -268,9 +271,9 @@ export class LocalStates implements Service {
     if (input['stateMachineArn'] !== this.#options.arn) {
       throw new ServiceError('StateMachineDoesNotExist', 'State Machine Does Not Exist');
     }
-    const wanted = textOf(input, 'statusFilter');
+    const statusFilter = getText(input, 'statusFilter');
     const all = [...this.#executions.values()]
-      .filter(({ status }) => wanted === '' || status === wanted)
+      .filter(({ status }) => statusFilter === '' || status === statusFilter)
       .toReversed();
     const from = Number(input['nextToken'] ?? 0);
     const max = Number(input['maxResults'] ?? 100);
@@ -280,9 +283,9 @@ export class LocalStates implements Service {
         output: _output,
         error: _error,
         cause: _cause,
-        ...one
+        ...summary
       } = this.#describe({ executionArn: arn }) as StatesInput;
-      return one;
+      return summary;
     });
     return { executions, ...(from + max < all.length ? { nextToken: String(from + max) } : {}) };
   }
@@ -308,10 +311,10 @@ export class LocalStates implements Service {
 
   async handle(action: string, input: StatesInput): Promise<unknown> {
     const { tokens } = this.#options;
-    const token = textOf(input, 'taskToken');
+    const token = getText(input, 'taskToken');
     const failure = {
-      error: textOf(input, 'error') || 'States.TaskFailed',
-      cause: textOf(input, 'cause'),
+      error: getText(input, 'error') || 'States.TaskFailed',
+      cause: getText(input, 'cause'),
     };
     switch (action) {
       case 'StartExecution':
@@ -327,15 +330,15 @@ export class LocalStates implements Service {
       case 'RedriveExecution':
         return this.#redrive(input);
       case 'SendTaskSuccess':
-        return answered(() => {
-          tokens.answer(token, { ok: true, result: outputOf(input) });
+        return withServiceErrors(() => {
+          tokens.answer(token, { ok: true, result: parseOutput(input) });
         });
       case 'SendTaskFailure':
-        return answered(() => {
+        return withServiceErrors(() => {
           tokens.answer(token, { ok: false, ...failure });
         });
       case 'SendTaskHeartbeat':
-        return answered(() => {
+        return withServiceErrors(() => {
           tokens.beat(token);
         });
       default:

@@ -9,9 +9,9 @@ import { startAwsServer } from './server.ts';
 import { localSns, type Published } from './small.ts';
 import {
   Deliveries,
-  passes,
-  publishedBy,
-  subscriptionsOf,
+  passesFilter,
+  toPublished,
+  listSubscriptions,
   type Subscription,
 } from './subscriptions.ts';
 
@@ -31,7 +31,7 @@ const subscription = (of: Partial<Subscription> = {}): Subscription => ({
   ...of,
 });
 
-/** Sleeps pass at once and are noted. */
+/** Sleeps return immediately, and are recorded. */
 const deliveriesTo = (subscriptions: readonly Subscription[], results: InvokeResult[] = []) => {
   const [got, slept]: [unknown[], number[]] = [[], []];
   const clock: Clock = {
@@ -80,14 +80,14 @@ const event = {
   ],
 };
 
-describe('what is published', () => {
-  test('comes to the function as SNS gives it', async () => {
+describe('a published message', () => {
+  test('reaches the function in the format of SNS', async () => {
     const { deliveries, got } = deliveriesTo([subscription()]);
     deliveries.publish(one);
     await deliveries.settled();
     expect(got).toEqual([{ name: 'baton-relay', event }]);
   });
-  test('has no subject when none was given', async () => {
+  test('has no subject if none was given', async () => {
     const { deliveries, got } = deliveriesTo([subscription()]);
     deliveries.publish({ ...one, subject: '', attributes: {} });
     await deliveries.settled();
@@ -95,7 +95,7 @@ describe('what is published', () => {
       { event: { Records: [{ Sns: { Subject: null, MessageAttributes: {} } }] } },
     ]);
   });
-  test('does not come from another topic, or past the filter', async () => {
+  test('is not delivered from another topic, or if the filter rejects it', async () => {
     const { deliveries, got } = deliveriesTo([
       subscription({ topic: 'arn:other' }),
       subscription({ filter: { kind: ['waiting'] } }),
@@ -104,7 +104,7 @@ describe('what is published', () => {
     await deliveries.settled();
     expect(got).toEqual([]);
   });
-  test('comes again, the same, when the function fails, and is then a letter', async () => {
+  test('is redelivered unchanged when the function fails, and then becomes a dead letter', async () => {
     const failed: InvokeResult = {
       ok: false,
       errorType: 'AlertFailed',
@@ -121,7 +121,7 @@ describe('what is published', () => {
       { name: 'baton-relay', event, errorMessage: 'telegram refused it' },
     ]);
   });
-  test('is no letter when a later try succeeds', async () => {
+  test('is no dead letter if a retry succeeds', async () => {
     const { deliveries, got } = deliveriesTo(
       [subscription({ retries: 1 })],
       [{ ok: false, errorType: 'E', errorMessage: 'e' }],
@@ -140,11 +140,11 @@ test.each([
   [{ execution: [{ exists: false }] }, true],
   [{ kind: [{ exists: false }] }, false],
   [{ execution: ['a', { prefix: '' }] }, false],
-])('the filter %j lets it through: %s', (filter, through) => {
-  expect(passes(filter, one.attributes)).toBe(through);
+])('the filter %j accepts it: %s', (filter, through) => {
+  expect(passesFilter(filter, one.attributes)).toBe(through);
 });
-test('a filter that is not known here is refused, not ignored', () => {
-  expect(() => passes({ kind: [{ 'anything-but': ['test'] }] }, one.attributes)).toThrow(
+test('an unsupported filter is rejected, not ignored', () => {
+  expect(() => passesFilter({ kind: [{ 'anything-but': ['test'] }] }, one.attributes)).toThrow(
     'the filter {"anything-but":["test"]} is not known here',
   );
 });
@@ -170,7 +170,7 @@ describe('the template', () => {
       Endpoint: arn,
       FilterPolicy: { kind: ['test'] },
     };
-    expect(subscriptionsOf(withSubscription(properties)).at(-1)).toEqual({
+    expect(listSubscriptions(withSubscription(properties)).at(-1)).toEqual({
       arn: 'arn:sub',
       topic,
       name: 'baton-start-on-alarm',
@@ -182,9 +182,9 @@ describe('the template', () => {
     [{ Endpoint: 'arn:nobody' }, 'Sub: arn:nobody is no function of the template'],
     [{ FilterPolicyScope: 'MessageBody' }, 'Sub: only attributes are filtered here'],
     [{ DeliveryPolicy: {} }, 'Sub: unknown key DeliveryPolicy'],
-  ])('is refused with %j', (wrong, message) => {
+  ])('is rejected with %j', (wrong, message) => {
     expect(() =>
-      subscriptionsOf(
+      listSubscriptions(
         withSubscription({ TopicArn: topic, Protocol: 'lambda', Endpoint: arn, ...wrong }),
       ),
     ).toThrow(message);
@@ -195,7 +195,7 @@ describe('both ways of publishing', async () => {
   const published: Published[] = [];
   const server = await startAwsServer([localSns((each) => published.push(each))]);
   afterAll(() => server.close());
-  test('give the same', async () => {
+  test('give the same message', async () => {
     const client = new SNSClient({
       region: 'us-east-1',
       endpoint: server.endpoint,
@@ -215,6 +215,6 @@ describe('both ways of publishing', async () => {
       Message: one.message,
       MessageAttributes: { kind: attribute('trouble'), validator: attribute('hub-1') },
     };
-    expect([...published, publishedBy(task)]).toEqual([one, one]);
+    expect([...published, toPublished(task)]).toEqual([one, one]);
   });
 });

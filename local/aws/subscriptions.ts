@@ -1,10 +1,20 @@
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { Deployment } from '../deployment.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
-import { isTree, listOf, onlyKeys, textOf, treeOf, type Tree } from '../template/read.ts';
+import {
+  isTree,
+  requireList,
+  onlyKeys,
+  requireString,
+  requireTree,
+  type Tree,
+} from '../template/read.ts';
 import type { Published } from './small.ts';
 
-/** SNS and Lambda between a topic and the functions that subscribe to it in the template. */
+/**
+ * A fake of the delivery from an SNS topic to the Lambda functions that subscribe to it in the
+ * template.
+ */
 
 export interface Subscription {
   readonly arn: string;
@@ -12,41 +22,44 @@ export interface Subscription {
   /** Name of the function. */
   readonly name: string;
   readonly filter: Tree | undefined;
-  /** Tries after the first, as Lambda makes them for an event that nobody waits for. */
+  /** Retries after the first attempt, as Lambda makes for an asynchronous invocation. */
   readonly retries: number;
 }
 
-/** As Lambda waits before the second and the third try. */
-const pausesMs = [60_000, 120_000];
+/** Lambda's delays before the second and third attempts. */
+const retryDelaysMs = [60_000, 120_000];
 
 /**
- * As far as the template uses it: exact texts, prefixes, and whether there is one at all. Anything
- * else is refused.
+ * Supports what the template uses: exact strings, prefixes, and `exists`. Anything else is
+ * rejected.
  */
-const matchesOne = (wanted: unknown, value: string | undefined): boolean => {
-  if (typeof wanted === 'string') return value === wanted;
-  const { prefix, exists, ...other } = treeOf('filter', wanted);
+const matchesOne = (expected: unknown, value: string | undefined): boolean => {
+  if (typeof expected === 'string') return value === expected;
+  const { prefix, exists, ...other } = requireTree('filter', expected);
   if (
     Object.keys(other).length > 0 ||
     (typeof prefix === 'string') === (typeof exists === 'boolean')
   ) {
-    throw new Error(`the filter ${JSON.stringify(wanted)} is not known here`);
+    throw new Error(`the filter ${JSON.stringify(expected)} is not known here`);
   }
   if (typeof exists === 'boolean') return (value !== undefined) === exists;
   return value !== undefined && value.startsWith(String(prefix));
 };
 
 /**
- * Whether a filter policy over message attributes lets it through.
- * @throws Error for a filter that is not known here.
+ * Whether a message's attributes match a filter policy.
+ * @throws Error for an unsupported filter.
  */
-export const passes = (filter: Tree | undefined, attributes: Published['attributes']): boolean =>
+export const passesFilter = (
+  filter: Tree | undefined,
+  attributes: Published['attributes'],
+): boolean =>
   filter === undefined ||
-  Object.entries(filter).every(([name, wanted]) =>
-    listOf(name, wanted).some((one) => matchesOne(one, attributes[name])),
+  Object.entries(filter).every(([name, expected]) =>
+    requireList(name, expected).some((alternative) => matchesOne(alternative, attributes[name])),
   );
 
-const known = [
+const supportedKeys = [
   'TopicArn',
   'Protocol',
   'Endpoint',
@@ -55,65 +68,71 @@ const known = [
   'RedrivePolicy',
 ];
 
-/** @throws Error for one that cannot be run here. */
-export const subscriptionsOf = ({ resolved, functions }: Deployment): readonly Subscription[] =>
+/** @throws Error for an unsupported subscription. */
+export const listSubscriptions = ({ resolved, functions }: Deployment): readonly Subscription[] =>
   Object.entries(resolved.resources)
     .filter(
       ([, { Type, Properties }]) =>
         Type === 'AWS::SNS::Subscription' && Properties['Protocol'] === 'lambda',
     )
-    .map(([id, { Properties: of }]) => {
-      onlyKeys(id, of, known);
-      const endpoint = textOf(id, of['Endpoint']);
-      const found = functions.find(({ arn }) => arn === endpoint);
-      if (!found) throw new Error(`${id}: ${endpoint} is no function of the template`);
-      if ((of['FilterPolicyScope'] ?? 'MessageAttributes') !== 'MessageAttributes') {
+    .map(([id, { Properties: properties }]) => {
+      onlyKeys(id, properties, supportedKeys);
+      const endpoint = requireString(id, properties['Endpoint']);
+      const target = functions.find(({ arn }) => arn === endpoint);
+      if (!target) throw new Error(`${id}: ${endpoint} is no function of the template`);
+      if ((properties['FilterPolicyScope'] ?? 'MessageAttributes') !== 'MessageAttributes') {
         throw new Error(`${id}: only attributes are filtered here`);
       }
-      const invoked = resolved.resources[found.logicalId]?.Properties['EventInvokeConfig'];
+      const invoked = resolved.resources[target.logicalId]?.Properties['EventInvokeConfig'];
       const retries = isTree(invoked)
-        ? Number(invoked['MaximumRetryAttempts'] ?? pausesMs.length)
-        : pausesMs.length;
+        ? Number(invoked['MaximumRetryAttempts'] ?? retryDelaysMs.length)
+        : retryDelaysMs.length;
       return {
         arn: resolved.ref(id),
-        topic: textOf(id, of['TopicArn']),
-        name: found.name,
-        filter: of['FilterPolicy'] === undefined ? undefined : treeOf(id, of['FilterPolicy']),
+        topic: requireString(id, properties['TopicArn']),
+        name: target.name,
+        filter:
+          properties['FilterPolicy'] === undefined
+            ? undefined
+            : requireTree(id, properties['FilterPolicy']),
         retries,
       };
     });
 
-/** What SNS gives to a function. @param of `at` in ISO 8601 */
+/** The event that SNS passes to a function. @param options `at` is in ISO 8601. */
 export const snsEvent = (
-  one: Published,
-  of: { readonly id: string; readonly at: string; readonly subscription: string },
+  message: Published,
+  options: { readonly id: string; readonly at: string; readonly subscription: string },
 ): Tree => ({
   Records: [
     {
       EventSource: 'aws:sns',
       EventVersion: '1.0',
-      EventSubscriptionArn: of.subscription,
+      EventSubscriptionArn: options.subscription,
       Sns: {
         Type: 'Notification',
-        MessageId: of.id,
-        TopicArn: one.topic,
-        Subject: one.subject === '' ? null : one.subject,
-        Message: one.message,
-        Timestamp: of.at,
+        MessageId: options.id,
+        TopicArn: message.topic,
+        Subject: message.subject === '' ? null : message.subject,
+        Message: message.message,
+        Timestamp: options.at,
         SignatureVersion: '1',
         Signature: 'local',
         SigningCertUrl: 'https://sns.us-east-1.amazonaws.com/SimpleNotificationService-local.pem',
-        UnsubscribeUrl: `https://sns.us-east-1.amazonaws.com/?Action=Unsubscribe&SubscriptionArn=${of.subscription}`,
+        UnsubscribeUrl: `https://sns.us-east-1.amazonaws.com/?Action=Unsubscribe&SubscriptionArn=${options.subscription}`,
         MessageAttributes: Object.fromEntries(
-          Object.entries(one.attributes).map(([name, Value]) => [name, { Type: 'String', Value }]),
+          Object.entries(message.attributes).map(([name, Value]) => [
+            name,
+            { Type: 'String', Value },
+          ]),
         ),
       },
     },
   ],
 });
 
-/** A message that no try could hand over, as the dead-letter queue would get it. */
-export interface Letter {
+/** A message that no attempt delivered, as the dead-letter queue would receive it. */
+export interface DeadLetter {
   readonly name: string;
   readonly event: Tree;
   readonly errorMessage: string;
@@ -126,12 +145,12 @@ export interface DeliveryOptions {
   readonly signal: AbortSignal;
 }
 
-/** Delivers what is published. Nobody waits for it, as with SNS; `settled` does. */
+/** Delivers published messages asynchronously, like SNS. `settled` waits for them. */
 export class Deliveries {
-  readonly letters: Letter[] = [];
+  readonly letters: DeadLetter[] = [];
   readonly #subscriptions: readonly Subscription[];
   readonly #options: DeliveryOptions;
-  readonly #open = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
 
   constructor(subscriptions: readonly Subscription[], options: DeliveryOptions) {
     this.#subscriptions = subscriptions;
@@ -139,28 +158,30 @@ export class Deliveries {
   }
 
   /**
-   * To every function that subscribes to its topic and whose filter lets it through: each gets the
-   * same message id.
+   * Delivers to every subscriber of the topic whose filter matches. Each gets the same message id.
    */
-  publish(one: Published): void {
+  publish(message: Published): void {
     const { clock, randomHex } = this.#options;
-    const of = {
+    const envelope = {
       id: [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-'),
       at: new Date(clock.epochMs()).toISOString(),
     };
     for (const subscription of this.#subscriptions) {
-      if (subscription.topic !== one.topic || !passes(subscription.filter, one.attributes)) {
+      if (
+        subscription.topic !== message.topic ||
+        !passesFilter(subscription.filter, message.attributes)
+      ) {
         continue;
       }
-      const event = snsEvent(one, { ...of, subscription: subscription.arn });
-      const work = this.#deliver(subscription, event).finally(() => this.#open.delete(work));
-      this.#open.add(work);
+      const event = snsEvent(message, { ...envelope, subscription: subscription.arn });
+      const work = this.#deliver(subscription, event).finally(() => this.#inFlight.delete(work));
+      this.#inFlight.add(work);
     }
   }
 
-  /** Resolves when nothing that was published before is still on its way. */
+  /** Resolves when all earlier deliveries have finished. */
   async settled(): Promise<void> {
-    await Promise.all(this.#open);
+    await Promise.all(this.#inFlight);
   }
 
   async #deliver({ name, retries }: Subscription, event: Tree): Promise<void> {
@@ -172,23 +193,23 @@ export class Deliveries {
         this.letters.push({ name, event, errorMessage: result.errorMessage });
         return;
       }
-      await clock.sleep(durationMs(pausesMs[attempt] ?? 0), signal).catch(() => undefined);
+      await clock.sleep(durationMs(retryDelaysMs[attempt] ?? 0), signal).catch(() => undefined);
       if (signal.aborted) return;
     }
   }
 }
 
-/** What one `sns:publish` of the workflow publishes. */
-export const publishedBy = (args: Tree): Published => {
+/** The message of one `sns:publish` task in the workflow. */
+export const toPublished = (args: Tree): Published => {
   const attributes = isTree(args['MessageAttributes']) ? args['MessageAttributes'] : {};
   return {
-    topic: textOf('TopicArn', args['TopicArn']),
+    topic: requireString('TopicArn', args['TopicArn']),
     subject: typeof args['Subject'] === 'string' ? args['Subject'] : '',
-    message: textOf('Message', args['Message']),
+    message: requireString('Message', args['Message']),
     attributes: Object.fromEntries(
       Object.entries(attributes).map(([name, value]) => [
         name,
-        textOf(name, treeOf(name, value)['StringValue']),
+        requireString(name, requireTree(name, value)['StringValue']),
       ]),
     ),
   };

@@ -1,8 +1,10 @@
-// The Lambda runtime of one sandbox: asks the Runtime API for the next event, runs the handler, hands the answer back.
+// The Lambda runtime of one sandbox. It polls the Runtime API for the next event, runs the handler,
+// and returns the result.
 const base = `http://${process.env.AWS_LAMBDA_RUNTIME_API}/2018-06-01/runtime`;
 
-// Slack's two hosts are here what the drill says, as a hosts file would make them. The bundle is the deployed one: nothing in it can be
-// told to take another host for Slack, and no variable of a real deployment reaches this file.
+// Redirects Slack's two hosts to the drill's fake, as a hosts file would. The bundle is the
+// deployed one: it cannot be configured with another Slack host, and no real deployment runs this
+// file.
 const slack = process.env.LOCAL_SLACK_URL;
 if (slack) {
   const direct = globalThis.fetch;
@@ -15,7 +17,7 @@ if (slack) {
 
 const { [process.env.BATON_HANDLER]: handler } = await import(process.env.BATON_BUNDLE);
 
-// The pool holds the other end: a sandbox never outlives it.
+// The pool holds the other end of stdin, so a sandbox never outlives it.
 process.stdin.resume();
 process.stdin.once('end', () => process.exit(0));
 

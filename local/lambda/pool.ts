@@ -9,8 +9,8 @@ import { randomHex } from '../../adapters/os/clock.ts';
 import { closeServer } from '../loopback.ts';
 
 /**
- * Lambda on this machine: each function's real bundle in processes of its own, driven through the
- * Runtime API.
+ * A local Lambda: each function's real bundle runs in its own processes, driven through the Runtime
+ * API.
  */
 
 export type InvokeResult =
@@ -20,7 +20,7 @@ export type InvokeResult =
 export interface FunctionSpec {
   readonly name: string;
   readonly file: string;
-  /** Name of the handler in it. */
+  /** The name of the exported handler. */
   readonly exported: string;
   readonly env: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
@@ -45,7 +45,7 @@ interface Sandbox {
 const maxSandboxes = 8;
 const maxQueue = 100;
 
-const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
+const readJson = async (request: IncomingMessage): Promise<unknown> => {
   const chunks: Buffer[] = [];
   for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
   return JSON.parse(Buffer.concat(chunks).toString('utf8')) as unknown;
@@ -76,7 +76,7 @@ export class LambdaPool {
     this.#port = (this.#server.address() as AddressInfo).port;
   }
 
-  /** From now on `NAME:ALIAS` can be invoked, in processes of its own. */
+  /** Makes `NAME:ALIAS` invocable, in separate processes. */
   alias(name: string, alias: string): void {
     this.#specs.set(`${name}:${alias}`, { ...this.#spec(name), name: `${name}:${alias}` });
   }
@@ -128,8 +128,8 @@ export class LambdaPool {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const [, id = '', , , , jobId = '', verb = ''] = (request.url ?? '').split('/');
-    const sandbox = [...this.#sandboxes].find((one) => one.id === id);
+    const [, id = '', , , , jobId = '', outcome = ''] = (request.url ?? '').split('/');
+    const sandbox = [...this.#sandboxes].find((candidate) => candidate.id === id);
     if (!sandbox) {
       response.writeHead(410).end();
       return;
@@ -139,12 +139,12 @@ export class LambdaPool {
       this.#dispatch(sandbox.spec.name);
       return;
     }
-    const body = await bodyOf(request);
+    const body = await readJson(request);
     if (sandbox.job?.id === jobId) {
       const failure = body as { errorType?: string; errorMessage?: string };
       this.#finish(
         sandbox,
-        verb === 'response'
+        outcome === 'response'
           ? { ok: true, payload: body }
           : {
               ok: false,
@@ -186,7 +186,7 @@ export class LambdaPool {
     sandbox.child.kill('SIGKILL');
   }
 
-  /** Invokes a function and waits for its answer. Never rejects for what the function does. */
+  /** Invokes a function and waits for its result. A failure of the function does not reject. */
   invoke(name: string, event: unknown): Promise<InvokeResult> {
     const spec = this.#spec(name);
     if (this.#closed) {
@@ -214,8 +214,9 @@ export class LambdaPool {
         done,
       });
     });
-    const own = [...this.#sandboxes].filter((one) => one.spec.name === name);
-    if (!own.some(({ waiting }) => waiting) && own.length < maxSandboxes) this.#spawn(spec);
+    const sandboxes = [...this.#sandboxes].filter((candidate) => candidate.spec.name === name);
+    if (!sandboxes.some(({ waiting }) => waiting) && sandboxes.length < maxSandboxes)
+      this.#spawn(spec);
     this.#dispatch(name);
     return result;
   }
@@ -223,11 +224,11 @@ export class LambdaPool {
   /** Ends every process by its id. */
   async close(): Promise<void> {
     this.#closed = true;
-    const ends = [...this.#sandboxes]
+    const exits = [...this.#sandboxes]
       .filter(({ child }) => child.exitCode === null && child.signalCode === null)
       .map(({ child }) => once(child, 'exit'));
     for (const { child } of this.#sandboxes) child.kill('SIGKILL');
-    await Promise.all(ends);
+    await Promise.all(exits);
     await closeServer(this.#server);
     await new Promise<void>((resolve) => {
       this.#log.end(() => {

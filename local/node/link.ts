@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 /**
- * A node's way to one endpoint of the cloud. `cut` lets nothing through in either direction and
- * says nothing, as a broken network does.
+ * A node's connection to one cloud endpoint. `cut` silently blocks both directions, like a broken
+ * network.
  */
 export class Link {
   readonly #target: URL;
@@ -31,7 +31,7 @@ export class Link {
 
   #join(near: Socket): void {
     const far = connect(Number(this.#target.port), this.#target.hostname);
-    // Small writes that follow one another would wait for acknowledgements, 40 ms each.
+    // Consecutive small writes would otherwise wait 40 ms each for an acknowledgement.
     for (const socket of [near, far]) socket.setNoDelay(true);
     const pair = [near, far] as const;
     this.#pairs.add(pair);
@@ -61,7 +61,7 @@ export class Link {
     }
   }
 
-  /** What was on its way arrives late, as it would. */
+  /** Data that was in flight arrives late, as on a real network. */
   heal(): void {
     this.#cut = false;
     for (const [near, far] of this.#pairs) {

@@ -9,8 +9,7 @@ import type { LocalMachine, ScriptResult } from '../machines.ts';
 import { Link } from './link.ts';
 
 /**
- * One node: a folder with its own processes under a supervisor that stands in for systemd, and its
- * own way to the cloud.
+ * One node: a folder with its own processes under a fake systemd, and its own links to the cloud.
  */
 
 export interface UnitSpec {
@@ -24,13 +23,13 @@ export interface UnitSpec {
 export interface SandboxOptions {
   readonly root: string;
   readonly clock: Clock;
-  /** Endpoints of the cloud by the name of the SDK's variable, for example AWS_ENDPOINT_URL_KMS. */
+  /** The cloud's endpoints, keyed by the SDK's variable, such as AWS_ENDPOINT_URL_KMS. */
   readonly endpoints: Readonly<Record<string, string>>;
   readonly env: Readonly<Record<string, string>>;
 }
 
 const here = import.meta.dirname;
-// Long enough for a machine that is busy with other things.
+// Long enough for a busy machine.
 const readyMs = durationMs(30_000);
 const maxOutput = 100_000;
 
@@ -91,9 +90,9 @@ export class NodeSandbox implements LocalMachine {
   }
 
   async powerOn(): Promise<void> {
-    // What a power cut has left of the supervisor before.
+    // Remove what a power cut left of the previous supervisor.
     for (const file of ['s', 'pids.json']) rmSync(join(this.root, 'run', file), { force: true });
-    // The SDK prefers a profile to keys: a node must not act as the person who started it.
+    // The SDK prefers a profile to keys, and a node must not act as the user who started it.
     const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('AWS_'));
     const child = spawn(
       process.execPath,
@@ -115,10 +114,10 @@ export class NodeSandbox implements LocalMachine {
   }
 
   systemctl(verb: 'start' | 'stop' | 'mask' | 'unmask', unit: string): Promise<void> {
-    return this.#ask(verb, unit, '');
+    return this.#request(verb, unit, '');
   }
 
-  #ask(verb: string, unit: string, signal: string): Promise<void> {
+  #request(verb: string, unit: string, signal: string): Promise<void> {
     return new Promise((resolve, reject) => {
       const socket = createConnection(join(this.root, 'run', 's'));
       socket.once('error', reject);
@@ -133,9 +132,9 @@ export class NodeSandbox implements LocalMachine {
     });
   }
 
-  /** SIGKILL to everything of one unit, as a crash would end it. */
+  /** Sends SIGKILL to all processes of one unit, like a crash. */
   killUnit(unit: string): Promise<void> {
-    return this.#ask('kill', unit, 'SIGKILL');
+    return this.#request('kill', unit, 'SIGKILL');
   }
 
   #groups(): number[] {
@@ -144,13 +143,13 @@ export class NodeSandbox implements LocalMachine {
   }
 
   #signalAll(signal: NodeJS.Signals): void {
-    // The supervisor first: a living one would restart what is killed.
+    // Signal the supervisor first, or it would restart what is killed.
     this.#supervisor?.kill(signal);
     for (const group of this.#groups()) {
       try {
         process.kill(-group, signal);
       } catch {
-        // It has ended.
+        // The group has already exited.
       }
     }
   }
@@ -165,7 +164,7 @@ export class NodeSandbox implements LocalMachine {
     this.#signalAll('SIGCONT');
   }
 
-  /** Cut off from the cloud; what the node does on its chain goes on. */
+  /** Cuts the node off from the cloud. It keeps working on its chain. */
   cut(): void {
     this.#isCut = true;
     for (const link of this.#links.values()) link.cut();
@@ -185,7 +184,7 @@ export class NodeSandbox implements LocalMachine {
     return this.#powered ? 'running' : 'stopped';
   }
 
-  /** The machine is lost. Its folder stays, for whoever looks afterwards at what it signed. */
+  /** Loses the machine permanently. Its folder stays, so that its signatures can be inspected. */
   async destroy(): Promise<void> {
     this.#destroyed = true;
     await this.powerOff();
@@ -220,9 +219,9 @@ export class NodeSandbox implements LocalMachine {
         texts[name] = (texts[name] + chunk).slice(-maxOutput);
       });
     }
-    const over = new AbortController();
+    const finished = new AbortController();
     this.#options.clock
-      .sleep(durationMs(timeoutMs), over.signal)
+      .sleep(durationMs(timeoutMs), finished.signal)
       .then(() => {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
       })
@@ -232,19 +231,19 @@ export class NodeSandbox implements LocalMachine {
         resolve({ exitCode: 127, ...texts });
       });
       child.once('close', (code) => {
-        over.abort();
+        finished.abort();
         resolve({ exitCode: code ?? 137, ...texts });
       });
     });
   }
 
-  /** Resolves when the agent has run the commands that waited for this machine. */
+  /** Resolves when the agent has run the commands that were queued for this machine. */
   async caughtUp(): Promise<void> {
     do await this.#options.clock.sleep(durationMs(1_000));
     while (this.#scripts > 0);
   }
 
-  /** Ends everything of this node. */
+  /** Stops all of this node's processes and links. */
   async close(): Promise<void> {
     await this.powerOff();
     await Promise.all([...this.#links.values()].map((link) => link.close()));

@@ -16,8 +16,8 @@ import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
 /**
- * Stands in for systemd on one sandbox node: units with restart, BindsTo, mask, and kill by process
- * group. Ends with its parent.
+ * A fake systemd for one sandbox node: units with restart, BindsTo, mask, and kill by process
+ * group. It exits with its parent.
  */
 
 const unitSchema = z.strictObject({
@@ -46,8 +46,8 @@ const units = new Map<string, Unit>();
 const restartMs = durationMs(300);
 const pollMs = durationMs(20);
 
-const unitOf = (name: string): Unit => {
-  const known = units.get(name) ?? {
+const getUnit = (name: string): Unit => {
+  const unit = units.get(name) ?? {
     name,
     child: null,
     active: 'inactive' as const,
@@ -55,17 +55,17 @@ const unitOf = (name: string): Unit => {
     wanted: false,
     pgid: null,
   };
-  units.set(name, known);
-  return known;
+  units.set(name, unit);
+  return unit;
 };
-const fileOf = (name: string): UnitFile | null => {
+const readUnitFile = (name: string): UnitFile | null => {
   const file = join(folder, `${name}.json`);
   return existsSync(file) ? unitSchema.parse(JSON.parse(readFileSync(file, 'utf8'))) : null;
 };
-const maskOf = (name: string): string => join(folder, `${name}.masked`);
-const isMasked = (name: string): boolean => existsSync(maskOf(name));
+const maskPath = (name: string): string => join(folder, `${name}.masked`);
+const isMasked = (name: string): boolean => existsSync(maskPath(name));
 
-const groupLives = (pgid: number | null): boolean => {
+const isGroupAlive = (pgid: number | null): boolean => {
   if (pgid === null) return false;
   try {
     process.kill(-pgid, 0);
@@ -75,15 +75,15 @@ const groupLives = (pgid: number | null): boolean => {
   }
 };
 const killGroup = (unit: Unit, signal: NodeJS.Signals): void => {
-  if (unit.pgid === null || !groupLives(unit.pgid)) return;
+  if (unit.pgid === null || !isGroupAlive(unit.pgid)) return;
   try {
     process.kill(-unit.pgid, signal);
   } catch {
-    // It ended in between.
+    // The group exited in between.
   }
 };
 const savePids = (): void => {
-  // Whole or not at all: others read it at any moment.
+  // Write atomically, because other processes may read it at any time.
   writeFileSync(
     `${pidFile}.new`,
     JSON.stringify([...units.values()].flatMap(({ pgid }) => (pgid === null ? [] : [pgid]))),
@@ -91,23 +91,23 @@ const savePids = (): void => {
   renameSync(`${pidFile}.new`, pidFile);
 };
 
-const ended = async (unit: Unit, code: number | null): Promise<void> => {
+const onExit = async (unit: Unit, code: number | null): Promise<void> => {
   unit.child = null;
-  const restarts = (): boolean => unit.wanted && fileOf(unit.name)?.restart === 'always';
-  const resting = unit.wanted && code !== 0 ? 'failed' : 'inactive';
-  unit.active = restarts() ? 'activating' : resting;
+  const shouldRestart = (): boolean => unit.wanted && readUnitFile(unit.name)?.restart === 'always';
+  const finalState = unit.wanted && code !== 0 ? 'failed' : 'inactive';
+  unit.active = shouldRestart() ? 'activating' : finalState;
   for (const other of units.values()) {
-    if (other.wanted && fileOf(other.name)?.bindsTo === unit.name) await stop(other);
+    if (other.wanted && readUnitFile(other.name)?.bindsTo === unit.name) await stop(other);
   }
-  if (!restarts()) return;
+  if (!shouldRestart()) return;
   await systemClock.sleep(restartMs);
   if (!unit.wanted || unit.child !== null) return;
   unit.restarts += 1;
-  if (!launch(unit)) unit.active = resting;
+  if (!launch(unit)) unit.active = finalState;
 };
 
 const launch = (unit: Unit): boolean => {
-  const file = fileOf(unit.name);
+  const file = readUnitFile(unit.name);
   if (!file || isMasked(unit.name)) return false;
   const log = openSync(join(logs, `${unit.name}.log`), 'a');
   const [program = '', ...args] = file.argv;
@@ -122,37 +122,37 @@ const launch = (unit: Unit): boolean => {
   unit.active = 'active';
   savePids();
   child.once('error', () => {
-    void ended(unit, 127);
+    void onExit(unit, 127);
   });
   child.once('exit', (code) => {
-    void ended(unit, code);
+    void onExit(unit, code);
   });
   return true;
 };
 
 const start = async (unit: Unit): Promise<boolean> => {
   if (unit.active === 'active') return true;
-  const needs = fileOf(unit.name)?.bindsTo;
-  if (needs !== undefined && !(await start(unitOf(needs)))) return false;
+  const dependency = readUnitFile(unit.name)?.bindsTo;
+  if (dependency !== undefined && !(await start(getUnit(dependency)))) return false;
   unit.wanted = true;
   return launch(unit);
 };
 
 const stop = async (unit: Unit): Promise<void> => {
   unit.wanted = false;
-  const limit = Math.ceil((fileOf(unit.name)?.stopMs ?? 2_000) / pollMs);
+  const limit = Math.ceil((readUnitFile(unit.name)?.stopMs ?? 2_000) / pollMs);
   killGroup(unit, 'SIGTERM');
-  for (let poll = 0; poll < limit && groupLives(unit.pgid); poll += 1) {
+  for (let poll = 0; poll < limit && isGroupAlive(unit.pgid); poll += 1) {
     await systemClock.sleep(pollMs);
   }
   killGroup(unit, 'SIGKILL');
-  for (let poll = 0; poll < 100 && groupLives(unit.pgid); poll += 1) {
+  for (let poll = 0; poll < 100 && isGroupAlive(unit.pgid); poll += 1) {
     await systemClock.sleep(pollMs);
   }
   unit.active = 'inactive';
 };
 
-/** One that does not run stays down; a masked one is refused. */
+/** Like `try-restart`: a stopped unit stays down, and a masked one is refused. */
 const restartRunning = async (unit: Unit): Promise<boolean> => {
   if (isMasked(unit.name)) return false;
   if (unit.active !== 'active') return true;
@@ -162,8 +162,8 @@ const restartRunning = async (unit: Unit): Promise<boolean> => {
 };
 
 /** A masked unit has no command, as with systemd. */
-const commandOf = ({ name }: Unit): string => {
-  const argv = isMasked(name) ? undefined : fileOf(name)?.argv;
+const formatExecStart = ({ name }: Unit): string => {
+  const argv = isMasked(name) ? undefined : readUnitFile(name)?.argv;
   return argv === undefined
     ? ''
     : `{ path=${argv[0] ?? ''} ; argv[]=${argv.join(' ')} ; ignore_errors=no ; pid=0 }`;
@@ -176,9 +176,9 @@ const subStates = {
   failed: 'failed',
 };
 
-const loadStateOf = (name: string): string => {
+const getLoadState = (name: string): string => {
   if (isMasked(name)) return 'masked';
-  return fileOf(name) ? 'loaded' : 'not-found';
+  return readUnitFile(name) ? 'loaded' : 'not-found';
 };
 
 const show = (
@@ -189,11 +189,11 @@ const show = (
     ActiveState: unit.active,
     SubState: subStates[unit.active],
     NRestarts: String(unit.restarts),
-    LoadState: loadStateOf(unit.name),
-    TasksCurrent: groupLives(unit.pgid) ? '1' : '0',
+    LoadState: getLoadState(unit.name),
+    TasksCurrent: isGroupAlive(unit.pgid) ? '1' : '0',
     MainPID: String(unit.child?.pid ?? 0),
     ControlGroup: '',
-    ExecStart: commandOf(unit),
+    ExecStart: formatExecStart(unit),
   };
   return properties.map((name) => `${named ? `${name}=` : ''}${values[name] ?? ''}`).join('\n');
 };
@@ -206,10 +206,10 @@ const request = z.strictObject({
   named: z.boolean().prefault(false),
 });
 
-/** Exit code and output, as systemctl's. */
-const serve = async (asked: z.infer<typeof request>): Promise<{ code: number; out: string }> => {
-  const unit = unitOf(asked.unit);
-  switch (asked.verb) {
+/** Returns the exit code and output that systemctl would. */
+const serve = async (command: z.infer<typeof request>): Promise<{ code: number; out: string }> => {
+  const unit = getUnit(command.unit);
+  switch (command.verb) {
     case 'start':
       return { code: (await start(unit)) ? 0 : 1, out: '' };
     case 'stop':
@@ -218,20 +218,20 @@ const serve = async (asked: z.infer<typeof request>): Promise<{ code: number; ou
     case 'try-restart':
       return { code: (await restartRunning(unit)) ? 0 : 1, out: '' };
     case 'mask':
-      writeFileSync(maskOf(unit.name), '');
+      writeFileSync(maskPath(unit.name), '');
       return { code: 0, out: '' };
     case 'unmask':
-      rmSync(maskOf(unit.name), { force: true });
+      rmSync(maskPath(unit.name), { force: true });
       return { code: 0, out: '' };
     case 'kill':
-      killGroup(unit, (asked.signal || 'SIGTERM') as NodeJS.Signals);
+      killGroup(unit, (command.signal || 'SIGTERM') as NodeJS.Signals);
       return { code: 0, out: '' };
     case 'is-active':
       return { code: unit.active === 'active' ? 0 : 3, out: unit.active };
     case 'show':
-      return { code: 0, out: show(unit, asked) };
+      return { code: 0, out: show(unit, command) };
     default:
-      return { code: 1, out: `Unknown command verb ${asked.verb}` };
+      return { code: 1, out: `Unknown command verb ${command.verb}` };
   }
 };
 
@@ -251,18 +251,18 @@ createServer((socket) => {
     text += chunk;
     if (!text.includes('\n')) return;
     const parsed = request.safeParse(JSON.parse(text));
-    const answer = parsed.success
+    const pending = parsed.success
       ? serve(parsed.data)
       : Promise.resolve({ code: 1, out: 'bad request' });
-    answer.then(
-      (told) => socket.end(JSON.stringify(told)),
+    pending.then(
+      (result) => socket.end(JSON.stringify(result)),
       () => socket.end('{"code":1,"out":"failed"}'),
     );
   });
 }).listen(join(root, 'run', 's'), () => {
   process.stdout.write('ready\n');
 });
-// The parent holds the other end: when it goes away, in whatever way, so does everything here.
+// The parent holds the other end of stdin. However the parent exits, everything here stops too.
 process.stdin.resume();
 process.stdin.once('end', () => {
   void endAll();

@@ -1,4 +1,5 @@
-// `systemctl` on a sandbox node: asks the supervisor that stands in for systemd. It takes no option that systemd 239 would refuse.
+// `systemctl` on a sandbox node, which forwards to the fake systemd. It rejects any option that
+// systemd 239 would reject.
 import { createConnection } from 'node:net';
 import { join } from 'node:path';
 

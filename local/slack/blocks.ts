@@ -1,9 +1,9 @@
 import { z } from 'zod';
 
 /**
- * Block Kit by docs.slack.dev/reference/block-kit: the blocks, elements and objects that are drawn
- * here, with their limits. In two points it is harder than Slack: a text must be escaped, and it
- * may not call everybody in the channel.
+ * Block Kit, from docs.slack.dev/reference/block-kit: the blocks, elements and objects that this
+ * fake renders, with their limits. It is stricter than Slack in two ways: text must be escaped, and
+ * must not mention the whole channel.
  */
 
 const escapedText =
@@ -11,20 +11,21 @@ const escapedText =
 
 const bareText = /^(?:[^&<>]|&(?:amp|lt|gt);)*$/u;
 
-const text = (longest: number, form: RegExp) => z.string().min(1).max(longest).regex(form);
-const plain = (longest: number) =>
+const text = (maxLength: number, form: RegExp) => z.string().min(1).max(maxLength).regex(form);
+const plain = (maxLength: number) =>
   z.strictObject({
     type: z.literal('plain_text'),
-    text: text(longest, bareText),
+    text: text(maxLength, bareText),
     emoji: z.boolean().optional(),
   });
-const marked = (longest: number) =>
+const mrkdwn = (maxLength: number) =>
   z.strictObject({
     type: z.literal('mrkdwn'),
-    text: text(longest, escapedText),
+    text: text(maxLength, escapedText),
     verbatim: z.boolean().optional(),
   });
-const either = (longest: number) => z.discriminatedUnion('type', [plain(longest), marked(longest)]);
+const either = (maxLength: number) =>
+  z.discriminatedUnion('type', [plain(maxLength), mrkdwn(maxLength)]);
 const actionId = z.string().min(1).max(255);
 const blockId = z.string().min(1).max(255).optional();
 
@@ -60,13 +61,13 @@ const textInput = z
     focus_on_load: z.boolean().optional(),
     placeholder: plain(150).optional(),
   })
-  .refine(({ min_length: least = 0, max_length: most = 3_000 }) => least <= most, {
+  .refine(({ min_length: min = 0, max_length: max = 3_000 }) => min <= max, {
     error: '`min_length` must be less than `max_length`',
   });
 
-const differ = (ids: readonly (string | undefined)[]): boolean => {
-  const given = ids.filter((id) => id !== undefined);
-  return new Set(given).size === given.length;
+const areUnique = (ids: readonly (string | undefined)[]): boolean => {
+  const defined = ids.filter((id) => id !== undefined);
+  return new Set(defined).size === defined.length;
 };
 
 const section = z
@@ -78,7 +79,7 @@ const section = z
     accessory: button.optional(),
     expand: z.boolean().optional(),
   })
-  .refine((one) => one.text !== undefined || one.fields !== undefined, {
+  .refine((block) => block.text !== undefined || block.fields !== undefined, {
     error: 'must define either `text` or `fields`',
   });
 const header = z.strictObject({ type: z.literal('header'), block_id: blockId, text: plain(150) });
@@ -95,7 +96,7 @@ const actions = z.strictObject({
     .array(button)
     .min(1)
     .max(25)
-    .refine((list) => differ(list.map((one) => one.action_id)), {
+    .refine((list) => areUnique(list.map((element) => element.action_id)), {
       error: '`action_id` has already been used',
     }),
 });
@@ -109,8 +110,9 @@ const input = z.strictObject({
   dispatch_action: z.literal(false).optional(),
 });
 
-const blocksDiffer = [
-  (list: readonly { block_id?: string | undefined }[]) => differ(list.map((one) => one.block_id)),
+const uniqueBlockIds = [
+  (list: readonly { block_id?: string | undefined }[]) =>
+    areUnique(list.map((block) => block.block_id)),
   { error: '`block_id` has already been used' },
 ] as const;
 
@@ -125,7 +127,7 @@ export const blocks = z
   .array(inMessage)
   .min(1)
   .max(50)
-  .refine(...blocksDiffer);
+  .refine(...uniqueBlockIds);
 
 /** A modal. */
 export const view = z
@@ -136,7 +138,7 @@ export const view = z
       .array(inView)
       .min(1)
       .max(100)
-      .refine(...blocksDiffer),
+      .refine(...uniqueBlockIds),
     close: plain(24).optional(),
     submit: plain(24).optional(),
     private_metadata: z.string().max(3_000).optional(),
@@ -156,11 +158,11 @@ export const view = z
   );
 export type ViewSent = z.infer<typeof view>;
 
-const wordsOf = (issue: z.core.$ZodIssue): string => {
-  const counted = 'origin' in issue && issue.origin === 'array' ? 'items' : 'characters';
-  if (issue.code === 'too_big') return `must be less than ${Number(issue.maximum) + 1} ${counted}`;
+const describeIssue = (issue: z.core.$ZodIssue): string => {
+  const unit = 'origin' in issue && issue.origin === 'array' ? 'items' : 'characters';
+  if (issue.code === 'too_big') return `must be less than ${Number(issue.maximum) + 1} ${unit}`;
   if (issue.code === 'too_small') {
-    return `must be more than ${Number(issue.minimum) - 1} ${counted}`;
+    return `must be more than ${Number(issue.minimum) - 1} ${unit}`;
   }
   if (issue.code === 'unrecognized_keys') {
     return `no more than the known properties are allowed: ${issue.keys.join(', ')}`;
@@ -174,12 +176,13 @@ const wordsOf = (issue: z.core.$ZodIssue): string => {
 };
 
 /**
- * As Slack tells what it refuses, each with a JSON pointer.
- * @param at where the value stands, for example `/blocks`.
+ * Formats validation errors as Slack does, each with a JSON pointer.
+ * @param pointer the location of the value, such as `/blocks`.
  */
-export const complaintsOf = (error: z.ZodError, at: string): string[] =>
+export const formatErrors = (error: z.ZodError, pointer: string): string[] =>
   error.issues
     .slice(0, 10)
     .map(
-      (issue) => `${wordsOf(issue)} [json-pointer:${[at, ...issue.path.map(String)].join('/')}]`,
+      (issue) =>
+        `${describeIssue(issue)} [json-pointer:${[pointer, ...issue.path.map(String)].join('/')}]`,
     );

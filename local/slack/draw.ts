@@ -1,18 +1,18 @@
 import type { Block, Button, TextObject } from './blocks.ts';
-import { spansOf, unescaped, type Span } from './text.ts';
+import { parseMrkdwn, unescaped, type Span } from './text.ts';
 import { app, type Message, type View, type Workspace } from './workspace.ts';
 
 /**
- * What one person sees now, as parts without markup: the page makes elements of them, and never
- * reads a text as HTML.
+ * What one user sees, as data without markup. The page builds elements from it, and never parses
+ * text as HTML.
  */
 
 const spans = ({ type, text }: TextObject): readonly Span[] =>
-  type === 'mrkdwn' ? spansOf(text) : [{ kind: 'text', text: unescaped(text), styles: [] }];
-const words = (of: { readonly text: string } | undefined): string | undefined =>
-  of === undefined ? undefined : unescaped(of.text);
+  type === 'mrkdwn' ? parseMrkdwn(text) : [{ kind: 'text', text: unescaped(text), styles: [] }];
+const plainText = (object: { readonly text: string } | undefined): string | undefined =>
+  object === undefined ? undefined : unescaped(object.text);
 
-const buttonOf = ({
+const renderButton = ({
   action_id: action,
   text,
   style,
@@ -21,24 +21,24 @@ const buttonOf = ({
   accessibility_label: label,
 }: Button) => ({
   action,
-  text: words(text),
+  text: plainText(text),
   style,
   url,
   label,
   confirm: confirm && {
-    title: words(confirm.title),
-    text: words(confirm.text),
-    yes: words(confirm.confirm),
-    no: words(confirm.deny),
+    title: plainText(confirm.title),
+    text: plainText(confirm.text),
+    yes: plainText(confirm.confirm),
+    no: plainText(confirm.deny),
     style: confirm.style ?? 'primary',
   },
 });
 
-const blockOf = (block: Block): Record<string, unknown> => {
+const renderBlock = (block: Block): Record<string, unknown> => {
   const { type, block_id: id } = block;
   switch (block.type) {
     case 'header':
-      return { type, id, text: words(block.text) };
+      return { type, id, text: plainText(block.text) };
     case 'divider':
       return { type, id };
     case 'section':
@@ -47,12 +47,12 @@ const blockOf = (block: Block): Record<string, unknown> => {
         id,
         spans: block.text ? spans(block.text) : [],
         fields: (block.fields ?? []).map(spans),
-        elements: block.accessory ? [buttonOf(block.accessory)] : [],
+        elements: block.accessory ? [renderButton(block.accessory)] : [],
       };
     case 'context':
       return { type, id, parts: block.elements.map(spans) };
     case 'actions':
-      return { type, id, elements: block.elements.map(buttonOf) };
+      return { type, id, elements: block.elements.map(renderButton) };
     case 'input': {
       const {
         initial_value: value,
@@ -64,56 +64,56 @@ const blockOf = (block: Block): Record<string, unknown> => {
       return {
         type,
         id,
-        label: words(block.label),
-        hint: words(block.hint),
+        label: plainText(block.label),
+        hint: plainText(block.hint),
         optional: block.optional === true,
         value,
         multiline: multiline === true,
         longest,
-        placeholder: words(placeholder),
+        placeholder: plainText(placeholder),
         focus: focus === true,
       };
     }
   }
 };
 
-const messageOf = (one: Message): Record<string, unknown> => ({
-  ts: one.ts,
+const renderMessage = (message: Message): Record<string, unknown> => ({
+  ts: message.ts,
   from: app.name,
-  edited: one.edited,
-  threadTs: one.threadTs,
-  broadcast: one.broadcast,
-  // A reader that shows blocks shows no text beside them.
-  blocks: one.blocks
-    ? one.blocks.map(blockOf)
-    : [{ type: 'section', spans: spansOf(one.text), fields: [], elements: [] }],
+  edited: message.edited,
+  threadTs: message.threadTs,
+  broadcast: message.broadcast,
+  // A client that shows blocks does not show the fallback text.
+  blocks: message.blocks
+    ? message.blocks.map(renderBlock)
+    : [{ type: 'section', spans: parseMrkdwn(message.text), fields: [], elements: [] }],
 });
 
-const viewOf = ({ id, hash, sent, blocks }: View): Record<string, unknown> => ({
+const renderView = ({ id, hash, sent, blocks }: View): Record<string, unknown> => ({
   id,
   hash,
-  title: words(sent.title),
-  submit: sent.submit_disabled === true ? undefined : words(sent.submit),
-  close: words(sent.close) ?? 'Cancel',
-  blocks: blocks.map(blockOf),
+  title: plainText(sent.title),
+  submit: sent.submit_disabled === true ? undefined : plainText(sent.submit),
+  close: plainText(sent.close) ?? 'Cancel',
+  blocks: blocks.map(renderBlock),
 });
 
-/** @param user whoever looks. */
-export const drawn = (workspace: Workspace, user: string): Record<string, unknown> => {
+/** @param user the viewer. */
+export const renderPage = (workspace: Workspace, user: string): Record<string, unknown> => {
   const { channelName, people } = workspace.options;
-  const shown = workspace.viewOf(user);
+  const openView = workspace.getTopView(user);
   return {
     channel: channelName,
     people: people.map(({ id, name, about }) => ({ id, name, about })),
-    messages: [...workspace.messages.values()].map(messageOf),
+    messages: [...workspace.messages.values()].map(renderMessage),
     whispers: workspace.whispers
-      .filter((one) => one.user === user)
+      .filter((whisper) => whisper.user === user)
       .map(({ ts, threadTs, text }) => ({
         ts,
         threadTs,
         from: app.name,
-        blocks: [{ type: 'section', spans: spansOf(text), fields: [], elements: [] }],
+        blocks: [{ type: 'section', spans: parseMrkdwn(text), fields: [], elements: [] }],
       })),
-    view: shown ? viewOf(shown) : null,
+    view: openView ? renderView(openView) : null,
   };
 };

@@ -1,14 +1,15 @@
 import { z } from 'zod';
 import { tryParseJson } from '../../adapters/os/reply.ts';
-import { blocks, complaintsOf } from './blocks.ts';
+import { blocks, formatErrors } from './blocks.ts';
 import type { MethodReply } from './methods.ts';
 import type { Workspace } from './workspace.ts';
 
 /**
- * hooks.slack.com/actions: where an app answers to a press, by the response_url that came with it.
+ * A fake of hooks.slack.com/actions, where an app responds to a button press through its
+ * response_url.
  */
 
-const said = z.strictObject({
+const hookBody = z.strictObject({
   response_type: z.enum(['ephemeral', 'in_channel']).optional(),
   replace_original: z.boolean().optional(),
   delete_original: z.boolean().optional(),
@@ -23,8 +24,11 @@ const plain = (status: number, body: string): MethodReply => ({
   body,
 });
 
-/** @param authorization a token has no business here: it opens more than this answer. */
-export const answerHook = (
+/**
+ * Rejects a call with an authorization header, because a token grants more than this response
+ * needs.
+ */
+export const handleHook = (
   workspace: Workspace,
   call: {
     readonly path: string;
@@ -36,24 +40,25 @@ export const answerHook = (
   if (!call.contentType.startsWith('application/json') || call.authorization !== undefined) {
     return plain(400, 'invalid_payload');
   }
-  const found = said.safeParse(tryParseJson(call.body), { reportInput: true });
-  if (!found.success) {
+  const parsed = hookBody.safeParse(tryParseJson(call.body), { reportInput: true });
+  if (!parsed.success) {
     return plain(
       400,
-      complaintsOf(found.error, '').some((one) => one.includes('/blocks'))
+      formatErrors(parsed.error, '').some((error) => error.includes('/blocks'))
         ? 'invalid_blocks'
         : 'invalid_payload',
     );
   }
   const {
     text,
-    blocks: shown,
+    blocks: newBlocks,
     thread_ts: threadTs,
     replace_original: replace,
     delete_original: remove,
     response_type: type,
-  } = found.data;
-  if (text === undefined && shown === undefined && remove !== true) return plain(500, 'no_text');
+  } = parsed.data;
+  if (text === undefined && newBlocks === undefined && remove !== true)
+    return plain(500, 'no_text');
   const hook = workspace.useHook(call.path);
   if (!hook) return plain(404, 'expired_url');
   const original = hook.ts === undefined ? undefined : workspace.messages.get(hook.ts);
@@ -61,10 +66,10 @@ export const answerHook = (
   else if (replace === true && original) {
     workspace.edit(original, {
       ...(text === undefined ? {} : { text }),
-      ...(shown ? { blocks: shown } : {}),
+      ...(newBlocks ? { blocks: newBlocks } : {}),
     });
   } else if (type === 'in_channel') {
-    workspace.post({ text: text ?? '', blocks: shown, threadTs, broadcast: false });
+    workspace.post({ text: text ?? '', blocks: newBlocks, threadTs, broadcast: false });
   } else {
     workspace.whisper({
       user: hook.user,

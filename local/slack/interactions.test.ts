@@ -8,45 +8,45 @@ import {
   section,
   token,
 } from '../../test/support/slack-workspace.ts';
-import { signatureOf } from './signature.ts';
+import { signRequest } from './signature.ts';
 
-let bench: WorkspaceHarness;
+let harness: WorkspaceHarness;
 beforeEach(async () => {
-  bench = new WorkspaceHarness();
-  await bench.start();
+  harness = new WorkspaceHarness();
+  await harness.start();
 });
-afterEach(() => bench.close());
+afterEach(() => harness.close());
 
 const page = async (path: string, body: unknown): Promise<unknown> => {
-  const { status, text } = await bench.post(`/page/${path}`, body, {
+  const { status, text } = await harness.post(`/page/${path}`, body, {
     'content-type': 'application/json',
   });
   return status === 200 ? JSON.parse(text) : status;
 };
 const state = async (user: string): Promise<Record<string, unknown[]>> =>
-  (await (await fetch(`${bench.slack.url}/page/state?as=${user}`)).json()) as Record<
+  (await (await fetch(`${harness.slack.url}/page/state?as=${user}`)).json()) as Record<
     string,
     unknown[]
   >;
 
-describe('a press', () => {
+describe('a button press', () => {
   const press = (of: Readonly<Record<string, unknown>> = {}): Promise<unknown> =>
     page('press', { user: 'U0ALEX', ts: '1700000000.000001', block: 'a', action: 'go', ...of });
   beforeEach(async () => {
-    await bench.call('chat.postMessage', {
+    await harness.call('chat.postMessage', {
       channel: 'C0BATON',
       text: 'x',
       blocks: [section('x'), actions()],
     });
   });
 
-  test('is sent as Slack sends it, signed over its bytes', async () => {
+  test('is sent as Slack sends it, with a signature over its bytes', async () => {
     expect(await press()).toEqual({});
-    const [{ headers, body, payload } = { headers: {}, body: '', payload: {} }] = bench.got;
+    const [{ headers, body, payload } = { headers: {}, body: '', payload: {} }] = harness.got;
     expect(headers).toMatchObject({
       'content-type': 'application/x-www-form-urlencoded',
       'x-slack-request-timestamp': '1700000000',
-      'x-slack-signature': signatureOf(secret, '1700000000', body),
+      'x-slack-signature': signRequest(secret, '1700000000', body),
     });
     expect(body.startsWith('payload=%7B%22type%22%3A%22block_actions%22%2C')).toBe(true);
     const { trigger_id: trigger, response_url: hook, ...rest } = payload;
@@ -90,22 +90,22 @@ describe('a press', () => {
       ],
     });
   });
-  test('of a guest names the guest’s own company', async () => {
+  test('by a guest names the guest’s own company', async () => {
     await press({ user: 'U0PAT' });
-    expect(bench.got[0]?.payload).toMatchObject({
+    expect(harness.got[0]?.payload).toMatchObject({
       user: { id: 'U0PAT', team_id: 'T0OTHER' },
       team: { id: 'T0BATON' },
     });
   });
   test('in a thread names the thread', async () => {
-    await bench.call('chat.postMessage', {
+    await harness.call('chat.postMessage', {
       channel: 'C0BATON',
       text: 'y',
       blocks: [actions()],
       thread_ts: '1700000000.000001',
     });
     await press({ ts: '1700000000.000002' });
-    expect(bench.got[0]?.payload).toMatchObject({
+    expect(harness.got[0]?.payload).toMatchObject({
       container: { message_ts: '1700000000.000002', thread_ts: '1700000000.000001' },
     });
   });
@@ -115,33 +115,33 @@ describe('a press', () => {
     ['somebody in no block', { block: 'b' }],
     ['somebody on no button', { action: 'stop' }],
     ['somebody with more', { more: 1 }],
-  ])('by %s is sent to nobody', async (_, of) => {
-    expect([await press(of), bench.got]).toEqual([404, []]);
+  ])('by %s is not sent', async (_, of) => {
+    expect([await press(of), harness.got]).toEqual([404, []]);
   });
   test.each([201, 302, 400, 500])(
-    'that the app answers with %i is shown as a warning, and not sent again',
+    'that gets status %i from the app shows a warning, and is not retried',
     async (status) => {
-      bench.appResponse = { status };
+      harness.appResponse = { status };
       expect(await press()).toEqual({
         warning: 'Baton did not answer within three seconds, or said that it failed.',
       });
-      expect(bench.got.length).toBe(1);
+      expect(harness.got.length).toBe(1);
     },
   );
-  test('that the app does not answer in time is shown as a warning', async () => {
-    bench.impatient = true;
+  test('that times out shows a warning', async () => {
+    harness.impatient = true;
     expect(await press()).toEqual({
       warning: 'Baton did not answer within three seconds, or said that it failed.',
     });
-    expect([bench.timeouts, bench.got]).toEqual([[3_000], []]);
+    expect([harness.timeouts, harness.got]).toEqual([[3_000], []]);
   });
 
-  describe('is answered at its response_url', () => {
+  describe('gets responses through its response_url', () => {
     const hook = async (): Promise<string> => {
       await press();
-      return new URL(String(bench.got.at(-1)?.payload['response_url'])).pathname;
+      return new URL(String(harness.got.at(-1)?.payload['response_url'])).pathname;
     };
-    const told = async (): Promise<unknown[][]> =>
+    const whispers = async (): Promise<unknown[][]> =>
       Promise.all(
         ['U0ALEX', 'U0SAM'].map(
           async (user) =>
@@ -150,9 +150,9 @@ describe('a press', () => {
         ),
       );
 
-    test('to that person alone', async () => {
+    test('visible only to that user', async () => {
       expect(
-        await bench.post(await hook(), {
+        await harness.post(await hook(), {
           response_type: 'ephemeral',
           replace_original: false,
           text: 'a &lt; b',
@@ -167,37 +167,37 @@ describe('a press', () => {
         fields: [],
         elements: [],
       };
-      expect(await told()).toEqual([[[block]], []]);
+      expect(await whispers()).toEqual([[[block]], []]);
     });
-    test('in the channel, in place of the message, or by taking it away', async () => {
-      await bench.post(await hook(), { response_type: 'in_channel', text: 'for all' });
-      await bench.post(await hook(), {
+    test('that post in the channel, replace the message, or delete it', async () => {
+      await harness.post(await hook(), { response_type: 'in_channel', text: 'for all' });
+      await harness.post(await hook(), {
         replace_original: true,
         text: 'anew',
         blocks: [section('anew')],
       });
-      const { messages } = bench.slack.workspace;
+      const { messages } = harness.slack.workspace;
       expect([...messages.values()].map(({ text, edited }) => [text, edited])).toEqual([
         ['anew', true],
         ['for all', false],
       ]);
     });
-    test('and the message is gone', async () => {
-      await bench.post(await hook(), { delete_original: true });
-      expect(bench.slack.workspace.messages.size).toBe(0);
+    test('after which the message is gone', async () => {
+      await harness.post(await hook(), { delete_original: true });
+      expect(harness.slack.workspace.messages.size).toBe(0);
     });
-    test('five times within half an hour', async () => {
+    test('at most five times within half an hour', async () => {
       const path = await hook();
       for (let count = 0; count < 5; count += 1) {
-        expect((await bench.post(path, { text: 'x' })).status).toBe(200);
+        expect((await harness.post(path, { text: 'x' })).status).toBe(200);
       }
-      expect(await bench.post(path, { text: 'x' })).toMatchObject({
+      expect(await harness.post(path, { text: 'x' })).toMatchObject({
         status: 404,
         text: 'expired_url',
       });
       const late = await hook();
-      bench.nowMs = 1_800_001;
-      expect(await bench.post(late, { text: 'x' })).toMatchObject({
+      harness.nowMs = 1_800_001;
+      expect(await harness.post(late, { text: 'x' })).toMatchObject({
         status: 404,
         text: 'expired_url',
       });
@@ -217,16 +217,16 @@ describe('a press', () => {
         'invalid_payload',
       ],
     ])('but not with %s', async (_, body, headers, status, text) => {
-      expect(await bench.post(await hook(), body, headers)).toMatchObject({ status, text });
-      expect(await told()).toEqual([[], []]);
+      expect(await harness.post(await hook(), body, headers)).toMatchObject({ status, text });
+      expect(await whispers()).toEqual([[], []]);
     });
   });
 });
 
-describe('a dialog that is sent', () => {
+describe('a submitted dialog', () => {
   const open = async (of: Readonly<Record<string, unknown>> = {}): Promise<string> => {
-    const opened = await bench.call('views.open', {
-      trigger_id: bench.slack.workspace.trigger('U0ALEX'),
+    const opened = await harness.call('views.open', {
+      trigger_id: harness.slack.workspace.trigger('U0ALEX'),
       view: modal(of),
     });
     return (opened['view'] as { id: string }).id;
@@ -236,12 +236,12 @@ describe('a dialog that is sent', () => {
     what: string,
     of: Readonly<Record<string, unknown>> = {},
   ): Promise<unknown> => page('submit', { user: 'U0ALEX', view, values: { what }, ...of });
-  const shown = () => bench.slack.workspace.viewOf('U0ALEX');
+  const shown = () => harness.slack.workspace.getTopView('U0ALEX');
 
-  test('goes to the app as Slack sends it, and is closed by an empty answer', async () => {
+  test('reaches the app as Slack sends it, and is closed by an empty response', async () => {
     const id = await open();
     expect(await submit(id, 'words')).toEqual({});
-    const { trigger_id: _trigger, view, ...rest } = bench.got[0]?.payload ?? {};
+    const { trigger_id: _trigger, view, ...rest } = harness.got[0]?.payload ?? {};
     expect(rest).toEqual({
       type: 'view_submission',
       team: { id: 'T0BATON', domain: 'baton' },
@@ -272,31 +272,31 @@ describe('a dialog that is sent', () => {
     ['  ', 'Please complete this required field.'],
     ['ab', 'Please enter at least 3 characters.'],
     ['0123456789', 'Please enter at most 9 characters.'],
-  ])('with %j is held back by Slack itself', async (what, error) => {
-    expect([await submit(await open(), what), bench.got]).toEqual([
+  ])('with %j is rejected by Slack itself', async (what, error) => {
+    expect([await submit(await open(), what), harness.got]).toEqual([
       { errors: { what: error } },
       [],
     ]);
   });
-  test('stays with the errors that the app names', async () => {
+  test('stays open with the errors that the app returns', async () => {
     const id = await open();
-    bench.appResponse = {
+    harness.appResponse = {
       status: 200,
       body: JSON.stringify({ response_action: 'errors', errors: { what: 'Not so.' } }),
     };
     expect(await submit(id, 'words')).toEqual({ errors: { what: 'Not so.' } });
     expect(shown()?.id).toBe(id);
   });
-  test('becomes another, lies under another, or goes with all of them', async () => {
+  test('can be updated, covered by another, or cleared with the whole stack', async () => {
     const id = await open();
     const next = modal({ title: plain('Next') });
-    bench.appResponse = {
+    harness.appResponse = {
       status: 200,
       body: JSON.stringify({ response_action: 'update', view: next }),
     };
     await submit(id, 'words');
     expect([shown()?.id, shown()?.sent.title.text]).toEqual([id, 'Next']);
-    bench.appResponse = {
+    harness.appResponse = {
       status: 200,
       body: JSON.stringify({ response_action: 'push', view: next }),
     };
@@ -304,7 +304,7 @@ describe('a dialog that is sent', () => {
     const above = shown()?.id ?? '';
     expect([above === id, shown()?.previousId, shown()?.rootId]).toEqual([false, id, id]);
     expect(await submit(id, 'words')).toBe(404);
-    bench.appResponse = { status: 200, body: JSON.stringify({ response_action: 'clear' }) };
+    harness.appResponse = { status: 200, body: JSON.stringify({ response_action: 'clear' }) };
     expect([await submit(above, 'words'), shown()]).toEqual([{}, undefined]);
   });
   test.each<[string, { status: number; body?: string }]>([
@@ -326,36 +326,39 @@ describe('a dialog that is sent', () => {
         }),
       },
     ],
-  ])('stays with a warning when the app answers %s', async (_, says) => {
+  ])('stays open with a warning if the app responds with %s', async (_, reply) => {
     const id = await open();
-    bench.appResponse = says;
+    harness.appResponse = reply;
     expect(await submit(id, 'words')).toMatchObject({
       warning: expect.stringMatching(/^We had some trouble connecting\. Try again\?/) as string,
     });
-    expect([shown()?.id, bench.got.length]).toEqual([id, 1]);
+    expect([shown()?.id, harness.got.length]).toEqual([id, 1]);
   });
-  test('by somebody else is none', async () => {
-    expect([await submit(await open(), 'words', { user: 'U0SAM' }), bench.got]).toEqual([404, []]);
+  test('of another user is ignored', async () => {
+    expect([await submit(await open(), 'words', { user: 'U0SAM' }), harness.got]).toEqual([
+      404,
+      [],
+    ]);
   });
-  test('is closed without the app, unless it asked to be told', async () => {
+  test('is closed without notifying the app, unless the app requested that', async () => {
     expect([
       await page('close', { user: 'U0ALEX', view: await open() }),
       shown(),
-      bench.got,
+      harness.got,
     ]).toEqual([{}, undefined, []]);
     await page('close', { user: 'U0ALEX', view: await open({ notify_on_close: true }) });
     expect(
-      bench.got.map(({ payload }) => [
+      harness.got.map(({ payload }) => [
         payload['type'],
         payload['is_cleared'],
         'trigger_id' in payload,
       ]),
     ).toEqual([['view_closed', false, false]]);
   });
-  test('with a button sends a press of that view', async () => {
+  test('with a button sends a press from that view', async () => {
     const id = await open({ blocks: [actions()], submit: undefined });
     expect(await page('press', { user: 'U0ALEX', view: id, block: 'a', action: 'go' })).toEqual({});
-    expect(bench.got[0]?.payload).toMatchObject({
+    expect(harness.got[0]?.payload).toMatchObject({
       type: 'block_actions',
       container: { type: 'view', view_id: id },
       view: { id },

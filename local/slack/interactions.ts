@@ -1,34 +1,35 @@
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { tryParseJson, readBodyText } from '../../adapters/os/reply.ts';
-import { complaintsOf, view, type Block, type Button } from './blocks.ts';
-import { viewOf } from './methods.ts';
-import { signatureOf } from './signature.ts';
+import { formatErrors, view, type Block, type Button } from './blocks.ts';
+import { toWireView } from './methods.ts';
+import { signRequest } from './signature.ts';
 import { app, type Message, type Person, type View, type Workspace } from './workspace.ts';
 
 /**
- * What people do in the workspace, sent to the app as Slack sends it: signed, once, and given up
- * after three seconds.
+ * Sends user actions to the app as Slack does: signed, once, and with a timeout of three seconds.
  */
 
 export interface AppOptions {
-  /** Where the app takes interactions; empty before it has told. */
+  /** The app's interactivity URL; empty until it is known. */
   readonly requestUrl: () => string;
   readonly signingSecret: string;
 }
 
-/** What the person sees of it. */
+/** What the user sees as a result. */
 export interface InteractionOutcome {
   readonly warning?: string;
-  /** By the block that is wrong. */
+  /** Keyed by the invalid block. */
   readonly errors?: Readonly<Record<string, string>>;
 }
 
-const answerMs = durationMs(3_000);
+const responseTimeoutMs = durationMs(3_000);
 const maxReplyBytes = 262_144;
 export const hooksOrigin = 'https://hooks.slack.com';
 
-const trouble: InteractionOutcome = { warning: 'We had some trouble connecting. Try again?' };
+const connectionWarning: InteractionOutcome = {
+  warning: 'We had some trouble connecting. Try again?',
+};
 
 const reaction = z.discriminatedUnion('response_action', [
   z.strictObject({
@@ -40,7 +41,7 @@ const reaction = z.discriminatedUnion('response_action', [
   z.strictObject({ response_action: z.literal('clear') }),
 ]);
 
-const buttonsOf = (block: Block): readonly Button[] => {
+const listButtons = (block: Block): readonly Button[] => {
   if (block.type === 'actions') return block.elements;
   return block.type === 'section' && block.accessory ? [block.accessory] : [];
 };
@@ -48,7 +49,7 @@ const buttonsOf = (block: Block): readonly Button[] => {
 export class Interactions {
   readonly #workspace: Workspace;
   readonly #app: AppOptions;
-  /** What the app was told last, as it was sent. */
+  /** The latest requests to the app, exactly as sent. */
   readonly sent: { readonly body: string; readonly headers: Readonly<Record<string, string>> }[] =
     [];
 
@@ -71,7 +72,7 @@ export class Interactions {
     };
   }
 
-  /** @returns the text of an answer of status 200; undefined for everything else. */
+  /** @returns the body of a 200 response, or else undefined. */
   async #send(payload: Readonly<Record<string, unknown>>): Promise<string | undefined> {
     const { clock } = this.#workspace.options;
     const body = new URLSearchParams({ payload: JSON.stringify(payload) }).toString();
@@ -81,7 +82,7 @@ export class Interactions {
       'user-agent': 'Slackbot 1.0 (+https://api.slack.com/robots)',
       accept: 'application/json,*/*',
       'x-slack-request-timestamp': timestamp,
-      'x-slack-signature': signatureOf(this.#app.signingSecret, timestamp, body),
+      'x-slack-signature': signRequest(this.#app.signingSecret, timestamp, body),
     };
     this.sent.push({ body, headers });
     this.sent.splice(0, this.sent.length - 100);
@@ -91,12 +92,12 @@ export class Interactions {
         headers,
         body,
         redirect: 'manual',
-        signal: clock.timeout(answerMs),
+        signal: clock.timeout(responseTimeoutMs),
       });
       if (response.status === 200) return await readBodyText(response, maxReplyBytes);
       await response.body?.cancel();
     } catch {
-      // Whatever it was, the person sees one warning, and it is not sent again.
+      // On any failure the user sees one warning, and the request is not retried.
     }
     return undefined;
   }
@@ -105,7 +106,7 @@ export class Interactions {
     person: Person,
     button: Button,
     block: Block,
-    of: Readonly<Record<string, unknown>>,
+    context: Readonly<Record<string, unknown>>,
   ): Promise<InteractionOutcome> {
     const { type, action_id, text, value, style } = button;
     const action = {
@@ -117,24 +118,24 @@ export class Interactions {
       ...(style === undefined ? {} : { style }),
       action_ts: `${(this.#workspace.options.clock.epochMs() / 1_000).toFixed(6)}`,
     };
-    const text200 = await this.#send({
+    const responseText = await this.#send({
       ...this.#common('block_actions', person),
-      ...of,
+      ...context,
       actions: [action],
     });
-    return text200 === undefined
+    return responseText === undefined
       ? { warning: `${app.name} did not answer within three seconds, or said that it failed.` }
       : {};
   }
 
-  /** @returns undefined when there is no such button. */
+  /** @returns undefined if there is no such button. */
   async pressInMessage(
     person: Person,
     message: Message,
-    of: { readonly block: string; readonly action: string },
+    target: { readonly block: string; readonly action: string },
   ): Promise<InteractionOutcome | undefined> {
-    const block = message.blocks?.find(({ block_id: id }) => id === of.block);
-    const button = block && buttonsOf(block).find(({ action_id: id }) => id === of.action);
+    const block = message.blocks?.find(({ block_id: id }) => id === target.block);
+    const button = block && listButtons(block).find(({ action_id: id }) => id === target.action);
     if (!block || !button) return undefined;
     const { channel, channelName } = this.#workspace.options;
     const thread = message.threadTs === undefined ? {} : { thread_ts: message.threadTs };
@@ -162,49 +163,49 @@ export class Interactions {
     });
   }
 
-  /** @returns undefined when there is no such button. */
+  /** @returns undefined if there is no such button. */
   async pressInView(
     person: Person,
-    shown: View,
-    of: { readonly block: string; readonly action: string },
+    modal: View,
+    target: { readonly block: string; readonly action: string },
   ): Promise<InteractionOutcome | undefined> {
-    const block = shown.blocks.find(({ block_id: id }) => id === of.block);
-    const button = block && buttonsOf(block).find(({ action_id: id }) => id === of.action);
+    const block = modal.blocks.find(({ block_id: id }) => id === target.block);
+    const button = block && listButtons(block).find(({ action_id: id }) => id === target.action);
     if (!block || !button) return undefined;
     return this.#press(person, button, block, {
-      container: { type: 'view', view_id: shown.id },
-      view: viewOf(shown, this.#workspace.options.team),
+      container: { type: 'view', view_id: modal.id },
+      view: toWireView(modal, this.#workspace.options.team),
     });
   }
 
-  /** What Slack itself asks of an input, before the app hears of it. */
-  #missing(shown: View, values: Readonly<Record<string, string>>): Record<string, string> {
-    const wrong: Record<string, string> = {};
-    for (const block of shown.blocks) {
+  /** Slack's own input validation, which runs before the app is called. */
+  #validateInputs(modal: View, values: Readonly<Record<string, string>>): Record<string, string> {
+    const errors: Record<string, string> = {};
+    for (const block of modal.blocks) {
       if (block.type !== 'input' || block.block_id === undefined) continue;
       const value = values[block.block_id] ?? '';
-      const { min_length: least = 0, max_length: longest = 3_000 } = block.element;
+      const { min_length: minLength = 0, max_length: maxLength = 3_000 } = block.element;
       if (value.trim() === '' && block.optional !== true) {
-        wrong[block.block_id] = 'Please complete this required field.';
-      } else if (value !== '' && value.length < least) {
-        wrong[block.block_id] = `Please enter at least ${least} characters.`;
-      } else if (value.length > longest) {
-        wrong[block.block_id] = `Please enter at most ${longest} characters.`;
+        errors[block.block_id] = 'Please complete this required field.';
+      } else if (value !== '' && value.length < minLength) {
+        errors[block.block_id] = `Please enter at least ${minLength} characters.`;
+      } else if (value.length > maxLength) {
+        errors[block.block_id] = `Please enter at most ${maxLength} characters.`;
       }
     }
-    return wrong;
+    return errors;
   }
 
-  /** @param values texts by the block they stand in. */
+  /** @param values the entered texts, keyed by block. */
   async submit(
     person: Person,
-    shown: View,
+    modal: View,
     values: Readonly<Record<string, string>>,
   ): Promise<InteractionOutcome> {
-    const errors = this.#missing(shown, values);
+    const errors = this.#validateInputs(modal, values);
     if (Object.keys(errors).length > 0) return { errors };
     const state = Object.fromEntries(
-      shown.blocks.flatMap((block) =>
+      modal.blocks.flatMap((block) =>
         block.type === 'input'
           ? [
               [
@@ -222,52 +223,54 @@ export class Interactions {
     );
     const text = await this.#send({
       ...this.#common('view_submission', person),
-      view: viewOf(shown, this.#workspace.options.team, state),
+      view: toWireView(modal, this.#workspace.options.team, state),
       response_urls: [],
     });
-    return text === undefined ? trouble : this.#react(shown, text);
+    return text === undefined ? connectionWarning : this.#react(modal, text);
   }
 
-  #react(shown: View, text: string): InteractionOutcome {
+  #react(modal: View, text: string): InteractionOutcome {
     if (text === '') {
-      this.#workspace.close(shown, false);
+      this.#workspace.close(modal, false);
       return {};
     }
-    const found = reaction.safeParse(tryParseJson(text), { reportInput: true });
-    if (!found.success) {
-      return { warning: `${trouble.warning ?? ''} ${complaintsOf(found.error, '').join('; ')}` };
+    const parsed = reaction.safeParse(tryParseJson(text), { reportInput: true });
+    if (!parsed.success) {
+      return {
+        warning: `${connectionWarning.warning ?? ''} ${formatErrors(parsed.error, '').join('; ')}`,
+      };
     }
-    const said = found.data;
-    switch (said.response_action) {
+    const response = parsed.data;
+    switch (response.response_action) {
       case 'errors': {
-        const inputs = shown.blocks.flatMap((block) =>
+        const inputs = modal.blocks.flatMap((block) =>
           block.type === 'input' ? [block.block_id] : [],
         );
-        const named = Object.keys(said.errors);
+        const named = Object.keys(response.errors);
         return named.length > 0 && named.every((id) => inputs.includes(id))
-          ? { errors: said.errors }
-          : trouble;
+          ? { errors: response.errors }
+          : connectionWarning;
       }
       case 'update':
-        this.#workspace.replace(shown, said.view);
+        this.#workspace.replace(modal, response.view);
         return {};
       case 'push':
-        return this.#workspace.open(shown.user, said.view) ? {} : trouble;
+        return this.#workspace.open(modal.user, response.view) ? {} : connectionWarning;
       case 'clear':
-        this.#workspace.close(shown, true);
+        this.#workspace.close(modal, true);
         return {};
     }
   }
 
-  /** The person closes a modal: the app is told where the view asked for it. */
-  async close(person: Person, shown: View): Promise<void> {
-    this.#workspace.close(shown, shown.sent.clear_on_close === true);
-    if (shown.sent.notify_on_close !== true) return;
+  /** The user closes a modal. The app is notified if the view requested that. */
+  async close(person: Person, modal: View): Promise<void> {
+    this.#workspace.close(modal, modal.sent.clear_on_close === true);
+    if (modal.sent.notify_on_close !== true) return;
     const { trigger_id: _trigger, ...common } = this.#common('view_closed', person);
     await this.#send({
       ...common,
-      view: viewOf(shown, this.#workspace.options.team),
-      is_cleared: shown.sent.clear_on_close === true,
+      view: toWireView(modal, this.#workspace.options.team),
+      is_cleared: modal.sent.clear_on_close === true,
     });
   }
 }

@@ -8,23 +8,23 @@ import {
   token,
 } from '../../test/support/slack-workspace.ts';
 
-let bench: WorkspaceHarness;
+let harness: WorkspaceHarness;
 beforeEach(async () => {
-  bench = new WorkspaceHarness();
-  await bench.start();
+  harness = new WorkspaceHarness();
+  await harness.start();
 });
-afterEach(() => bench.close());
+afterEach(() => harness.close());
 
 const channel = 'C0BATON';
 const post = (of: Readonly<Record<string, unknown>> = {}): Promise<Record<string, unknown>> =>
-  bench.call('chat.postMessage', { channel, text: 'x', ...of });
-const trigger = (): string => bench.slack.workspace.trigger('U0ALEX');
+  harness.call('chat.postMessage', { channel, text: 'x', ...of });
+const trigger = (): string => harness.slack.workspace.trigger('U0ALEX');
 const open = (view: unknown, id = trigger()): Promise<Record<string, unknown>> =>
-  bench.call('views.open', { trigger_id: id, view });
+  harness.call('views.open', { trigger_id: id, view });
 
-describe('whoever calls', () => {
-  test('is told who it is', async () => {
-    expect(await bench.call('auth.test', {})).toEqual({
+describe('a caller', () => {
+  test('can read its own identity', async () => {
+    expect(await harness.call('auth.test', {})).toEqual({
       ok: true,
       url: 'https://baton.slack.com/',
       team: 'Baton',
@@ -40,22 +40,22 @@ describe('whoever calls', () => {
     ['a form', { 'content-type': 'application/x-www-form-urlencoded' }, 'invalid_post_type'],
     ['another charset', { 'content-type': 'application/json; charset=utf-16' }, 'invalid_charset'],
   ])('with %s is refused', async (_, headers, error) => {
-    expect(await bench.call('auth.test', {}, headers)).toEqual({ ok: false, error });
+    expect(await harness.call('auth.test', {}, headers)).toEqual({ ok: false, error });
   });
-  test('without a token, with no JSON, by an unknown method, or by GET is refused', async () => {
-    expect(JSON.parse((await bench.post('/api/auth.test', {})).text)).toEqual({
+  test('is refused without a token, with invalid JSON, with an unknown method, or with GET', async () => {
+    expect(JSON.parse((await harness.post('/api/auth.test', {})).text)).toEqual({
       ok: false,
       error: 'not_authed',
     });
-    expect(await bench.call('auth.test', '{')).toEqual({ ok: false, error: 'invalid_json' });
-    expect(await bench.call('auth.test', '[]')).toEqual({ ok: false, error: 'invalid_json' });
-    expect(await bench.call('chat.delete', {})).toEqual({ ok: false, error: 'unknown_method' });
-    expect(await bench.call('toString', {})).toEqual({ ok: false, error: 'unknown_method' });
-    expect((await fetch(`${bench.slack.url}/api/auth.test`)).status).toBe(405);
+    expect(await harness.call('auth.test', '{')).toEqual({ ok: false, error: 'invalid_json' });
+    expect(await harness.call('auth.test', '[]')).toEqual({ ok: false, error: 'invalid_json' });
+    expect(await harness.call('chat.delete', {})).toEqual({ ok: false, error: 'unknown_method' });
+    expect(await harness.call('toString', {})).toEqual({ ok: false, error: 'unknown_method' });
+    expect((await fetch(`${harness.slack.url}/api/auth.test`)).status).toBe(405);
   });
-  test('too often is told to wait, by the method and no other', async () => {
+  test('is rate limited separately for each method', async () => {
     for (let count = 0; count < 10; count += 1) expect(await post()).toMatchObject({ ok: true });
-    const late = await bench.post(
+    const late = await harness.post(
       '/api/chat.postMessage',
       { channel, text: 'x' },
       { authorization: `Bearer ${token}` },
@@ -65,14 +65,14 @@ describe('whoever calls', () => {
       '1',
       '{"ok":false,"error":"ratelimited"}',
     ]);
-    expect(await bench.call('auth.test', {})).toMatchObject({ ok: true });
-    bench.nowMs += 1_000;
+    expect(await harness.call('auth.test', {})).toMatchObject({ ok: true });
+    harness.nowMs += 1_000;
     expect(await post()).toMatchObject({ ok: true });
   });
 });
 
 describe('a message', () => {
-  test('is posted, answered in its thread, and edited in its place', async () => {
+  test('is posted, gets a reply in its thread, and is edited in place', async () => {
     const first = await post({ blocks: [section('*one*')] });
     expect(first).toMatchObject({
       ok: true,
@@ -90,7 +90,7 @@ describe('a message', () => {
       message: { thread_ts: '1700000000.000001' },
     });
     expect(
-      await bench.call('chat.update', {
+      await harness.call('chat.update', {
         channel,
         ts: '1700000000.000001',
         text: 'y',
@@ -104,7 +104,7 @@ describe('a message', () => {
       message: { blocks: [section('two')], edited: { user: 'U0BOT' } },
     });
     expect(
-      [...bench.slack.workspace.messages.values()].map(({ ts, threadTs, broadcast }) => [
+      [...harness.slack.workspace.messages.values()].map(({ ts, threadTs, broadcast }) => [
         ts,
         threadTs,
         broadcast,
@@ -123,10 +123,10 @@ describe('a message', () => {
     ['a thread that is not there', { thread_ts: '1.1' }, 'cannot_reply_to_message'],
   ])('with %s is refused', async (_, of, error) => {
     expect(await post(of)).toEqual({ ok: false, error });
-    expect(bench.slack.workspace.messages.size).toBe(0);
+    expect(harness.slack.workspace.messages.size).toBe(0);
   });
-  test('without a channel is refused with the field', async () => {
-    expect(await bench.call('chat.postMessage', { text: 'x' })).toEqual({
+  test('without a channel is refused, naming the field', async () => {
+    expect(await harness.call('chat.postMessage', { text: 'x' })).toEqual({
       ok: false,
       error: 'invalid_arguments',
       response_metadata: {
@@ -134,25 +134,27 @@ describe('a message', () => {
       },
     });
   });
-  test('that is not there, told to one person alone, or too long is not edited', async () => {
+  test('that is missing, ephemeral or too long is not edited', async () => {
     await post();
     const at = { channel, ts: '1700000000.000001' };
-    expect(await bench.call('chat.update', { channel, ts: '1.1', text: 'y' })).toEqual({
+    expect(await harness.call('chat.update', { channel, ts: '1.1', text: 'y' })).toEqual({
       ok: false,
       error: 'message_not_found',
     });
-    expect(await bench.call('chat.update', { channel: 'C0OTHER', ts: at.ts, text: 'y' })).toEqual({
-      ok: false,
-      error: 'channel_not_found',
-    });
-    expect(await bench.call('chat.update', at)).toEqual({ ok: false, error: 'no_text' });
-    expect(await bench.call('chat.update', { ...at, text: 'y'.repeat(4_001) })).toEqual({
+    expect(await harness.call('chat.update', { channel: 'C0OTHER', ts: at.ts, text: 'y' })).toEqual(
+      {
+        ok: false,
+        error: 'channel_not_found',
+      },
+    );
+    expect(await harness.call('chat.update', at)).toEqual({ ok: false, error: 'no_text' });
+    expect(await harness.call('chat.update', { ...at, text: 'y'.repeat(4_001) })).toEqual({
       ok: false,
       error: 'msg_too_long',
     });
-    bench.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: 'alone' });
+    harness.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: 'alone' });
     expect(
-      await bench.call('chat.update', { channel, ts: '1700000000.000002', text: 'y' }),
+      await harness.call('chat.update', { channel, ts: '1700000000.000002', text: 'y' }),
     ).toEqual({ ok: false, error: 'cant_update_message' });
   });
 });
@@ -273,7 +275,7 @@ describe('a block', () => {
       response_metadata: { messages: [`[ERROR] ${complaint}`] },
     });
   });
-  test('of each kind at its limit is taken', async () => {
+  test('of each kind is accepted at its limit', async () => {
     const blocks = [
       { type: 'header', text: plain('x'.repeat(150)) },
       { type: 'divider' },
@@ -302,7 +304,7 @@ describe('a block', () => {
 });
 
 describe('a dialog', () => {
-  test('opens for whoever pressed, once', async () => {
+  test('opens once, for the user who pressed', async () => {
     const id = trigger();
     const opened = await open(modal(), id);
     expect(opened).toMatchObject({
@@ -320,26 +322,26 @@ describe('a dialog', () => {
     const { id: view } = opened['view'] as { id: string };
     expect(view).toMatch(/^V0[A-F0-9]{10}$/);
     expect([
-      bench.slack.workspace.viewOf('U0ALEX')?.id,
-      bench.slack.workspace.viewOf('U0SAM'),
+      harness.slack.workspace.getTopView('U0ALEX')?.id,
+      harness.slack.workspace.getTopView('U0SAM'),
     ]).toEqual([view, undefined]);
     expect(await open(modal(), id)).toEqual({ ok: false, error: 'exchanged_trigger_id' });
   });
-  test('opens within three seconds of the press and no later', async () => {
+  test('opens only within three seconds of the press', async () => {
     const [soon, late] = [trigger(), trigger()];
-    bench.nowMs = 3_000;
+    harness.nowMs = 3_000;
     expect(await open(modal(), soon)).toMatchObject({ ok: true });
-    bench.nowMs = 3_001;
+    harness.nowMs = 3_001;
     expect(await open(modal(), late)).toEqual({ ok: false, error: 'expired_trigger_id' });
   });
-  test('opens by no trigger that nobody was given', async () => {
+  test('does not open with an unknown trigger', async () => {
     expect(await open(modal(), '1.2.3')).toEqual({
       ok: false,
       error: 'invalid_arguments',
       response_metadata: { messages: ['[ERROR] invalid `trigger_id`'] },
     });
   });
-  test('lies over at most two others', async () => {
+  test('stacks on at most two others', async () => {
     for (let count = 0; count < 3; count += 1) {
       expect(await open(modal())).toMatchObject({ ok: true });
     }
@@ -413,7 +415,7 @@ describe('a dialog', () => {
       response_metadata: { messages: [`[ERROR] ${complaint}`] },
     });
   });
-  test('larger than 250 KB, or of a name that is taken, is refused', async () => {
+  test('is refused if it exceeds 250 KB or its name is taken', async () => {
     expect(await open({ ...modal(), private_metadata: 'x'.repeat(250_000) })).toEqual({
       ok: false,
       error: 'view_too_large',
@@ -424,13 +426,13 @@ describe('a dialog', () => {
       error: 'duplicate_external_id',
     });
   });
-  test('is replaced by its id, its name and its hash', async () => {
+  test('is updated by its id, its name and its hash', async () => {
     const { id, hash } = (await open(modal({ external_id: 'one' })))['view'] as {
       id: string;
       hash: string;
     };
     const update = (of: Readonly<Record<string, unknown>>) =>
-      bench.call('views.update', { view: modal({ title: plain('Anew') }), ...of });
+      harness.call('views.update', { view: modal({ title: plain('Anew') }), ...of });
     expect(await update({ view_id: 'V0' })).toEqual({ ok: false, error: 'not_found' });
     expect(await update({ view_id: id, hash: 'other' })).toEqual({
       ok: false,

@@ -1,11 +1,11 @@
 import { z } from 'zod';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { blocks, complaintsOf, view, type Block } from './blocks.ts';
+import { blocks, formatErrors, view, type Block } from './blocks.ts';
 import { app, type Message, type View, type Workspace } from './workspace.ts';
 
 /**
- * Slack's Web API by docs.slack.dev/reference/methods: the methods that an app like Baton calls,
- * with what they refuse and how.
+ * A fake of Slack's Web API, from docs.slack.dev/reference/methods: the methods that Baton calls,
+ * with their errors.
  */
 
 export interface MethodReply {
@@ -14,23 +14,23 @@ export interface MethodReply {
   readonly body: string;
 }
 
-const jsonAnswer = (value: Readonly<Record<string, unknown>>): MethodReply => ({
+const jsonReply = (value: Readonly<Record<string, unknown>>): MethodReply => ({
   status: 200,
   body: JSON.stringify(value),
 });
-const refusal = (error: string, complaints: readonly string[] = []): MethodReply =>
-  jsonAnswer({
+const refusal = (error: string, details: readonly string[] = []): MethodReply =>
+  jsonReply({
     ok: false,
     error,
-    ...(error === 'invalid_blocks' ? { errors: complaints } : {}),
-    ...(complaints.length > 0
-      ? { response_metadata: { messages: complaints.map((one) => `[ERROR] ${one}`) } }
+    ...(error === 'invalid_blocks' ? { errors: details } : {}),
+    ...(details.length > 0
+      ? { response_metadata: { messages: details.map((detail) => `[ERROR] ${detail}`) } }
       : {}),
   });
 
-const longestText = 40_000;
-const longestEdit = 4_000;
-const largestViewBytes = 250_000;
+const maxTextLength = 40_000;
+const maxEditLength = 4_000;
+const maxViewBytes = 250_000;
 
 const posted = z.looseObject({
   channel: z.string(),
@@ -58,11 +58,11 @@ const updated = z.looseObject({
 const nothing = z.looseObject({});
 
 type Refused = { readonly refused: MethodReply };
-const refused = (error: string, complaints?: readonly string[]): Refused => ({
-  refused: refusal(error, complaints),
+const refused = (error: string, details?: readonly string[]): Refused => ({
+  refused: refusal(error, details),
 });
 
-const messageOf = (message: Message): Record<string, unknown> => ({
+const toWireMessage = (message: Message): Record<string, unknown> => ({
   type: 'message',
   user: app.botUser,
   bot_id: app.bot,
@@ -74,148 +74,149 @@ const messageOf = (message: Message): Record<string, unknown> => ({
   ...(message.edited ? { edited: { user: app.botUser, ts: message.ts } } : {}),
 });
 
-/** A view as Slack tells it to the app. */
-export const viewOf = (
-  one: View,
+/** A view in the format that Slack sends to the app. */
+export const toWireView = (
+  modal: View,
   team: string,
   values: Readonly<Record<string, unknown>> = {},
 ): Record<string, unknown> => ({
-  id: one.id,
+  id: modal.id,
   team_id: team,
   type: 'modal',
-  blocks: one.blocks,
-  private_metadata: one.sent.private_metadata ?? '',
-  callback_id: one.sent.callback_id ?? '',
+  blocks: modal.blocks,
+  private_metadata: modal.sent.private_metadata ?? '',
+  callback_id: modal.sent.callback_id ?? '',
   state: { values },
-  hash: one.hash,
-  title: one.sent.title,
-  clear_on_close: one.sent.clear_on_close ?? false,
-  notify_on_close: one.sent.notify_on_close ?? false,
-  close: one.sent.close ?? null,
-  submit: one.sent.submit ?? null,
-  previous_view_id: one.previousId,
-  root_view_id: one.rootId,
+  hash: modal.hash,
+  title: modal.sent.title,
+  clear_on_close: modal.sent.clear_on_close ?? false,
+  notify_on_close: modal.sent.notify_on_close ?? false,
+  close: modal.sent.close ?? null,
+  submit: modal.sent.submit ?? null,
+  previous_view_id: modal.previousId,
+  root_view_id: modal.rootId,
   app_id: app.id,
-  external_id: one.sent.external_id ?? '',
+  external_id: modal.sent.external_id ?? '',
   app_installed_team_id: team,
   bot_id: app.bot,
 });
 
-const blocksIn = (given: unknown): { readonly blocks: readonly Block[] | undefined } | Refused => {
-  if (given === undefined) return { blocks: undefined };
-  if (!Array.isArray(given)) return refused('invalid_blocks_format');
-  const found = blocks.safeParse(given, { reportInput: true });
-  return found.success
-    ? { blocks: found.data }
-    : refused('invalid_blocks', complaintsOf(found.error, '/blocks'));
+const parseBlocks = (
+  args: unknown,
+): { readonly blocks: readonly Block[] | undefined } | Refused => {
+  if (args === undefined) return { blocks: undefined };
+  if (!Array.isArray(args)) return refused('invalid_blocks_format');
+  const parsed = blocks.safeParse(args, { reportInput: true });
+  return parsed.success
+    ? { blocks: parsed.data }
+    : refused('invalid_blocks', formatErrors(parsed.error, '/blocks'));
 };
 
-const viewIn = (given: unknown): { readonly sent: z.infer<typeof view> } | Refused => {
-  if (JSON.stringify(given ?? null).length > largestViewBytes) return refused('view_too_large');
-  const found = view.safeParse(given, { reportInput: true });
-  return found.success
-    ? { sent: found.data }
-    : refused('invalid_arguments', complaintsOf(found.error, '/view'));
+const parseView = (args: unknown): { readonly sent: z.infer<typeof view> } | Refused => {
+  if (JSON.stringify(args ?? null).length > maxViewBytes) return refused('view_too_large');
+  const parsed = view.safeParse(args, { reportInput: true });
+  return parsed.success
+    ? { sent: parsed.data }
+    : refused('invalid_arguments', formatErrors(parsed.error, '/view'));
 };
 
-type Method = (workspace: Workspace, given: Record<string, unknown>) => MethodReply;
+type Method = (workspace: Workspace, args: Record<string, unknown>) => MethodReply;
 
-/** Arguments held to their types; `act` judges the rest. */
+/** Validates the argument types, and leaves the rest to `handler`. */
 const method =
   <S extends z.ZodType>(
     schema: S,
-    act: (workspace: Workspace, given: z.output<S>) => MethodReply,
+    handler: (workspace: Workspace, args: z.output<S>) => MethodReply,
   ): Method =>
-  (workspace, given) => {
-    const found = schema.safeParse(given, { reportInput: true });
-    return found.success
-      ? act(workspace, found.data)
-      : refusal('invalid_arguments', complaintsOf(found.error, ''));
+  (workspace, args) => {
+    const parsed = schema.safeParse(args, { reportInput: true });
+    return parsed.success
+      ? handler(workspace, parsed.data)
+      : refusal('invalid_arguments', formatErrors(parsed.error, ''));
   };
 
-const post = method(posted, (workspace, given) => {
-  if (given.channel !== workspace.options.channel) return refusal('channel_not_found');
-  const read = blocksIn(given.blocks);
+const post = method(posted, (workspace, args) => {
+  if (args.channel !== workspace.options.channel) return refusal('channel_not_found');
+  const read = parseBlocks(args.blocks);
   if ('refused' in read) return read.refused;
-  if ((given.text ?? '') === '' && read.blocks === undefined) return refusal('no_text');
-  if ((given.text ?? '').length > longestText) return refusal('msg_too_long');
-  const parent =
-    given.thread_ts === undefined ? undefined : workspace.messages.get(given.thread_ts);
-  // A reply to a reply is a reply to what that answers.
-  if (given.thread_ts !== undefined && parent === undefined) {
+  if ((args.text ?? '') === '' && read.blocks === undefined) return refusal('no_text');
+  if ((args.text ?? '').length > maxTextLength) return refusal('msg_too_long');
+  const parent = args.thread_ts === undefined ? undefined : workspace.messages.get(args.thread_ts);
+  // A reply to a reply joins the same thread.
+  if (args.thread_ts !== undefined && parent === undefined) {
     return refusal('cannot_reply_to_message');
   }
   const message = workspace.post({
-    text: given.text ?? '',
+    text: args.text ?? '',
     blocks: read.blocks,
     threadTs: parent && (parent.threadTs ?? parent.ts),
-    broadcast: parent !== undefined && given.reply_broadcast === true,
+    broadcast: parent !== undefined && args.reply_broadcast === true,
   });
-  return jsonAnswer({
+  return jsonReply({
     ok: true,
-    channel: given.channel,
+    channel: args.channel,
     ts: message.ts,
-    message: messageOf(message),
+    message: toWireMessage(message),
   });
 });
 
-const edit = method(edited, (workspace, given) => {
-  if (given.channel !== workspace.options.channel) return refusal('channel_not_found');
-  const message = workspace.messages.get(given.ts);
-  // What a person alone was told is no message that can be edited.
-  if (workspace.whispers.some(({ ts }) => ts === given.ts)) return refusal('cant_update_message');
+const edit = method(edited, (workspace, args) => {
+  if (args.channel !== workspace.options.channel) return refusal('channel_not_found');
+  const message = workspace.messages.get(args.ts);
+  // An ephemeral message cannot be edited.
+  if (workspace.whispers.some(({ ts }) => ts === args.ts)) return refusal('cant_update_message');
   if (message === undefined) return refusal('message_not_found');
-  const read = blocksIn(given.blocks);
+  const read = parseBlocks(args.blocks);
   if ('refused' in read) return read.refused;
-  if (given.text === undefined && read.blocks === undefined) return refusal('no_text');
-  if ((given.text ?? '').length > longestEdit) return refusal('msg_too_long');
+  if (args.text === undefined && read.blocks === undefined) return refusal('no_text');
+  if ((args.text ?? '').length > maxEditLength) return refusal('msg_too_long');
   const now = workspace.edit(message, {
-    ...(given.text === undefined ? {} : { text: given.text }),
+    ...(args.text === undefined ? {} : { text: args.text }),
     ...(read.blocks === undefined ? {} : { blocks: read.blocks }),
   });
-  return jsonAnswer({
+  return jsonReply({
     ok: true,
-    channel: given.channel,
+    channel: args.channel,
     ts: now.ts,
     text: now.text,
-    message: messageOf(now),
+    message: toWireMessage(now),
   });
 });
 
-const open = method(opened, (workspace, given) => {
-  const read = viewIn(given.view);
+const open = method(opened, (workspace, args) => {
+  const read = parseView(args.view);
   if ('refused' in read) return read.refused;
   const { external_id: external } = read.sent;
   if (external !== undefined && workspace.named(external)) return refusal('duplicate_external_id');
-  const trigger = workspace.exchange(given.trigger_id);
+  const trigger = workspace.exchange(args.trigger_id);
   if ('error' in trigger) {
     return trigger.error === 'invalid'
       ? refusal('invalid_arguments', ['invalid `trigger_id`'])
       : refusal(trigger.error);
   }
-  const made = workspace.open(trigger.user, read.sent);
-  return made
-    ? jsonAnswer({ ok: true, view: viewOf(made, workspace.options.team) })
+  const created = workspace.open(trigger.user, read.sent);
+  return created
+    ? jsonReply({ ok: true, view: toWireView(created, workspace.options.team) })
     : refusal('push_limit_reached');
 });
 
-const update = method(updated, (workspace, given) => {
-  const read = viewIn(given.view);
+const update = method(updated, (workspace, args) => {
+  const read = parseView(args.view);
   if ('refused' in read) return read.refused;
   const old =
-    given.view_id === undefined
-      ? workspace.named(given.external_id ?? '')
-      : workspace.view(given.view_id);
+    args.view_id === undefined
+      ? workspace.named(args.external_id ?? '')
+      : workspace.view(args.view_id);
   if (!old) return refusal('not_found');
-  if (given.hash !== undefined && given.hash !== old.hash) return refusal('hash_conflict');
-  return jsonAnswer({
+  if (args.hash !== undefined && args.hash !== old.hash) return refusal('hash_conflict');
+  return jsonReply({
     ok: true,
-    view: viewOf(workspace.replace(old, read.sent), workspace.options.team),
+    view: toWireView(workspace.replace(old, read.sent), workspace.options.team),
   });
 });
 
 const test = method(nothing, ({ options: { team } }) =>
-  jsonAnswer({
+  jsonReply({
     ok: true,
     url: 'https://baton.slack.com/',
     team: 'Baton',
@@ -227,10 +228,10 @@ const test = method(nothing, ({ options: { team } }) =>
 );
 
 /**
- * How many in a minute; messages to one channel about one a second.
- * docs.slack.dev/apis/web-api/rate-limits.
+ * Calls per minute, from docs.slack.dev/apis/web-api/rate-limits. A channel takes about one message
+ * per second.
  */
-const known: Readonly<
+const methods: Readonly<
   Record<string, { readonly run: Method; readonly perMinute: number; readonly burst: number }>
 > = {
   'chat.postMessage': { run: post, perMinute: 60, burst: 10 },
@@ -248,7 +249,7 @@ export interface MethodCall {
   readonly body: string;
 }
 
-const objectIn = (text: string): Record<string, unknown> | undefined => {
+const parseObject = (text: string): Record<string, unknown> | undefined => {
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -269,31 +270,32 @@ export class WebApi {
     this.#token = botToken;
   }
 
-  /** Seconds to wait; zero when it may go on. */
-  #wait(
+  /** Returns the seconds to wait, or zero if the call may proceed. */
+  #takeToken(
     name: string,
     { perMinute, burst }: { readonly perMinute: number; readonly burst: number },
   ): number {
     const nowMs = this.#workspace.options.clock.monotonicMs();
-    const before = this.#buckets.get(name) ?? { tokens: burst, atMs: nowMs };
+    const bucket = this.#buckets.get(name) ?? { tokens: burst, atMs: nowMs };
     const tokens = Math.min(
       burst,
-      before.tokens + (elapsedMs(before.atMs, nowMs) * perMinute) / 60_000,
+      bucket.tokens + (elapsedMs(bucket.atMs, nowMs) * perMinute) / 60_000,
     );
     this.#buckets.set(name, { tokens: tokens < 1 ? tokens : tokens - 1, atMs: nowMs });
     return tokens < 1 ? Math.ceil(((1 - tokens) * 60) / perMinute) : 0;
   }
 
-  answer(call: MethodCall): MethodReply {
+  handle(call: MethodCall): MethodReply {
     if (call.httpMethod !== 'POST') return { status: 405, body: '' };
-    const found = known[call.method];
-    if (!Object.hasOwn(known, call.method) || found === undefined) return refusal('unknown_method');
+    const entry = methods[call.method];
+    if (!Object.hasOwn(methods, call.method) || entry === undefined)
+      return refusal('unknown_method');
     const [type = '', charset] = call.contentType.split(/;\s*charset=/i);
     if (type !== 'application/json') return refusal('invalid_post_type');
     if (charset !== undefined && !/^"?utf-8"?$/i.test(charset)) return refusal('invalid_charset');
     if (call.authorization === undefined) return refusal('not_authed');
     if (call.authorization !== `Bearer ${this.#token}`) return refusal('invalid_auth');
-    const seconds = this.#wait(call.method, found);
+    const seconds = this.#takeToken(call.method, entry);
     if (seconds > 0) {
       return {
         status: 429,
@@ -301,7 +303,7 @@ export class WebApi {
         body: JSON.stringify({ ok: false, error: 'ratelimited' }),
       };
     }
-    const given = objectIn(call.body);
-    return given === undefined ? refusal('invalid_json') : found.run(this.#workspace, given);
+    const args = parseObject(call.body);
+    return args === undefined ? refusal('invalid_json') : entry.run(this.#workspace, args);
   }
 }

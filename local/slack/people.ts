@@ -1,8 +1,6 @@
 import type { Person } from './workspace.ts';
 
-/**
- * Who is in the workspace: three approvers, somebody who is none, and a guest of another company.
- */
+/** The workspace's users: three approvers, one non-approver, and a guest from another company. */
 export const team = 'T0BATON';
 export const people: readonly Person[] = [
   { id: 'U0ALEX', name: 'alex', team, about: 'approver' },
@@ -11,7 +9,7 @@ export const people: readonly Person[] = [
   { id: 'U0MALLORY', name: 'mallory', team, about: 'no approver' },
   { id: 'U0PAT', name: 'pat', team: 'T0OTHER', about: 'guest of another company' },
 ];
-/** As validators.yaml names those who may answer. */
+/** The approvers, as validators.yaml lists them. */
 export const approverEntries: readonly string[] = ['alex', 'robin', 'sam'].map(
   (name) => `slack/${team}/U0${name.toUpperCase()}/${name}`,
 );

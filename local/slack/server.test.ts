@@ -2,15 +2,15 @@ import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { actions, WorkspaceHarness, token } from '../../test/support/slack-workspace.ts';
 
-const bench = new WorkspaceHarness();
+const harness = new WorkspaceHarness();
 beforeAll(async () => {
-  await bench.start();
-  await bench.call('chat.postMessage', { channel: 'C0BATON', text: 'x', blocks: [actions()] });
+  await harness.start();
+  await harness.call('chat.postMessage', { channel: 'C0BATON', text: 'x', blocks: [actions()] });
 });
-afterAll(() => bench.close());
+afterAll(() => harness.close());
 
-/** With headers that fetch would not send. */
-const ask = (
+/** Sends a request with headers that fetch would not allow. */
+const send = (
   path: string,
   of: {
     readonly method?: string;
@@ -20,8 +20,8 @@ const ask = (
 ) =>
   new Promise<{ status: number; headers: Readonly<Record<string, unknown>>; text: string }>(
     (resolve, reject) => {
-      const asked = request(
-        `${bench.slack.url}${path}`,
+      const sent = request(
+        `${harness.slack.url}${path}`,
         { method: of.method ?? 'GET', headers: of.headers },
         (response) => {
           let text = '';
@@ -31,14 +31,14 @@ const ask = (
           });
         },
       );
-      asked.on('error', reject).end(of.body);
+      sent.on('error', reject).end(of.body);
     },
   );
-const own = (): string => new URL(bench.slack.url).host;
+const ownHost = (): string => new URL(harness.slack.url).host;
 const press = JSON.stringify({ user: 'U0ALEX', ts: '1700000000.000001', block: 'a', action: 'go' });
 
-test('the page comes with a policy that lets nothing in from elsewhere, and no text become HTML', async () => {
-  const { status, headers, text } = await ask('/');
+test('the page’s security policy blocks foreign content and HTML injection', async () => {
+  const { status, headers, text } = await send('/');
   expect([status, text.startsWith('<!doctype html>')]).toEqual([200, true]);
   expect(headers).toMatchObject({
     'content-security-policy':
@@ -50,75 +50,86 @@ test('the page comes with a policy that lets nothing in from elsewhere, and no t
   expect(text).not.toMatch(/https?:\/\//);
 });
 
-test('it listens on loopback alone', () => {
-  expect(bench.slack.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
+test('it listens only on loopback', () => {
+  expect(harness.slack.url).toMatch(/^http:\/\/127\.0\.0\.1:\d+$/);
 });
 
 describe('another site', () => {
   const foreign: [string, () => Record<string, string>][] = [
     ['by a name of its own for this address', () => ({ host: 'evil.example' })],
-    ['by a name and the right port', () => ({ host: `evil.example:${own().split(':')[1] ?? ''}` })],
-    ['from its own page', () => ({ host: own(), origin: 'https://evil.example' })],
-    ['from a frame without origin', () => ({ host: own(), origin: 'null' })],
-    ['from another server of this machine', () => ({ host: own(), origin: 'http://127.0.0.1:1' })],
+    [
+      'by a name and the right port',
+      () => ({ host: `evil.example:${ownHost().split(':')[1] ?? ''}` }),
+    ],
+    ['from its own page', () => ({ host: ownHost(), origin: 'https://evil.example' })],
+    ['from a frame without origin', () => ({ host: ownHost(), origin: 'null' })],
+    [
+      'from another server of this machine',
+      () => ({ host: ownHost(), origin: 'http://127.0.0.1:1' }),
+    ],
     [
       'without origin, as the browser tells',
-      () => ({ host: own(), 'sec-fetch-site': 'cross-site' }),
+      () => ({ host: ownHost(), 'sec-fetch-site': 'cross-site' }),
     ],
     [
       'of the same machine, as the browser tells',
-      () => ({ host: own(), 'sec-fetch-site': 'same-site' }),
+      () => ({ host: ownHost(), 'sec-fetch-site': 'same-site' }),
     ],
   ];
-  test.each(foreign)('%s reads nothing', async (_, headers) => {
+  test.each(foreign)('%s cannot read', async (_, headers) => {
     for (const path of ['/', '/page/state', '/page/events', '/api/auth.test']) {
-      expect(await ask(path, { headers: headers() })).toMatchObject({
+      expect(await send(path, { headers: headers() })).toMatchObject({
         status: 403,
         text: '{"error":"forbidden"}',
       });
     }
   });
-  test.each(foreign)('%s presses nothing', async (_, headers) => {
-    const asked = {
+  test.each(foreign)('%s cannot press a button', async (_, headers) => {
+    const sent = {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers() },
       body: press,
     };
-    expect([(await ask('/page/press', asked)).status, bench.got]).toEqual([403, []]);
+    expect([(await send('/page/press', sent)).status, harness.got]).toEqual([403, []]);
   });
 });
 
-test('this page presses, by either name', async () => {
-  for (const host of [own(), own().replace('127.0.0.1', 'localhost')]) {
+test('this page can press a button under either host name', async () => {
+  for (const host of [ownHost(), ownHost().replace('127.0.0.1', 'localhost')]) {
     const headers = {
       'content-type': 'application/json',
       host,
       origin: `http://${host}`,
       'sec-fetch-site': 'same-origin',
     };
-    expect(await ask('/page/press', { method: 'POST', headers, body: press })).toMatchObject({
+    expect(await send('/page/press', { method: 'POST', headers, body: press })).toMatchObject({
       status: 200,
       text: '{}',
     });
   }
 });
 
-test('a form of any page presses nothing: it can send no JSON', async () => {
+test('an HTML form cannot press a button, because it cannot send JSON', async () => {
   for (const type of ['text/plain', 'application/x-www-form-urlencoded', 'multipart/form-data']) {
     expect(
-      (await ask('/page/press', { method: 'POST', headers: { 'content-type': type }, body: press }))
-        .status,
+      (
+        await send('/page/press', {
+          method: 'POST',
+          headers: { 'content-type': type },
+          body: press,
+        })
+      ).status,
     ).toBe(415);
   }
 });
 
-test('a browser is no app', async () => {
+test('a browser cannot call the app’s API', async () => {
   const headers = {
     'content-type': 'application/json',
     authorization: `Bearer ${token}`,
-    origin: bench.slack.url,
+    origin: harness.slack.url,
   };
-  expect((await ask('/api/auth.test', { method: 'POST', headers, body: '{}' })).status).toBe(403);
+  expect((await send('/api/auth.test', { method: 'POST', headers, body: '{}' })).status).toBe(403);
 });
 
 test.each([
@@ -128,19 +139,19 @@ test.each([
   '/../package.json',
   '/page/../../package.json',
   '/%2e%2e/server.ts',
-])('%s is not there', async (path) => {
-  expect((await ask(path)).status).toBe(404);
+])('%s is not found', async (path) => {
+  expect((await send(path)).status).toBe(404);
 });
 
-test('more than it reads is not read', async () => {
+test('an oversized body is not read', async () => {
   const large = {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: 'x'.repeat(1_000_001),
   };
-  await expect(ask('/page/press', large)).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE/);
+  await expect(send('/page/press', large)).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE/);
 });
 
-test('whoever is no person sees nothing', async () => {
-  expect((await ask('/page/state?as=U0NOBODY')).status).toBe(404);
+test('an unknown user sees nothing', async () => {
+  expect((await send('/page/state?as=U0NOBODY')).status).toBe(404);
 });

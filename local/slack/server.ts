@@ -3,20 +3,18 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { join } from 'node:path';
 import { z } from 'zod';
 import { tryParseJson } from '../../adapters/os/reply.ts';
-import { bytesOf, closeServer, listen } from '../loopback.ts';
-import { drawn } from './draw.ts';
-import { answerHook } from './hooks.ts';
+import { readRequestBytes, closeServer, listen } from '../loopback.ts';
+import { renderPage } from './draw.ts';
+import { handleHook } from './hooks.ts';
 import { Interactions, type AppOptions, type InteractionOutcome } from './interactions.ts';
 import { WebApi, type MethodReply } from './methods.ts';
 import { Workspace, type Person, type WorkspaceOptions } from './workspace.ts';
 
-/**
- * A Slack workspace on this machine: its Web API and its hooks for the app, and a page for people.
- */
+/** A local Slack workspace: the Web API and hooks for the app, and a page for users. */
 
 export interface SlackServerOptions extends WorkspaceOptions, AppOptions {
   readonly botToken: string;
-  /** Answers in place of Slack; an answer that never comes is a Slack that hangs. */
+  /** Overrides Slack's response. A promise that never resolves simulates a hang. */
   readonly instead?: (call: {
     readonly method: string;
     readonly path: string;
@@ -25,7 +23,7 @@ export interface SlackServerOptions extends WorkspaceOptions, AppOptions {
 }
 
 export interface SlackServer {
-  /** Base URL of the API, of the hooks, and of the page. */
+  /** The base URL of the API, the hooks and the page. */
   readonly url: string;
   readonly workspace: Workspace;
   readonly interactions: Interactions;
@@ -41,8 +39,8 @@ const files: Readonly<Record<string, readonly [file: string, type: string]>> = {
   '/draw.js': ['draw.js', 'text/javascript; charset=utf-8'],
   '/page.css': ['page.css', 'text/css; charset=utf-8'],
 };
-/** Nothing from elsewhere, nobody around it, and no text that becomes HTML or script. */
-const guarded: Readonly<Record<string, string>> = {
+/** No foreign content, no framing, and no text that becomes HTML or script. */
+const securityHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': [
     "default-src 'none'",
     "script-src 'self'",
@@ -78,7 +76,7 @@ const closed = z.strictObject({ user: z.string(), view: z.string() });
 
 const json = (status: number, value: unknown): MethodReply => ({
   status,
-  headers: { 'content-type': 'application/json; charset=utf-8', ...guarded },
+  headers: { 'content-type': 'application/json; charset=utf-8', ...securityHeaders },
   body: JSON.stringify(value),
 });
 const refused = (status: number, error: string): MethodReply => json(status, { error });
@@ -104,7 +102,7 @@ class Page {
     });
   }
 
-  /** Server-sent events: that something has changed, not what. */
+  /** Server-sent events, which signal only that something has changed. */
   read(response: ServerResponse): void {
     if (this.#readers.size >= maxReaders) {
       response.writeHead(503).end();
@@ -113,63 +111,63 @@ class Page {
     this.#readers.add(response);
     response.once('close', () => this.#readers.delete(response));
     response
-      .writeHead(200, { ...guarded, 'content-type': 'text/event-stream' })
+      .writeHead(200, { ...securityHeaders, 'content-type': 'text/event-stream' })
       .write('data: changed\n\n');
   }
 
-  async answer(asked: ServedRequest): Promise<MethodReply> {
-    const file = files[asked.path];
-    if (asked.method === 'GET' && file !== undefined && Object.hasOwn(files, asked.path)) {
+  async handle(served: ServedRequest): Promise<MethodReply> {
+    const file = files[served.path];
+    if (served.method === 'GET' && file !== undefined && Object.hasOwn(files, served.path)) {
       return {
         status: 200,
-        headers: { ...guarded, 'content-type': file[1] },
+        headers: { ...securityHeaders, 'content-type': file[1] },
         body: readFileSync(join(folder, file[0]), 'utf8'),
       };
     }
-    if (asked.method === 'GET' && asked.path === '/page/state') {
+    if (served.method === 'GET' && served.path === '/page/state') {
       const person = this.#workspace.person(
-        asked.query.get('as') ?? this.#workspace.options.people[0]?.id ?? '',
+        served.query.get('as') ?? this.#workspace.options.people[0]?.id ?? '',
       );
-      return person ? json(200, drawn(this.#workspace, person.id)) : refused(404, 'no such person');
+      return person
+        ? json(200, renderPage(this.#workspace, person.id))
+        : refused(404, 'no such person');
     }
-    if (asked.method !== 'POST' || !asked.path.startsWith('/page/')) {
+    if (served.method !== 'POST' || !served.path.startsWith('/page/')) {
       return refused(404, 'not found');
     }
-    if (asked.headers['content-type'] !== 'application/json') return refused(415, 'not JSON');
-    const outcome = await this.#act(asked.path, tryParseJson(asked.body));
+    if (served.headers['content-type'] !== 'application/json') return refused(415, 'not JSON');
+    const outcome = await this.#act(served.path, tryParseJson(served.body));
     return outcome ? json(200, outcome) : refused(404, 'no such person, message, button or dialog');
   }
 
-  async #act(path: string, given: unknown): Promise<InteractionOutcome | undefined> {
+  async #act(path: string, body: unknown): Promise<InteractionOutcome | undefined> {
     if (path === '/page/press') {
-      const found = pressed.safeParse(given).data;
-      const person = found && this.#workspace.person(found.user);
-      if (!found || !person) return undefined;
-      const message = this.#workspace.messages.get(found.ts ?? '');
-      if (message) return this.#interactions.pressInMessage(person, message, found);
-      const shown = this.#viewOf(person, found.view);
-      return shown && this.#interactions.pressInView(person, shown, found);
+      const parsed = pressed.safeParse(body).data;
+      const person = parsed && this.#workspace.person(parsed.user);
+      if (!parsed || !person) return undefined;
+      const message = this.#workspace.messages.get(parsed.ts ?? '');
+      if (message) return this.#interactions.pressInMessage(person, message, parsed);
+      const modal = this.#findTopView(person, parsed.view);
+      return modal && this.#interactions.pressInView(person, modal, parsed);
     }
-    const sent = path === '/page/submit' ? submitted.safeParse(given).data : undefined;
-    const found = sent ?? (path === '/page/close' ? closed.safeParse(given).data : undefined);
-    const person = found && this.#workspace.person(found.user);
-    const shown = person && this.#viewOf(person, found.view);
-    if (!shown) return undefined;
-    if (sent) return this.#interactions.submit(person, shown, sent.values);
-    await this.#interactions.close(person, shown);
+    const sent = path === '/page/submit' ? submitted.safeParse(body).data : undefined;
+    const parsed = sent ?? (path === '/page/close' ? closed.safeParse(body).data : undefined);
+    const person = parsed && this.#workspace.person(parsed.user);
+    const modal = person && this.#findTopView(person, parsed.view);
+    if (!modal) return undefined;
+    if (sent) return this.#interactions.submit(person, modal, sent.values);
+    await this.#interactions.close(person, modal);
     return {};
   }
 
-  /** Only the one on top can be used. */
-  #viewOf(person: Person, id: string | undefined) {
-    const shown = this.#workspace.viewOf(person.id);
-    return shown?.id === id ? shown : undefined;
+  /** Only the top modal can be used. */
+  #findTopView(person: Person, id: string | undefined) {
+    const modal = this.#workspace.getTopView(person.id);
+    return modal?.id === id ? modal : undefined;
   }
 }
 
-/**
- * A page of another site must not read or press here, whatever name it has given to this address.
- */
+/** A page from another site must not read or act here, even through DNS rebinding. */
 const isForeign = ({ headers }: IncomingMessage, url: string): boolean => {
   const { port } = new URL(url);
   const hosts = [`127.0.0.1:${port}`, `localhost:${port}`];
@@ -186,19 +184,19 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
   const interactions = new Interactions(workspace, options);
   const api = new WebApi(workspace, options.botToken);
   const page = new Page(workspace, interactions);
-  const answerApp = (asked: ServedRequest): MethodReply => {
-    const { authorization, 'content-type': contentType = '' } = asked.headers;
-    // No browser is an app.
-    if (asked.headers.origin !== undefined || asked.headers['sec-fetch-site'] !== undefined) {
+  const handleAppCall = (served: ServedRequest): MethodReply => {
+    const { authorization, 'content-type': contentType = '' } = served.headers;
+    // Browsers may not call the app's API.
+    if (served.headers.origin !== undefined || served.headers['sec-fetch-site'] !== undefined) {
       return refused(403, 'forbidden');
     }
-    const { path, body } = asked;
+    const { path, body } = served;
     if (path.startsWith('/actions')) {
-      return answerHook(workspace, { path, contentType, authorization, body });
+      return handleHook(workspace, { path, contentType, authorization, body });
     }
-    return api.answer({
+    return api.handle({
       method: path.slice('/api/'.length),
-      httpMethod: asked.method,
+      httpMethod: served.method,
       contentType,
       authorization,
       body,
@@ -208,10 +206,10 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { pathname: path, searchParams: query } = new URL(request.url ?? '/', 'http://127.0.0.1');
     const method = request.method ?? '';
-    const body = (await bytesOf(request, maxBodyBytes, () => new Error('too large'))).toString(
-      'utf8',
-    );
-    const asked = { method, path, query, body, headers: request.headers };
+    const body = (
+      await readRequestBytes(request, maxBodyBytes, () => new Error('too large'))
+    ).toString('utf8');
+    const served = { method, path, query, body, headers: request.headers };
     if (isForeign(request, url)) {
       const { status, headers, body: text } = refused(403, 'forbidden');
       response.writeHead(status, headers).end(text);
@@ -222,15 +220,15 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
       return;
     }
     const forApp = path.startsWith('/api/') || path.startsWith('/actions');
-    const answer = forApp
-      ? ((await options.instead?.({ method, path, body })) ?? answerApp(asked))
-      : await page.answer(asked);
+    const reply = forApp
+      ? ((await options.instead?.({ method, path, body })) ?? handleAppCall(served))
+      : await page.handle(served);
     response
-      .writeHead(answer.status, {
+      .writeHead(reply.status, {
         'content-type': 'application/json; charset=utf-8',
-        ...answer.headers,
+        ...reply.headers,
       })
-      .end(answer.body);
+      .end(reply.body);
   };
   const server = createServer((request, response) => {
     serve(request, response).catch(() => response.destroy());

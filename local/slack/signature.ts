@@ -1,10 +1,10 @@
 import { createHmac } from 'node:crypto';
 
 /**
- * docs.slack.dev, "Verifying requests from Slack". Written from there and not from core, so that
- * each is held by the other.
+ * From docs.slack.dev, "Verifying requests from Slack". Written independently of core, so that each
+ * checks the other.
  */
-export const signatureOf = (
+export const signRequest = (
   secret: string,
   timestamp: string,
   body: string | Uint8Array,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { signatureOf } from './signature.ts';
-import { spansOf, type Span } from './text.ts';
+import { signRequest } from './signature.ts';
+import { parseMrkdwn, type Span } from './text.ts';
 
 const plain = (text: string, ...styles: Span['styles']): Span => ({ kind: 'text', text, styles });
 
-describe('what a reader sees of', () => {
+describe('the rendering of', () => {
   test.each<[string, Span[]]>([
     ['plain words', [plain('plain words')]],
     ['*bold* and `code`', [plain('bold', 'bold'), plain(' and '), plain('code', 'code')]],
@@ -49,16 +49,16 @@ describe('what a reader sees of', () => {
     ['<img src=x onerror=alert(1)>', [plain('<img src=x onerror=alert(1)>')]],
     ['', []],
   ])('%j', (text, spans) => {
-    expect(spansOf(text)).toEqual(spans);
+    expect(parseMrkdwn(text)).toEqual(spans);
   });
 });
 
-test('a signature is the one of the example in "Verifying requests from Slack"', () => {
+test('a signature matches the example in "Verifying requests from Slack"', () => {
   const body =
     'token=xyzz0WbapA4vBCDEFasx0q6G&team_id=T1DC2JH3J&team_domain=testteamnow&channel_id=G8PSS9T3V&channel_name=foobar&user_id=U2CERLKJA' +
     '&user_name=roadrunner&command=%2Fwebhook-collect&text=&response_url=https%3A%2F%2Fhooks.slack.com%2Fcommands%2FT1DC2JH3J%2F397700885554' +
     '%2F96rGlfmibIGlgcZRskXaIFfN&trigger_id=398738663015.47445629121.803a0bc887a14d10d2c447fce8b6703c';
-  expect(signatureOf('8f742231b10e8888abcd99yyyzzz85a5', '1531420618', body)).toBe(
+  expect(signRequest('8f742231b10e8888abcd99yyyzzz85a5', '1531420618', body)).toBe(
     'v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503',
   );
 });

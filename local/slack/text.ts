@@ -1,24 +1,21 @@
-/**
- * docs.slack.dev, "Formatting message text": what a reader sees of a text, as parts that hold no
- * markup any more.
- */
+/** Parses text into spans without markup, following docs.slack.dev, "Formatting message text". */
 
 export interface Span {
   readonly kind: 'text' | 'date' | 'link' | 'mention';
   readonly text: string;
   readonly styles: readonly Style[];
-  /** Of a link: http or https, nothing else. */
+  /** For a link: only http or https. */
   readonly url?: string;
-  /** Of a date: seconds since 1970, and its format with tokens in braces. */
+  /** For a date: seconds since 1970. `format` has its tokens in braces. */
   readonly seconds?: number;
   readonly format?: string;
 }
 type Style = 'bold' | 'italic' | 'strike' | 'code' | 'block';
 
-const letters: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
-/** Text with its three entities decoded, each once. */
+const entities: Readonly<Record<string, string>> = { '&amp;': '&', '&lt;': '<', '&gt;': '>' };
+/** Decodes the three entities, each once. */
 export const unescaped = (text: string): string =>
-  text.replaceAll(/&(?:amp|lt|gt);/g, (entity) => letters[entity] ?? entity);
+  text.replaceAll(/&(?:amp|lt|gt);/g, (entity) => entities[entity] ?? entity);
 
 const markup = new RegExp(
   [
@@ -38,7 +35,7 @@ const textSpan = (text: string, styles: readonly Style[]): Span => ({
   styles,
 });
 
-/** What stands between < and >. */
+/** Parses the text between < and >. */
 const angleSpan = (inside: string, styles: readonly Style[]): Span => {
   const [head = '', ...rest] = inside.split('|');
   const label = rest.join('|');
@@ -61,20 +58,19 @@ const angleSpan = (inside: string, styles: readonly Style[]): Span => {
   return textSpan(`<${inside}>`, styles);
 };
 
-/** The parts of a text of kind mrkdwn. */
-export const spansOf = (text: string, styles: readonly Style[] = []): Span[] => {
+export const parseMrkdwn = (text: string, styles: readonly Style[] = []): Span[] => {
   const spans: Span[] = [];
   let from = 0;
-  for (const found of text.matchAll(markup)) {
-    if (found.index > from) spans.push(textSpan(text.slice(from, found.index), styles));
-    from = found.index + found[0].length;
-    const { block, code, angle, bold, italic, strike } = found.groups ?? {};
+  for (const match of text.matchAll(markup)) {
+    if (match.index > from) spans.push(textSpan(text.slice(from, match.index), styles));
+    from = match.index + match[0].length;
+    const { block, code, angle, bold, italic, strike } = match.groups ?? {};
     if (block !== undefined) spans.push(textSpan(block, [...styles, 'block']));
     else if (code !== undefined) spans.push(textSpan(code, [...styles, 'code']));
     else if (angle !== undefined) spans.push(angleSpan(angle, styles));
-    else if (bold !== undefined) spans.push(...spansOf(bold, [...styles, 'bold']));
-    else if (italic !== undefined) spans.push(...spansOf(italic, [...styles, 'italic']));
-    else if (strike !== undefined) spans.push(...spansOf(strike, [...styles, 'strike']));
+    else if (bold !== undefined) spans.push(...parseMrkdwn(bold, [...styles, 'bold']));
+    else if (italic !== undefined) spans.push(...parseMrkdwn(italic, [...styles, 'italic']));
+    else if (strike !== undefined) spans.push(...parseMrkdwn(strike, [...styles, 'strike']));
   }
   if (from < text.length) spans.push(textSpan(text.slice(from), styles));
   return spans;

@@ -3,31 +3,31 @@ import { randomHex } from '../../adapters/os/clock.ts';
 import type { Block, ViewSent } from './blocks.ts';
 
 /**
- * What a workspace holds: people, one channel, its messages and threads, what one person alone was
- * told, and open modals.
+ * A workspace's state: users, one channel with its messages and threads, ephemeral messages, and
+ * open modals.
  */
 
 export interface Person {
   readonly id: string;
   readonly name: string;
   readonly team: string;
-  /** What the page says of them. */
+  /** The description that the page shows. */
   readonly about: string;
 }
 
 export interface Message {
   readonly ts: string;
-  /** The message that it answers, where it stands in a thread. */
+  /** The parent message, if this one is in a thread. */
   readonly threadTs: string | undefined;
   readonly broadcast: boolean;
   readonly text: string;
   readonly blocks: readonly Block[] | undefined;
-  /** The same, as the app sent them. */
+  /** The blocks as the app sent them, without generated ids. */
   readonly sent: readonly Block[] | undefined;
   readonly edited: boolean;
 }
 
-/** Told to one person alone; gone when the page is loaded anew in Slack, kept here. */
+/** An ephemeral message, visible to one user. Slack drops it on reload, but it is kept here. */
 export interface Whisper {
   readonly user: string;
   readonly ts: string;
@@ -58,7 +58,7 @@ interface Trigger {
   readonly atMs: MonotonicMs;
   used: boolean;
 }
-/** Where an app may answer to a press, a few times, for half an hour. */
+/** A response_url, which an app may use a few times within half an hour. */
 export interface Hook {
   readonly user: string;
   readonly ts: string | undefined;
@@ -70,14 +70,13 @@ export const app = { id: 'A0BATON', bot: 'B0BATON', botUser: 'U0BOT', name: 'Bat
 const triggerMs = 3_000;
 const hookMs = 1_800_000;
 const hookUses = 5;
-const most = 2_000;
-const deepest = 3;
+const maxEntries = 2_000;
+const maxModalDepth = 3;
 
-/** The oldest go when there are too many. */
-const keepFew = (kept: Map<string, unknown>): void => {
-  for (const key of kept.keys()) {
-    if (kept.size <= most) return;
-    kept.delete(key);
+const evictOldest = (entries: Map<string, unknown>): void => {
+  for (const key of entries.keys()) {
+    if (entries.size <= maxEntries) return;
+    entries.delete(key);
   }
 };
 
@@ -96,10 +95,10 @@ export class Workspace {
   }
 
   person(id: string): Person | undefined {
-    return this.options.people.find((one) => one.id === id);
+    return this.options.people.find((user) => user.id === id);
   }
 
-  /** @returns what ends it. */
+  /** @returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -114,32 +113,32 @@ export class Workspace {
     return `${Math.floor(this.options.clock.epochMs() / 1_000)}.${String(this.#count).padStart(6, '0')}`;
   }
 
-  /** Slack names blocks that have no name. */
+  /** Slack generates an id for each block that has none. */
   static #withIds(blocks: readonly Block[]): Block[] {
     return blocks.map((block) =>
       block.block_id === undefined ? { ...block, block_id: randomHex(3) } : block,
     );
   }
 
-  post(of: Pick<Message, 'text' | 'blocks' | 'threadTs' | 'broadcast'>): Message {
+  post(fields: Pick<Message, 'text' | 'blocks' | 'threadTs' | 'broadcast'>): Message {
     const message = {
-      ...of,
+      ...fields,
       ts: this.#stamp(),
       edited: false,
-      sent: of.blocks,
-      blocks: of.blocks && Workspace.#withIds(of.blocks),
+      sent: fields.blocks,
+      blocks: fields.blocks && Workspace.#withIds(fields.blocks),
     };
     this.messages.set(message.ts, message);
-    keepFew(this.messages);
+    evictOldest(this.messages);
     this.changed();
     return message;
   }
 
-  edit(message: Message, of: Partial<Pick<Message, 'text' | 'blocks'>>): Message {
+  edit(message: Message, fields: Partial<Pick<Message, 'text' | 'blocks'>>): Message {
     const next = {
       ...message,
-      ...of,
-      ...(of.blocks ? { blocks: Workspace.#withIds(of.blocks), sent: of.blocks } : {}),
+      ...fields,
+      ...(fields.blocks ? { blocks: Workspace.#withIds(fields.blocks), sent: fields.blocks } : {}),
       edited: true,
     };
     this.messages.set(message.ts, next);
@@ -152,107 +151,107 @@ export class Workspace {
     this.changed();
   }
 
-  whisper(of: Omit<Whisper, 'ts'>): void {
-    this.whispers.push({ ...of, ts: this.#stamp() });
-    this.whispers.splice(0, this.whispers.length - most);
+  whisper(fields: Omit<Whisper, 'ts'>): void {
+    this.whispers.push({ ...fields, ts: this.#stamp() });
+    this.whispers.splice(0, this.whispers.length - maxEntries);
     this.changed();
   }
 
-  /** A name that opens one modal for this person, within three seconds. */
+  /** Creates a trigger id, which opens one modal for this user within three seconds. */
   trigger(
     user: string,
     id = `${Math.floor(this.options.clock.epochMs())}.${this.#triggers.size + 1}.${randomHex(16)}`,
   ): string {
     this.#triggers.set(id, { user, atMs: this.options.clock.monotonicMs(), used: false });
-    keepFew(this.#triggers);
+    evictOldest(this.#triggers);
     return id;
   }
 
-  /** @returns whose it is, or why it opens nothing. */
+  /** @returns the trigger's user, or why it is invalid. */
   exchange(
     trigger: string,
   ):
     | { readonly user: string }
     | { readonly error: 'invalid' | 'exchanged_trigger_id' | 'expired_trigger_id' } {
-    const found = this.#triggers.get(trigger);
-    if (!found) return { error: 'invalid' };
-    if (found.used) return { error: 'exchanged_trigger_id' };
-    if (elapsedMs(found.atMs, this.options.clock.monotonicMs()) > triggerMs) {
+    const entry = this.#triggers.get(trigger);
+    if (!entry) return { error: 'invalid' };
+    if (entry.used) return { error: 'exchanged_trigger_id' };
+    if (elapsedMs(entry.atMs, this.options.clock.monotonicMs()) > triggerMs) {
       return { error: 'expired_trigger_id' };
     }
-    found.used = true;
-    return { user: found.user };
+    entry.used = true;
+    return { user: entry.user };
   }
 
-  /** A path at hooks.slack.com. */
+  /** Creates a path at hooks.slack.com. */
   hook(
     user: string,
     ts: string | undefined,
     path = `/actions/${this.options.team}/${this.#hooks.size + 1}/${randomHex(12)}`,
   ): string {
     this.#hooks.set(path, { user, ts, atMs: this.options.clock.monotonicMs(), left: hookUses });
-    keepFew(this.#hooks);
+    evictOldest(this.#hooks);
     return path;
   }
 
-  /** @returns undefined when it is unknown, too old, or was used five times. */
+  /** @returns undefined if the hook is unknown, expired, or has been used five times. */
   useHook(path: string): Hook | undefined {
-    const found = this.#hooks.get(path);
+    const hook = this.#hooks.get(path);
     if (
-      !found ||
-      found.left === 0 ||
-      elapsedMs(found.atMs, this.options.clock.monotonicMs()) > hookMs
+      !hook ||
+      hook.left === 0 ||
+      elapsedMs(hook.atMs, this.options.clock.monotonicMs()) > hookMs
     ) {
       return undefined;
     }
-    found.left -= 1;
-    return found;
+    hook.left -= 1;
+    return hook;
   }
 
-  /** The modal that this person sees. */
-  viewOf(user: string): View | undefined {
+  /** The modal that this user sees. */
+  getTopView(user: string): View | undefined {
     return this.#views.get(user)?.at(-1);
   }
 
   view(id: string): View | undefined {
-    return [...this.#views.values()].flat().find((one) => one.id === id);
+    return [...this.#views.values()].flat().find((modal) => modal.id === id);
   }
 
-  /** The open modal that the app has named so. */
+  /** The open modal with this external id. */
   named(externalId: string): View | undefined {
     return externalId === ''
       ? undefined
-      : [...this.#views.values()].flat().find((one) => one.sent.external_id === externalId);
+      : [...this.#views.values()].flat().find((modal) => modal.sent.external_id === externalId);
   }
 
-  /** @returns undefined when three lie over each other already. */
+  /** @returns undefined if three modals are already stacked. */
   open(user: string, sent: ViewSent): View | undefined {
     const stack = this.#views.get(user) ?? [];
-    if (stack.length >= deepest) return undefined;
+    if (stack.length >= maxModalDepth) return undefined;
     const id = `V0${randomHex(5).toUpperCase()}`;
-    const made = {
+    const created = {
       id,
       rootId: stack[0]?.id ?? id,
       previousId: stack.at(-1)?.id ?? null,
       user,
-      ...this.#drawn(sent),
+      ...this.#buildContent(sent),
     };
-    this.#views.set(user, [...stack, made]);
+    this.#views.set(user, [...stack, created]);
     this.changed();
-    return made;
+    return created;
   }
 
   replace(old: View, sent: ViewSent): View {
-    const made = { ...old, ...this.#drawn(sent) };
+    const created = { ...old, ...this.#buildContent(sent) };
     this.#views.set(
       old.user,
-      (this.#views.get(old.user) ?? []).map((one) => (one.id === old.id ? made : one)),
+      (this.#views.get(old.user) ?? []).map((modal) => (modal.id === old.id ? created : modal)),
     );
     this.changed();
-    return made;
+    return created;
   }
 
-  #drawn(sent: ViewSent): Pick<View, 'hash' | 'sent' | 'blocks'> {
+  #buildContent(sent: ViewSent): Pick<View, 'hash' | 'sent' | 'blocks'> {
     return {
       hash: `${Math.floor(this.options.clock.epochMs() / 1_000)}.${randomHex(4)}`,
       sent,
@@ -260,7 +259,7 @@ export class Workspace {
     };
   }
 
-  /** @param all whether those below it go too. */
+  /** @param all whether to close the modals below it too. */
   close(old: View, all: boolean): void {
     this.#views.set(
       old.user,

@@ -11,22 +11,22 @@ const sections: Readonly<Record<string, string>> = {
 const isFunctionCall = (value: Tree): boolean =>
   Object.keys(value).some((key) => key === 'Ref' || key.startsWith('Fn::'));
 
-/** As SAM merges its globals: maps are merged, lists are joined, everything else is replaced. */
-const merged = (common: unknown, own: unknown): unknown => {
+/** Merges as SAM does: maps are merged, lists are concatenated, and everything else is replaced. */
+const merge = (common: unknown, own: unknown): unknown => {
   if (Array.isArray(common) && Array.isArray(own)) {
     return [...(common as unknown[]), ...(own as unknown[])];
   }
   if (!isTree(common) || !isTree(own) || isFunctionCall(common) || isFunctionCall(own)) return own;
-  const both = Object.entries(own).map(
-    ([key, value]) => [key, key in common ? merged(common[key], value) : value] as const,
+  const entries = Object.entries(own).map(
+    ([key, value]) => [key, key in common ? merge(common[key], value) : value] as const,
   );
-  return { ...common, ...Object.fromEntries(both) };
+  return { ...common, ...Object.fromEntries(entries) };
 };
 
-/** The properties of a resource with those that SAM gives to all of its type. */
+/** A resource's properties, merged with the globals of its type. */
 export const withGlobals = (globals: Tree, type: unknown, own: Tree): unknown => {
-  const section = Object.entries(sections).find(([, one]) => one === type)?.[0];
-  return section === undefined ? own : merged(globals[section] ?? {}, own);
+  const section = Object.entries(sections).find(([, sectionType]) => sectionType === type)?.[0];
+  return section === undefined ? own : merge(globals[section] ?? {}, own);
 };
 
 export const globalSections = Object.keys(sections);

@@ -1,13 +1,15 @@
 import { dirname } from 'node:path';
 import type { Resolved, DeployTarget, Template } from './model.ts';
-import { isTree, onlyKeys, readYamlFile, TemplateError, treeOf } from './read.ts';
+import { isTree, onlyKeys, readYamlFile, TemplateError, requireTree } from './read.ts';
 import { Resolution } from './resolution.ts';
 
 /**
- * The SAM template as one deployment would see it: parameters checked, conditions judged, functions
- * resolved, names and ARNs made up the same way each time. Whatever it does not know is an error.
+ * Resolves the SAM template for one deployment. It validates parameters, evaluates conditions and
+ * intrinsic functions, and generates deterministic names and ARNs. Anything unsupported is an
+ * error.
  *
- *     const { resources } = resolveTemplate(loadTemplate('template.yaml'), { region, account, stack, parameters: { Mode: 'home' } });
+ *     const { resources } = resolveTemplate(loadTemplate('template.yaml'), { region, account,
+ * stack, parameters: { Mode: 'home' } });
  */
 
 export type { StackOutput, Resolved, Resource, DeployTarget, Template } from './model.ts';
@@ -26,17 +28,17 @@ const sections = [
   'Resources',
   'Outputs',
 ];
-/** @throws TemplateError: not YAML, a section, tag or key that is not known, or no resources. */
+/**
+ * @throws TemplateError for invalid YAML, an unknown section, tag or key, or a template without
+ * resources.
+ */
 export const loadTemplate = (file: string): Template => {
-  const tree = treeOf(file, readYamlFile(file, { tags: true }));
+  const tree = requireTree(file, readYamlFile(file, { tags: true }));
   onlyKeys(file, tree, sections);
   if (!isTree(tree['Resources'])) throw new TemplateError(file, 'there are no resources');
   return { folder: dirname(file), tree };
 };
 
-/**
- * @throws TemplateError: a parameter, rule, reference, function or type that is not known or does
- * not hold.
- */
+/** @throws TemplateError for an unknown or invalid parameter, rule, reference, function or type. */
 export const resolveTemplate = (template: Template, target: DeployTarget): Resolved =>
   new Resolution(template, target).run();

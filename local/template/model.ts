@@ -35,12 +35,12 @@ export interface Resolved extends StackPlace {
   readonly stack: string;
   readonly parameters: Readonly<Record<string, ParameterValue>>;
   readonly conditions: Readonly<Record<string, boolean>>;
-  /** Only those whose condition holds. */
+  /** Only those whose condition is true. */
   readonly resources: Readonly<Record<string, Resource>>;
   readonly outputs: Readonly<Record<string, StackOutput>>;
   /**
-   * What Ref and GetAtt give.
-   * @throws TemplateError when there is no such resource or attribute.
+   * The values of Ref and GetAtt.
+   * @throws TemplateError if there is no such resource or attribute.
    */
   readonly ref: (logicalId: string) => string;
   readonly attribute: (logicalId: string, attribute: string) => string;

@@ -1,10 +1,13 @@
-import { onlyKeys, TemplateError, textOf, treeOf, type Tree } from './read.ts';
+import { onlyKeys, TemplateError, requireString, requireTree, type Tree } from './read.ts';
 
-/** Parameters of a template: given values, defaults, and every constraint that is written. */
+/**
+ * Resolves a template's parameters from given values and defaults, and checks every declared
+ * constraint.
+ */
 
 export type ParameterValue = string | readonly string[];
 
-const known = [
+const supportedKeys = [
   'Type',
   'Default',
   'Description',
@@ -19,16 +22,16 @@ const known = [
 ];
 const types = ['String', 'Number', 'CommaDelimitedList'];
 
-const limitOf = (at: string, declared: Tree, key: string): number | undefined => {
+const getLimit = (path: string, declared: Tree, key: string): number | undefined => {
   const value = declared[key];
   if (value === undefined) return undefined;
-  if (typeof value !== 'number') throw new TemplateError(`${at}.${key}`, 'expected a number');
+  if (typeof value !== 'number') throw new TemplateError(`${path}.${key}`, 'expected a number');
   return value;
 };
 
-const check = (at: string, declared: Tree, value: string): void => {
+const check = (path: string, declared: Tree, value: string): void => {
   const fail = (reason: string): never => {
-    throw new TemplateError(at, `${JSON.stringify(value)} ${reason}`);
+    throw new TemplateError(path, `${JSON.stringify(value)} ${reason}`);
   };
   const { AllowedValues: allowed, AllowedPattern: pattern } = declared;
   if (Array.isArray(allowed) && !allowed.map(String).includes(value)) {
@@ -37,31 +40,35 @@ const check = (at: string, declared: Tree, value: string): void => {
   if (typeof pattern === 'string' && !new RegExp(`^(?:${pattern})$`).test(value)) {
     fail(`does not match ${pattern}`);
   }
-  if (value.length < (limitOf(at, declared, 'MinLength') ?? 0)) fail('is too short');
-  if (value.length > (limitOf(at, declared, 'MaxLength') ?? Infinity)) fail('is too long');
+  if (value.length < (getLimit(path, declared, 'MinLength') ?? 0)) fail('is too short');
+  if (value.length > (getLimit(path, declared, 'MaxLength') ?? Infinity)) fail('is too long');
   if (declared['Type'] !== 'Number') return;
   if (value.trim() === '' || !Number.isFinite(Number(value))) fail('is not a number');
-  if (Number(value) < (limitOf(at, declared, 'MinValue') ?? -Infinity)) fail('is too small');
-  if (Number(value) > (limitOf(at, declared, 'MaxValue') ?? Infinity)) fail('is too large');
+  if (Number(value) < (getLimit(path, declared, 'MinValue') ?? -Infinity)) fail('is too small');
+  if (Number(value) > (getLimit(path, declared, 'MaxValue') ?? Infinity)) fail('is too large');
 };
 
-const parameterOf = (name: string, declared: Tree, given: string | undefined): ParameterValue => {
-  const at = `Parameters.${name}`;
-  onlyKeys(at, declared, known);
-  const type = textOf(`${at}.Type`, declared['Type']);
-  if (!types.includes(type)) throw new TemplateError(at, `unknown type ${type}`);
+const resolveParameter = (
+  name: string,
+  declared: Tree,
+  given: string | undefined,
+): ParameterValue => {
+  const path = `Parameters.${name}`;
+  onlyKeys(path, declared, supportedKeys);
+  const type = requireString(`${path}.Type`, declared['Type']);
+  if (!types.includes(type)) throw new TemplateError(path, `unknown type ${type}`);
   const fallback = declared['Default'];
   if (given === undefined && fallback === undefined) {
-    throw new TemplateError(at, 'has no value and no default');
+    throw new TemplateError(path, 'has no value and no default');
   }
   const value = given ?? String(fallback);
   const parts = type === 'CommaDelimitedList' ? value.split(',').map((part) => part.trim()) : null;
-  for (const part of parts ?? [value]) check(at, declared, part);
-  // As Ref gives it: a number becomes a text.
+  for (const part of parts ?? [value]) check(path, declared, part);
+  // Like Ref, this returns a number as a string.
   return parts ?? value;
 };
 
-export const parametersOf = (
+export const resolveParameters = (
   declared: Tree,
   given: Readonly<Record<string, string>>,
 ): Record<string, ParameterValue> => {
@@ -70,9 +77,9 @@ export const parametersOf = (
     throw new TemplateError('Parameters', `there is no parameter ${unknown}`);
   }
   return Object.fromEntries(
-    Object.entries(declared).map(([name, one]) => [
+    Object.entries(declared).map(([name, declaration]) => [
       name,
-      parameterOf(name, treeOf(`Parameters.${name}`, one), given[name]),
+      resolveParameter(name, requireTree(`Parameters.${name}`, declaration), given[name]),
     ]),
   );
 };

@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import { isAlias, isMap, isScalar, isSeq, parseDocument, type Node, type Scalar } from 'yaml';
 
 /**
- * YAML as CloudFormation reads it: short forms become long ones, and whatever it would read
- * otherwise than YAML 1.2 is refused.
+ * Reads YAML as CloudFormation does. Short forms are expanded, and anything that CloudFormation
+ * would read differently from YAML 1.2 is rejected.
  */
 
-/** A template that cannot be used, with the place in it. */
+/** An invalid template, with the location of the problem. */
 export class TemplateError extends Error {
-  constructor(at: string, reason: string) {
-    super(`${at}: ${reason}`);
+  constructor(path: string, reason: string) {
+    super(`${path}: ${reason}`);
     this.name = 'TemplateError';
   }
 }
@@ -32,65 +32,67 @@ const shortForms: readonly string[] = [
   'Base64',
 ];
 
-const attributeOf = (at: string, value: unknown): unknown => {
+const parseGetAtt = (path: string, value: unknown): unknown => {
   if (typeof value !== 'string') return value;
   const dot = value.indexOf('.');
   if (dot < 1 || dot === value.length - 1) {
-    throw new TemplateError(at, `!GetAtt ${value} is not RESOURCE.ATTRIBUTE`);
+    throw new TemplateError(path, `!GetAtt ${value} is not RESOURCE.ATTRIBUTE`);
   }
   return [value.slice(0, dot), value.slice(dot + 1)];
 };
 
-const longForm = (at: string, tag: string, value: unknown): unknown => {
+const longForm = (path: string, tag: string, value: unknown): unknown => {
   const name = tag.slice(1);
   if (name === 'Ref' || name === 'Condition') return { [name]: value };
   if (!tag.startsWith('!') || !shortForms.includes(name)) {
-    throw new TemplateError(at, `unknown tag ${tag}`);
+    throw new TemplateError(path, `unknown tag ${tag}`);
   }
-  return { [`Fn::${name}`]: name === 'GetAtt' ? attributeOf(at, value) : value };
+  return { [`Fn::${name}`]: name === 'GetAtt' ? parseGetAtt(path, value) : value };
 };
 
 const standardTag = /^tag:yaml\.org,2002:(str|int|float|bool|null|map|seq)$/;
 /**
- * YAML 1.1, which CloudFormation reads, takes the first for booleans and the second for octal
+ * CloudFormation reads YAML 1.1, which treats the first pattern as booleans and the second as octal
  * numbers.
  */
-const otherwise = [/^(y|n|yes|no|on|off)$/i, /^[-+]?0[0-9_]+$/];
+const ambiguousScalars = [/^(y|n|yes|no|on|off)$/i, /^[-+]?0[0-9_]+$/];
 
-const scalarOf = (at: string, node: Scalar): unknown => {
+const readScalar = (path: string, node: Scalar): unknown => {
   const plain = node.type === 'PLAIN';
-  if (plain && otherwise.some((form) => form.test(node.source ?? ''))) {
-    throw new TemplateError(at, `${node.source} must be quoted`);
+  if (plain && ambiguousScalars.some((form) => form.test(node.source ?? ''))) {
+    throw new TemplateError(path, `${node.source} must be quoted`);
   }
   return node.value;
 };
 
-const collect = (at: string, node: Node | null, tags: boolean): unknown => {
+const collect = (path: string, node: Node | null, tags: boolean): unknown => {
   if (node === null) return null;
-  if (isAlias(node)) throw new TemplateError(at, 'CloudFormation knows no aliases');
+  if (isAlias(node)) throw new TemplateError(path, 'CloudFormation knows no aliases');
   const { tag } = node as { tag?: string };
   const inner = ((): unknown => {
-    if (isScalar(node)) return scalarOf(at, node);
+    if (isScalar(node)) return readScalar(path, node);
     if (isSeq(node)) {
-      return node.items.map((item, index) => collect(`${at}[${index}]`, item as Node | null, tags));
+      return node.items.map((item, index) =>
+        collect(`${path}[${index}]`, item as Node | null, tags),
+      );
     }
-    if (!isMap(node)) throw new TemplateError(at, 'neither a value, a list nor a map');
+    if (!isMap(node)) throw new TemplateError(path, 'neither a value, a list nor a map');
     return Object.fromEntries(
       node.items.map(({ key, value }) => {
         const name = isScalar(key) && typeof key.value === 'string' ? key.value : '';
-        if (name === '' || name === '<<') throw new TemplateError(at, 'every key must be a word');
-        return [name, collect(at === '' ? name : `${at}.${name}`, value as Node | null, tags)];
+        if (name === '' || name === '<<') throw new TemplateError(path, 'every key must be a word');
+        return [name, collect(path === '' ? name : `${path}.${name}`, value as Node | null, tags)];
       }),
     );
   })();
   if (tag === undefined || standardTag.test(tag)) return inner;
-  if (!tags) throw new TemplateError(at, `${tag}: an included file may hold no short forms`);
-  return longForm(at, tag, inner);
+  if (!tags) throw new TemplateError(path, `${tag}: an included file may hold no short forms`);
+  return longForm(path, tag, inner);
 };
 
 /**
- * The text as plain values. `tags` is false for an included file: CloudFormation reads no short
- * forms there.
+ * Parses the text into plain values. `tags` is false for an included file, where CloudFormation
+ * does not allow short forms.
  */
 export const readYaml = (text: string, options: { readonly tags: boolean }): unknown => {
   const document = parseDocument(text, { version: '1.2', merge: false, uniqueKeys: true });
@@ -114,24 +116,24 @@ export const readYamlFile = (file: string, options: { readonly tags: boolean }):
 export const isTree = (value: unknown): value is Tree =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** @throws TemplateError when it is not a map. */
-export const treeOf = (at: string, value: unknown): Tree => {
-  if (!isTree(value)) throw new TemplateError(at, 'expected a map');
+/** @throws TemplateError if it is not a map. */
+export const requireTree = (path: string, value: unknown): Tree => {
+  if (!isTree(value)) throw new TemplateError(path, 'expected a map');
   return value;
 };
 
-export const listOf = (at: string, value: unknown): readonly unknown[] => {
-  if (!Array.isArray(value)) throw new TemplateError(at, 'expected a list');
+export const requireList = (path: string, value: unknown): readonly unknown[] => {
+  if (!Array.isArray(value)) throw new TemplateError(path, 'expected a list');
   return value as unknown[];
 };
 
-export const textOf = (at: string, value: unknown): string => {
-  if (typeof value !== 'string') throw new TemplateError(at, 'expected a text');
+export const requireString = (path: string, value: unknown): string => {
+  if (typeof value !== 'string') throw new TemplateError(path, 'expected a text');
   return value;
 };
 
-/** @throws TemplateError naming the first key that is not known. */
-export const onlyKeys = (at: string, value: Tree, known: readonly string[]): void => {
-  const wrong = Object.keys(value).find((key) => !known.includes(key));
-  if (wrong !== undefined) throw new TemplateError(at, `unknown key ${wrong}`);
+/** @throws TemplateError that names the first unknown key. */
+export const onlyKeys = (path: string, value: Tree, known: readonly string[]): void => {
+  const unknownKey = Object.keys(value).find((key) => !known.includes(key));
+  if (unknownKey !== undefined) throw new TemplateError(path, `unknown key ${unknownKey}`);
 };

@@ -1,15 +1,22 @@
 import { join } from 'node:path';
-import { assertRules, judge } from './conditions.ts';
+import { assertRules, evaluateCondition } from './conditions.ts';
 import { globalSections, withGlobals } from './globals.ts';
 import type { StackOutput, Resolved, Resource, DeployTarget, Template } from './model.ts';
-import { parametersOf, type ParameterValue } from './parameters.ts';
-import { onlyKeys, readYamlFile, TemplateError, textOf, treeOf, type Tree } from './read.ts';
-import { madeName, shapes, type NamedResource, type StackPlace, type Shape } from './shapes.ts';
-import { evaluate, nothing, type Environment } from './values.ts';
+import { resolveParameters, type ParameterValue } from './parameters.ts';
+import {
+  onlyKeys,
+  readYamlFile,
+  TemplateError,
+  requireString,
+  requireTree,
+  type Tree,
+} from './read.ts';
+import { generateName, shapes, type NamedResource, type StackPlace, type Shape } from './shapes.ts';
+import { evaluate, noValue, type Environment } from './values.ts';
 
 /**
- * One deployment of a template, worked out lazily: a name may need a parameter, a condition, or the
- * name of another resource.
+ * One deployment of a template. It is resolved lazily, because a name may depend on a parameter, a
+ * condition, or another resource's name.
  */
 
 const resourceKeys = [
@@ -23,17 +30,17 @@ const resourceKeys = [
   'UpdatePolicy',
   'CreationPolicy',
 ];
-const keeping = ['Delete', 'Retain', 'RetainExceptOnCreate', 'Snapshot'];
-const sectionOf = ({ tree }: Template, name: string): Tree =>
-  tree[name] === undefined ? {} : treeOf(name, tree[name]);
+const retentionPolicies = ['Delete', 'Retain', 'RetainExceptOnCreate', 'Snapshot'];
+const getSection = ({ tree }: Template, name: string): Tree =>
+  tree[name] === undefined ? {} : requireTree(name, tree[name]);
 
-const partitionOf = (region: string): string => {
+const getPartition = (region: string): string => {
   if (region.startsWith('cn-')) return 'aws-cn';
   return region.startsWith('us-gov-') ? 'aws-us-gov' : 'aws';
 };
 
-const placeOf = ({ region, account }: DeployTarget): StackPlace => {
-  const partition = partitionOf(region);
+const getPlace = ({ region, account }: DeployTarget): StackPlace => {
+  const partition = getPartition(region);
   return {
     partition,
     region,
@@ -43,7 +50,7 @@ const placeOf = ({ region, account }: DeployTarget): StackPlace => {
 };
 
 const literal = (at: string, value: unknown, allowed: readonly string[]): string => {
-  const text = textOf(at, value);
+  const text = requireString(at, value);
   if (!allowed.includes(text)) {
     throw new TemplateError(at, `${text} is not one of ${allowed.join(', ')}`);
   }
@@ -58,16 +65,19 @@ export class Resolution {
   readonly #resources: Tree;
   readonly #conditions = new Map<string, boolean | null>();
   readonly #names = new Map<string, string | null>();
-  /** From each resource to those that must exist before it. */
-  readonly #needs = new Map<string, Set<string>>();
+  /** Maps each resource to those that must exist before it. */
+  readonly #dependencies = new Map<string, Set<string>>();
 
   constructor(template: Template, target: DeployTarget) {
     this.#template = template;
     this.#target = target;
-    this.#place = placeOf(target);
-    onlyKeys('Globals', sectionOf(template, 'Globals'), globalSections);
-    this.#parameters = parametersOf(sectionOf(template, 'Parameters'), target.parameters ?? {});
-    this.#resources = sectionOf(template, 'Resources');
+    this.#place = getPlace(target);
+    onlyKeys('Globals', getSection(template, 'Globals'), globalSections);
+    this.#parameters = resolveParameters(
+      getSection(template, 'Parameters'),
+      target.parameters ?? {},
+    );
+    this.#resources = getSection(template, 'Resources');
   }
 
   #pseudo(name: string): unknown {
@@ -80,62 +90,64 @@ export class Resolution {
       'AWS::URLSuffix': suffix,
       'AWS::StackName': stack,
       'AWS::StackId': `arn:${partition}:cloudformation:${region}:${account}:stack/${stack}/00000000-0000-4000-8000-000000000000`,
-      'AWS::NoValue': nothing,
+      'AWS::NoValue': noValue,
     };
     return values[name];
   }
 
   #holds = (at: string, name: string): boolean => {
-    const known = this.#conditions.get(name);
-    if (known === null) throw new TemplateError(at, `condition ${name} refers to itself`);
-    if (known !== undefined) return known;
-    const all = sectionOf(this.#template, 'Conditions');
+    const cached = this.#conditions.get(name);
+    if (cached === null) throw new TemplateError(at, `condition ${name} refers to itself`);
+    if (cached !== undefined) return cached;
+    const all = getSection(this.#template, 'Conditions');
     if (!(name in all)) throw new TemplateError(at, `there is no condition ${name}`);
     this.#conditions.set(name, null);
-    const found = judge(this.#environment(null), `Conditions.${name}`, all[name]);
-    this.#conditions.set(name, found);
-    return found;
+    const isTrue = evaluateCondition(this.#environment(null), `Conditions.${name}`, all[name]);
+    this.#conditions.set(name, isTrue);
+    return isTrue;
   };
 
-  /** What `own`, or a condition or rule (null), can see. */
-  #environment(own: string | null): Environment {
-    const need = (at: string, id: string): void => {
-      if (own === null) {
+  /** What the resource `owner` can reference. Null stands for a condition or rule. */
+  #environment(owner: string | null): Environment {
+    const addDependency = (at: string, id: string): void => {
+      if (owner === null) {
         throw new TemplateError(at, `${id} is a resource, which cannot be seen here`);
       }
-      this.#needs.set(own, (this.#needs.get(own) ?? new Set()).add(id));
+      this.#dependencies.set(owner, (this.#dependencies.get(owner) ?? new Set()).add(id));
     };
     return {
       ref: (at, name) => {
         const value = this.#pseudo(name) ?? this.#parameters[name];
         if (value !== undefined) return value;
-        const one = this.#named(at, name);
-        need(at, name);
-        return one.shape.ref(one);
+        const resource = this.#named(at, name);
+        addDependency(at, name);
+        return resource.shape.ref(resource);
       },
       attribute: (at, id, attribute) => {
-        const one = this.#named(at, id);
-        need(at, id);
-        const make = one.shape.attributes[attribute];
-        if (!make) throw new TemplateError(at, `${one.type} has no attribute ${attribute}`);
-        return make(one);
+        const resource = this.#named(at, id);
+        addDependency(at, id);
+        const getAttribute = resource.shape.attributes[attribute];
+        if (!getAttribute)
+          throw new TemplateError(at, `${resource.type} has no attribute ${attribute}`);
+        return getAttribute(resource);
       },
       holds: this.#holds,
       mapping: (at, map, top, second) => {
-        const found = treeOf(at, treeOf(at, sectionOf(this.#template, 'Mappings')[map])[top])[
-          second
-        ];
-        if (found === undefined) {
+        const value = requireTree(
+          at,
+          requireTree(at, getSection(this.#template, 'Mappings')[map])[top],
+        )[second];
+        if (value === undefined) {
           throw new TemplateError(at, `there is nothing at ${map}.${top}.${second}`);
         }
-        return found;
+        return value;
       },
       include: (_at, location) =>
         readYamlFile(join(this.#template.folder, location), { tags: false }),
       imported: (at, name) => {
-        const found = this.#target.imports?.[name];
-        if (found === undefined) throw new TemplateError(at, `no stack exports ${name}`);
-        return found;
+        const value = this.#target.imports?.[name];
+        if (value === undefined) throw new TemplateError(at, `no stack exports ${name}`);
+        return value;
       },
     };
   }
@@ -144,16 +156,16 @@ export class Resolution {
     if (!(id in this.#resources)) {
       throw new TemplateError(at, `there is no parameter or resource ${id}`);
     }
-    return treeOf(`Resources.${id}`, this.#resources[id]);
+    return requireTree(`Resources.${id}`, this.#resources[id]);
   }
 
   #exists(at: string, id: string): boolean {
     const condition = this.#raw(at, id)['Condition'];
-    return condition === undefined || this.#holds(at, textOf(at, condition));
+    return condition === undefined || this.#holds(at, requireString(at, condition));
   }
 
   #shape(id: string): { type: string; shape: Shape } {
-    const type = textOf(`Resources.${id}.Type`, this.#raw(id, id)['Type']);
+    const type = requireString(`Resources.${id}.Type`, this.#raw(id, id)['Type']);
     const shape = shapes[type];
     if (!shape) throw new TemplateError(`Resources.${id}`, `unknown type ${type}`);
     return { type, shape };
@@ -162,7 +174,10 @@ export class Resolution {
   #properties(id: string): Tree {
     const at = `Resources.${id}.Properties`;
     const { Type: type, Properties: own = {} } = this.#raw(id, id);
-    return treeOf(at, withGlobals(sectionOf(this.#template, 'Globals'), type, treeOf(at, own)));
+    return requireTree(
+      at,
+      withGlobals(getSection(this.#template, 'Globals'), type, requireTree(at, own)),
+    );
   }
 
   #named(at: string, id: string): NamedResource & { type: string; shape: Shape } {
@@ -170,17 +185,17 @@ export class Resolution {
       throw new TemplateError(at, `${id} is not created here: its condition does not hold`);
     }
     const { type, shape } = this.#shape(id);
-    const one = { ...this.#place, stack: this.#target.stack, logicalId: id };
-    const known = this.#names.get(id);
-    if (known === null) throw new TemplateError(at, `the name of ${id} refers to itself`);
-    if (known !== undefined) return { ...one, name: known, type, shape };
+    const resource = { ...this.#place, stack: this.#target.stack, logicalId: id };
+    const cached = this.#names.get(id);
+    if (cached === null) throw new TemplateError(at, `the name of ${id} refers to itself`);
+    if (cached !== undefined) return { ...resource, name: cached, type, shape };
     this.#names.set(id, null);
     const place = `Resources.${id}.Properties.${shape.naming ?? ''}`;
     const given = shape.naming === undefined ? undefined : this.#properties(id)[shape.naming];
-    const value = given === undefined ? nothing : evaluate(this.#environment(id), place, given);
-    const name = value === nothing ? madeName(one) : textOf(place, value);
+    const value = given === undefined ? noValue : evaluate(this.#environment(id), place, given);
+    const name = value === noValue ? generateName(resource) : requireString(place, value);
     this.#names.set(id, name);
-    return { ...one, name, type, shape };
+    return { ...resource, name, type, shape };
   }
 
   #resource(id: string): Resource {
@@ -188,13 +203,13 @@ export class Resolution {
     const raw = this.#raw(at, id);
     onlyKeys(at, raw, resourceKeys);
     const { type } = this.#shape(id);
-    const before = raw['DependsOn'] ?? [];
-    const dependsOn = (Array.isArray(before) ? before : [before]).map((one) =>
-      textOf(`${at}.DependsOn`, one),
+    const declared = raw['DependsOn'] ?? [];
+    const dependsOn = (Array.isArray(declared) ? declared : [declared]).map((dependency) =>
+      requireString(`${at}.DependsOn`, dependency),
     );
-    // As CloudFormation does: what is not created here need not come before.
-    const present = dependsOn.filter((one) => this.#exists(`${at}.DependsOn`, one));
-    this.#needs.set(id, new Set([...(this.#needs.get(id) ?? []), ...present]));
+    // Like CloudFormation, ignore a dependency that is not created.
+    const present = dependsOn.filter((dependency) => this.#exists(`${at}.DependsOn`, dependency));
+    this.#dependencies.set(id, new Set([...(this.#dependencies.get(id) ?? []), ...present]));
     const {
       DeletionPolicy: deletion,
       UpdateReplacePolicy: replacement,
@@ -202,26 +217,32 @@ export class Resolution {
     } = raw;
     return {
       Type: type,
-      Properties: treeOf(
+      Properties: requireTree(
         at,
         evaluate(this.#environment(id), `${at}.Properties`, this.#properties(id)),
       ),
-      Metadata: treeOf(
+      Metadata: requireTree(
         at,
         evaluate(this.#environment(id), `${at}.Metadata`, raw['Metadata'] ?? {}),
       ),
       DependsOn: present,
       ...(deletion === undefined
         ? {}
-        : { DeletionPolicy: literal(`${at}.DeletionPolicy`, deletion, keeping) }),
+        : { DeletionPolicy: literal(`${at}.DeletionPolicy`, deletion, retentionPolicies) }),
       ...(replacement === undefined
         ? {}
-        : { UpdateReplacePolicy: literal(`${at}.UpdateReplacePolicy`, replacement, keeping) }),
-      ...(condition === undefined ? {} : { Condition: textOf(at, condition) }),
+        : {
+            UpdateReplacePolicy: literal(
+              `${at}.UpdateReplacePolicy`,
+              replacement,
+              retentionPolicies,
+            ),
+          }),
+      ...(condition === undefined ? {} : { Condition: requireString(at, condition) }),
     };
   }
 
-  #refuseCircles(): void {
+  #rejectCycles(): void {
     const done = new Set<string>();
     const visit = (id: string, path: readonly string[]): void => {
       if (path.includes(id)) {
@@ -231,44 +252,47 @@ export class Resolution {
         );
       }
       if (done.has(id)) return;
-      for (const next of this.#needs.get(id) ?? []) visit(next, [...path, id]);
+      for (const next of this.#dependencies.get(id) ?? []) visit(next, [...path, id]);
       done.add(id);
     };
-    for (const id of this.#needs.keys()) visit(id, []);
+    for (const id of this.#dependencies.keys()) visit(id, []);
   }
 
   #outputs(): Record<string, StackOutput> {
-    const made: Record<string, StackOutput> = {};
-    for (const [name, raw] of Object.entries(sectionOf(this.#template, 'Outputs'))) {
+    const outputs: Record<string, StackOutput> = {};
+    for (const [name, raw] of Object.entries(getSection(this.#template, 'Outputs'))) {
       const at = `Outputs.${name}`;
-      const output = treeOf(at, raw);
+      const output = requireTree(at, raw);
       onlyKeys(at, output, ['Value', 'Description', 'Export', 'Condition']);
-      if (output['Condition'] !== undefined && !this.#holds(at, textOf(at, output['Condition']))) {
+      if (
+        output['Condition'] !== undefined &&
+        !this.#holds(at, requireString(at, output['Condition']))
+      ) {
         continue;
       }
       const description = output['Description'];
-      const value = textOf(at, evaluate(this.#environment(at), at, output['Value']));
-      made[name] = {
+      const value = requireString(at, evaluate(this.#environment(at), at, output['Value']));
+      outputs[name] = {
         Value: value,
-        ...(description === undefined ? {} : { Description: textOf(at, description) }),
+        ...(description === undefined ? {} : { Description: requireString(at, description) }),
       };
     }
-    return made;
+    return outputs;
   }
 
   run(): Resolved {
-    const names = Object.keys(sectionOf(this.#template, 'Conditions'));
+    const names = Object.keys(getSection(this.#template, 'Conditions'));
     const conditions = Object.fromEntries(
       names.map((name) => [name, this.#holds('Conditions', name)]),
     );
-    assertRules(this.#environment(null), sectionOf(this.#template, 'Rules'));
+    assertRules(this.#environment(null), getSection(this.#template, 'Rules'));
     const ids = Object.keys(this.#resources).filter((id) => this.#exists('Resources', id));
-    // Those that are not created must be of a known type all the same.
+    // Resources that are not created must still have a known type.
     for (const id of Object.keys(this.#resources)) this.#shape(id);
     const resources = Object.fromEntries(ids.map((id) => [id, this.#resource(id)]));
     const outputs = this.#outputs();
-    this.#refuseCircles();
-    const seen = this.#environment('caller');
+    this.#rejectCycles();
+    const environment = this.#environment('caller');
     return {
       ...this.#place,
       stack: this.#target.stack,
@@ -277,10 +301,10 @@ export class Resolution {
       resources,
       outputs,
       ref: (id) => {
-        const one = this.#named('ref', id);
-        return one.shape.ref(one);
+        const resource = this.#named('ref', id);
+        return resource.shape.ref(resource);
       },
-      attribute: (id, attribute) => seen.attribute('attribute', id, attribute),
+      attribute: (id, attribute) => environment.attribute('attribute', id, attribute),
     };
   }
 }

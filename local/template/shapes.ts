@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 
 /**
- * What Ref and GetAtt give for each type of resource that the template may hold. A type that is not
- * here cannot be resolved.
+ * The values of Ref and GetAtt for each resource type that the template may use. Other types cannot
+ * be resolved.
  */
 
 export interface StackPlace {
@@ -12,17 +12,14 @@ export interface StackPlace {
   readonly suffix: string;
 }
 
-/**
- * One resource, seen from its shape. `name` is its physical name: the one it was given, or one as
- * CloudFormation makes it.
- */
+/** One resource. `name` is its physical name, either configured or generated. */
 export interface NamedResource extends StackPlace {
   readonly stack: string;
   readonly logicalId: string;
   readonly name: string;
 }
 
-type MakeAttribute = (one: NamedResource) => string;
+type MakeAttribute = (target: NamedResource) => string;
 
 export interface Shape {
   /** The property that gives the physical name. */
@@ -31,17 +28,16 @@ export interface Shape {
   readonly attributes: Readonly<Record<string, MakeAttribute>>;
 }
 
-const digest = (one: Omit<NamedResource, 'name' | 'suffix' | 'partition'>): string =>
+const digest = (target: Omit<NamedResource, 'name' | 'suffix' | 'partition'>): string =>
   createHash('sha256')
-    .update([one.stack, one.logicalId, one.account, one.region].join('/'))
+    .update([target.stack, target.logicalId, target.account, target.region].join('/'))
     .digest('hex');
 
 /**
- * Names of CloudFormation end in random letters; here they are the same for the same place and
- * stack.
+ * CloudFormation's names end in random letters. These are deterministic for each site and stack.
  */
-export const madeName = (one: Omit<NamedResource, 'name'>): string =>
-  `${one.stack}-${one.logicalId}-${digest(one).slice(0, 12).toUpperCase()}`;
+export const generateName = (target: Omit<NamedResource, 'name'>): string =>
+  `${target.stack}-${target.logicalId}-${digest(target).slice(0, 12).toUpperCase()}`;
 
 const arn =
   (
@@ -49,42 +45,42 @@ const arn =
     resource: MakeAttribute,
     where: 'regional' | 'global' = 'regional',
   ): MakeAttribute =>
-  (one) =>
-    `arn:${one.partition}:${service}:${where === 'regional' ? one.region : ''}:${one.account}:${resource(one)}`;
+  (target) =>
+    `arn:${target.partition}:${service}:${where === 'regional' ? target.region : ''}:${target.account}:${resource(target)}`;
 
-const name: MakeAttribute = (one) => one.name;
-const made: MakeAttribute = (one) => madeName(one);
-const uuid: MakeAttribute = (one) =>
-  digest(one).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5');
-const apiId: MakeAttribute = (one) => digest(one).slice(0, 10);
+const name: MakeAttribute = (target) => target.name;
+const generated: MakeAttribute = (target) => generateName(target);
+const uuid: MakeAttribute = (target) =>
+  digest(target).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5');
+const apiId: MakeAttribute = (target) => digest(target).slice(0, 10);
 
 const named = (naming: string, service: string, kind: string, separator = '/'): Shape => {
-  const own = arn(service, (one) => `${kind}${separator}${one.name}`);
+  const own = arn(service, (target) => `${kind}${separator}${target.name}`);
   return { naming, ref: name, attributes: { Arn: own } };
 };
-const nameless = (ref: MakeAttribute = made): Shape => ({ ref, attributes: {} });
+const nameless = (ref: MakeAttribute = generated): Shape => ({ ref, attributes: {} });
 
-const stateMachineArn = arn('states', (one) => `stateMachine:${one.name}`);
+const stateMachineArn = arn('states', (target) => `stateMachine:${target.name}`);
 const topicArn = arn('sns', name);
-const policyArn = arn('iam', (one) => `policy/${one.name}`, 'global');
+const policyArn = arn('iam', (target) => `policy/${target.name}`, 'global');
 const functionShape = named('FunctionName', 'lambda', 'function', ':');
-const queueUrl: MakeAttribute = (one) =>
-  `https://sqs.${one.region}.${one.suffix}/${one.account}/${one.name}`;
-const endpoint: MakeAttribute = (one) =>
-  `https://${apiId(one)}.execute-api.${one.region}.${one.suffix}`;
-const tableArn = arn('dynamodb', (one) => `table/${one.name}`);
+const queueUrl: MakeAttribute = (target) =>
+  `https://sqs.${target.region}.${target.suffix}/${target.account}/${target.name}`;
+const endpoint: MakeAttribute = (target) =>
+  `https://${apiId(target)}.execute-api.${target.region}.${target.suffix}`;
+const tableArn = arn('dynamodb', (target) => `table/${target.name}`);
 const table: Shape = {
   naming: 'TableName',
   ref: name,
   attributes: {
     Arn: tableArn,
     TableId: uuid,
-    StreamArn: (one) => `${tableArn(one)}/stream/2026-01-01T00:00:00.000`,
+    StreamArn: (target) => `${tableArn(target)}/stream/2026-01-01T00:00:00.000`,
   },
 };
 const key: Shape = {
   ref: uuid,
-  attributes: { KeyId: uuid, Arn: arn('kms', (one) => `key/${uuid(one)}`) },
+  attributes: { KeyId: uuid, Arn: arn('kms', (target) => `key/${uuid(target)}`) },
 };
 const api: Shape = { ref: apiId, attributes: { ApiId: apiId, ApiEndpoint: endpoint } };
 
@@ -107,7 +103,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   'AWS::IAM::Role': {
     naming: 'RoleName',
     ref: name,
-    attributes: { Arn: arn('iam', (one) => `role/${one.name}`, 'global'), RoleId: uuid },
+    attributes: { Arn: arn('iam', (target) => `role/${target.name}`, 'global'), RoleId: uuid },
   },
   'AWS::KMS::Alias': { naming: 'AliasName', ref: name, attributes: {} },
   'AWS::KMS::Key': key,
@@ -118,13 +114,15 @@ export const shapes: Readonly<Record<string, Shape>> = {
   'AWS::Logs::LogGroup': {
     naming: 'LogGroupName',
     ref: name,
-    attributes: { Arn: (one) => `${arn('logs', (group) => `log-group:${group.name}`)(one)}:*` },
+    attributes: {
+      Arn: (target) => `${arn('logs', (group) => `log-group:${group.name}`)(target)}:*`,
+    },
   },
   'AWS::Logs::MetricFilter': nameless(),
   'AWS::Logs::QueryDefinition': nameless(uuid),
-  'AWS::S3::Bucket': nameless((one) => madeName(one).toLowerCase()),
+  'AWS::S3::Bucket': nameless((target) => generateName(target).toLowerCase()),
   'AWS::SNS::Subscription': nameless(
-    (one) => `${topicArn({ ...one, name: one.logicalId })}:${uuid(one)}`,
+    (target) => `${topicArn({ ...target, name: target.logicalId })}:${uuid(target)}`,
   ),
   'AWS::SNS::Topic': {
     naming: 'TopicName',
@@ -143,7 +141,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   'AWS::Scheduler::Schedule': {
     naming: 'Name',
     ref: name,
-    attributes: { Arn: arn('scheduler', (one) => `schedule/default/${one.name}`) },
+    attributes: { Arn: arn('scheduler', (target) => `schedule/default/${target.name}`) },
   },
   'AWS::Scheduler::ScheduleGroup': named('Name', 'scheduler', 'schedule-group'),
   'AWS::Serverless::Function': functionShape,

@@ -6,10 +6,10 @@ import { homedir } from 'node:os';
 import { BatonError } from '../../core/errors.ts';
 import { isPackage, root } from '../../adapters/os/installation.ts';
 
-/** Finds CometBFT: BATON_COMETBFT, the cache, PATH; otherwise builds it with Go. */
+/** Finds CometBFT in BATON_COMETBFT, the cache or PATH, or else builds it with Go. */
 
 const version = 'v0.38.26';
-/** A package that was installed globally may not be written to. */
+/** A globally installed package may be read-only. */
 const cache = isPackage ? join(homedir(), '.cache', 'baton', 'bin') : join(root, '.cache', 'bin');
 const buildMs = 900_000;
 
@@ -21,7 +21,7 @@ const onPath = (name: string): string | null => {
   }
 };
 
-/** Path of the binary. @throws BatonError DrillFailed when it is not there and cannot be built. */
+/** The path of the binary. @throws BatonError DrillFailed if it is missing and cannot be built. */
 export const cometbftBinary = async (progress: (line: string) => void): Promise<string> => {
   const given = process.env['BATON_COMETBFT'];
   const cached = join(cache, 'cometbft');

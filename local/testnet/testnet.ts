@@ -10,18 +10,18 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { freePort } from '../loopback.ts';
 
 /**
- * A real CometBFT chain on loopback: four validators and a full node or more; node 0 and those are
- * the homes of one validator.
+ * A real CometBFT chain on loopback, with four validators and at least one full node. Node 0 and
+ * the full nodes are the homes of the validator under test.
  */
 
 const run = promisify(execFile);
 const validators = 4;
 export const active = 0;
 export const standby = 4;
-/** Runs a program until the standard input ends, then ends it. */
+/** Runs a program until standard input closes, then kills it. */
 const keeper = '"$@" & pid=$!; cat >/dev/null; kill -9 "$pid"';
 const maxTries = 5;
-const betweenTriesMs = durationMs(200);
+const retryDelayMs = durationMs(200);
 
 export interface NodeHome {
   readonly dir: string;
@@ -30,8 +30,8 @@ export interface NodeHome {
 }
 
 /**
- * Sets keys of a TOML file in place.
- * @throws Error when a key is not there: a silent miss would leave a default.
+ * Sets keys in the text of a TOML file.
+ * @throws Error if a key is missing, because skipping it would silently leave a default.
  */
 export const editToml = (
   text: string,
@@ -86,12 +86,9 @@ const headSchema = z.object({
   result: z.object({ sync_info: z.object({ latest_block_height: z.string().transform(Number) }) }),
 });
 
-/**
- * Where its nodes are: all on loopback, with their sockets beside their homes, when it is not
- * given.
- */
+/** Where the nodes run. By default all are on loopback, with their sockets beside their homes. */
 export interface Places {
-  /** Where a node listens, and where the others find it. */
+  /** The address on which a node listens, and at which the others reach it. */
   readonly host: (node: number) => string;
   readonly socket: (node: number) => string;
 }
@@ -102,7 +99,7 @@ export class Testnet {
   readonly #binary: string;
   readonly #clock: Clock;
   readonly #nodes: readonly number[];
-  /** The homes of the one validator. */
+  /** The homes of the validator under test. */
   readonly own: readonly number[];
   readonly homes: NodeHome[] = [];
   readonly #peers: ChildProcess[] = [];
@@ -111,7 +108,7 @@ export class Testnet {
   /** The validator's priv_validator_key.json. */
   key = '';
 
-  /** @param options.standbys homes of the validator beside the first; one when it is not given. */
+  /** @param options.standbys the validator's homes besides the first. Defaults to one. */
   constructor(options: {
     dir: string;
     binary: string;
@@ -144,8 +141,8 @@ export class Testnet {
   }
 
   /**
-   * Writes keys, genesis and configuration. Guarded: none of its homes has the key; else all have
-   * it.
+   * Writes keys, genesis and configuration. If `guarded`, none of the validator's homes has the
+   * key. Otherwise all of them do.
    */
   async prepare(options: { guarded: boolean }): Promise<void> {
     await run(this.#binary, [
@@ -162,21 +159,21 @@ export class Testnet {
     for (const _ of this.#nodes) ports.push({ rpc: await freePort(), p2p: await freePort() });
     const ids = await Promise.all(
       this.#nodes.map(async (node) =>
-        (await run(this.#binary, ['show-node-id', '--home', this.#homeOf(node)])).stdout.trim(),
+        (await run(this.#binary, ['show-node-id', '--home', this.#getHome(node)])).stdout.trim(),
       ),
     );
-    const first = keyFile.parse(JSON.parse(readFileSync(this.#keyOf(active), 'utf8')));
+    const first = keyFile.parse(JSON.parse(readFileSync(this.#getKeyFile(active), 'utf8')));
     this.publicKey = first.pub_key.value;
-    this.key = readFileSync(this.#keyOf(active), 'utf8');
+    this.key = readFileSync(this.#getKeyFile(active), 'utf8');
     const shared = genesis.parse(
-      JSON.parse(readFileSync(join(this.#homeOf(0), 'config', 'genesis.json'), 'utf8')),
+      JSON.parse(readFileSync(join(this.#getHome(0), 'config', 'genesis.json'), 'utf8')),
     );
     this.chainId = shared.chain_id;
-    for (const one of shared.validators) one.power = '10';
+    for (const validator of shared.validators) validator.power = '10';
     for (const node of this.#nodes) {
       const port = ports[node] ?? { rpc: 0, p2p: 0 };
       const home: NodeHome = {
-        dir: this.#homeOf(node),
+        dir: this.#getHome(node),
         rpc: `http://${this.#places.host(node)}:${port.rpc}`,
         socket: this.#places.socket(node),
       };
@@ -193,8 +190,11 @@ export class Testnet {
       );
       writeFileSync(join(home.dir, 'config', 'genesis.json'), JSON.stringify(shared));
     }
-    if (options.guarded) for (const node of this.own) rmSync(this.#keyOf(node), { force: true });
-    else for (const node of this.own.slice(1)) copyFileSync(this.#keyOf(active), this.#keyOf(node));
+    if (options.guarded)
+      for (const node of this.own) rmSync(this.#getKeyFile(node), { force: true });
+    else
+      for (const node of this.own.slice(1))
+        copyFileSync(this.#getKeyFile(active), this.#getKeyFile(node));
   }
 
   #edits(
@@ -224,17 +224,17 @@ export class Testnet {
     ];
   }
 
-  #homeOf(node: number): string {
+  #getHome(node: number): string {
     return join(this.#dir, `node${node}`);
   }
 
-  #keyOf(node: number): string {
-    return join(this.#homeOf(node), 'config', 'priv_validator_key.json');
+  #getKeyFile(node: number): string {
+    return join(this.#getHome(node), 'config', 'priv_validator_key.json');
   }
 
   /**
-   * Starts the three other validators. Each has a keeper that ends it when this process goes away,
-   * in whatever way.
+   * Starts the three other validators. Each runs under `keeper`, which kills it however this
+   * process exits.
    */
   startPeers(): void {
     for (const node of [1, 2, 3]) {
@@ -247,7 +247,7 @@ export class Testnet {
     }
   }
 
-  /** Ends one of the others for good. */
+  /** Stops one of the other validators permanently. */
   async stopPeer(node: 1 | 2 | 3): Promise<void> {
     const child = this.#peers[node - 1];
     if (!child) return;
@@ -256,19 +256,19 @@ export class Testnet {
     await ended;
   }
 
-  /** Asks the first peer; a machine under load may miss a deadline once. */
+  /** Queries the first peer, with retries, because a loaded machine may miss a deadline. */
   async #get(path: string): Promise<unknown> {
     for (let tries = 1; ; tries += 1) {
       try {
         return await getJson(this.rpcOf(1), path, this.#clock.timeout(durationMs(5_000)));
       } catch (error) {
         if (tries >= maxTries) throw error;
-        await this.#clock.sleep(betweenTriesMs);
+        await this.#clock.sleep(retryDelayMs);
       }
     }
   }
 
-  /** Head as the first peer sees it; 0 while it does not answer. */
+  /** The head according to the first peer; 0 while it does not respond. */
   async head(): Promise<number> {
     try {
       return headSchema.parse(
@@ -280,10 +280,10 @@ export class Testnet {
   }
 
   async waitHeight(height: number, limitMs = 60_000): Promise<void> {
-    const everyMs = durationMs(100);
-    for (let look = 0; look < limitMs / everyMs; look += 1) {
+    const pollMs = durationMs(100);
+    for (let poll = 0; poll < limitMs / pollMs; poll += 1) {
       if ((await this.head()) >= height) return;
-      await this.#clock.sleep(everyMs);
+      await this.#clock.sleep(pollMs);
     }
     throw new Error(`the chain did not reach height ${height} within ${limitMs / 1_000} s`);
   }
@@ -293,15 +293,15 @@ export class Testnet {
     const { signatures } = commitSigners.parse(await this.#get(`/commit?height=${height}`)).result
       .signed_header.commit;
     return signatures
-      .filter((one) => one.block_id_flag === 2 || one.block_id_flag === 3)
-      .map((one) => one.validator_address);
+      .filter((vote) => vote.block_id_flag === 2 || vote.block_id_flag === 3)
+      .map((vote) => vote.validator_address);
   }
 
   async signedAt(height: number): Promise<boolean> {
     return (await this.signersAt(height)).includes(this.address);
   }
 
-  /** Pieces of double-sign evidence against the validator in every block from `from` to `to`. */
+  /** Counts the double-sign evidence against the validator in blocks `from` to `to`. */
   async evidence(from: number, to: number): Promise<number> {
     let count = 0;
     for (let height = from; height <= to; height += 1) {
@@ -316,7 +316,7 @@ export class Testnet {
     return count;
   }
 
-  /** Heights from `from` to `to` whose final commit lacks the validator's signature. */
+  /** Counts the heights from `from` to `to` whose final commit lacks the validator's signature. */
   async missed(from: number, to: number): Promise<number> {
     let count = 0;
     for (let height = from; height <= to; height += 1) {
@@ -326,10 +326,10 @@ export class Testnet {
   }
 
   async close(): Promise<void> {
-    const ends = this.#peers
+    const exits = this.#peers
       .filter((child) => child.exitCode === null && child.signalCode === null)
       .map((child) => once(child, 'exit'));
     for (const child of this.#peers) child.stdin?.end();
-    await Promise.all(ends);
+    await Promise.all(exits);
   }
 }

@@ -4,7 +4,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { dutyMessage, Ledger } from './ledger.ts';
 
-/** The detector of the default drill must detect. */
+/** The default drill's detector must really detect double signing. */
 
 const seed = Buffer.alloc(32, 8);
 const key = toPrivateKey(seed);
@@ -37,23 +37,23 @@ beforeEach(async () => {
 afterEach(() => ledger.close());
 
 describe('the ledger', () => {
-  test('takes one duty per height and shows it', async () => {
+  test('accepts one duty per height, and publishes it', async () => {
     expect(await progress()).toEqual({ lastSigned: 0 });
     expect(await duty(1, 'amber')).toBe(200);
     expect(await progress()).toEqual({ lastSigned: 1 });
     expect(ledger.equivocations).toEqual([]);
   });
-  test('the same message again is no double signing', async () => {
+  test('does not count a repeated message as double signing', async () => {
     await duty(1, 'amber');
     expect(await duty(1, 'amber')).toBe(200);
     expect(ledger.equivocations).toEqual([]);
   });
-  test('two different messages of one height are', async () => {
+  test('counts two different messages at one height as double signing', async () => {
     await duty(1, 'amber');
     expect(await duty(1, 'birch')).toBe(200);
     expect(ledger.equivocations).toEqual([{ height: 1, nodes: ['amber', 'birch'] }]);
   });
-  test('a forged, a late, an early and a shapeless duty are refused', async () => {
+  test('refuses forged, late, early and malformed duties', async () => {
     expect(await duty(1, 'amber', Buffer.from('other'))).toBe(403);
     expect(await duty(2, 'amber')).toBe(409);
     expect((await fetch(`${url}/duty`, { method: 'POST', body: '{"height":1}' })).status).toBe(400);

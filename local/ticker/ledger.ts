@@ -6,8 +6,8 @@ import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import { closeServer, listen } from '../loopback.ts';
 
 /**
- * A tiny honest chain: a height every half second, one signed duty per height and key, and every
- * equivocation kept as proof.
+ * A tiny honest chain: a height every half second, one signed duty per height and key, and a record
+ * of every equivocation.
  */
 
 const duty = z.strictObject({
@@ -28,13 +28,16 @@ export interface LandedDuty {
   readonly atMs: MonotonicMs;
 }
 
-/** What is signed: the node's own name makes two signers of one height visible as two messages. */
-export const dutyMessage = (of: { height: number; node: string }): Buffer =>
-  Buffer.from(`ticker/${of.height}/${of.node}`);
+/**
+ * The signed message. It includes the node's name, so two signers at one height produce different
+ * messages.
+ */
+export const dutyMessage = (signed: { height: number; node: string }): Buffer =>
+  Buffer.from(`ticker/${signed.height}/${signed.node}`);
 
 const maxBodyBytes = 4_000;
 
-const bodyOf = async (request: IncomingMessage): Promise<string> => {
+const readBody = async (request: IncomingMessage): Promise<string> => {
   let text = '';
   for await (const chunk of request.setEncoding('utf8') as AsyncIterable<string>) {
     text += chunk;
@@ -62,7 +65,7 @@ export class Ledger {
     return this.#height;
   }
 
-  /** Listens on `count` ports: as many places from which it can be seen. */
+  /** Listens on `count` ports, each of which serves as a vantage. */
   async start(count: number, tickMs = 500): Promise<string[]> {
     const urls: string[] = [];
     for (let index = 0; index < count; index += 1) {
@@ -87,7 +90,7 @@ export class Ledger {
     }
   }
 
-  /** From here on no height follows one that this key has not signed. */
+  /** From now on, the chain advances only past heights that this key has signed. */
   needs(publicKey: string): void {
     this.#needed = publicKey;
   }
@@ -103,11 +106,11 @@ export class Ledger {
     if (!verify(null, dutyMessage(given), key, Buffer.from(given.signature, 'base64'))) return 403;
     if (given.height > this.#height || given.height < this.#height - 1) return 409;
     const id = `${given.publicKey}/${given.height}`;
-    const before = this.#signed.get(id);
-    if (before && before.node !== given.node) {
-      this.equivocations.push({ height: given.height, nodes: [before.node, given.node] });
+    const previous = this.#signed.get(id);
+    if (previous && previous.node !== given.node) {
+      this.equivocations.push({ height: given.height, nodes: [previous.node, given.node] });
     }
-    if (!before) {
+    if (!previous) {
       this.#signed.set(id, given);
       this.landed.push({ height: given.height, node: given.node, atMs: this.#clock.monotonicMs() });
     }
@@ -123,7 +126,7 @@ export class Ledger {
     else if (request.method === 'GET' && first === 'progress') {
       json({ lastSigned: this.#lastSigned(Buffer.from(second, 'hex').toString('base64')) });
     } else if (request.method === 'POST' && first === 'duty') {
-      response.writeHead(this.#accept(duty.parse(JSON.parse(await bodyOf(request))))).end();
+      response.writeHead(this.#accept(duty.parse(JSON.parse(await readBody(request))))).end();
     } else {
       response.writeHead(404).end();
     }

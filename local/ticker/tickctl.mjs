@@ -1,4 +1,5 @@
-// What the guard asks of tickd: `health` (active and standby), `ready`, and `slot`, the last height it may have signed.
+// The commands that the guard runs for tickd: `health` (on holder and standby), `ready`, and
+// `slot`, the last height that it may have signed.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -17,8 +17,8 @@ import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { dutyMessage } from './ledger.ts';
 
 /**
- * The validator daemon of the ticker chain. Signs each new height above its floor, and keeps its
- * last one on the disk first.
+ * The ticker chain's validator daemon. It signs each new height above its starting watermark, and
+ * saves that height to disk first.
  */
 
 const settings = z
@@ -48,7 +48,7 @@ const floor = existsSync(floorFile)
 const stored = existsSync(slotFile) ? Number(readFileSync(slotFile, 'utf8')) : 0;
 let slot = Math.max(floor, stored);
 
-const keep = (height: number): void => {
+const saveSlot = (height: number): void => {
   const fd = openSync(`${slotFile}.tmp`, 'w');
   writeSync(fd, String(height));
   fsyncSync(fd);
@@ -57,7 +57,7 @@ const keep = (height: number): void => {
   slot = height;
 };
 
-keep(slot);
+saveSlot(slot);
 writeFileSync(readyFile, String(process.pid));
 for (;;) {
   try {
@@ -65,7 +65,7 @@ for (;;) {
       .object({ height: z.number().int() })
       .parse(await (await fetch(`${settings.TICK_URL}/head`)).json());
     if (height > slot) {
-      keep(height);
+      saveSlot(height);
       const signature = sign(null, dutyMessage({ height, node: settings.TICK_NODE }), key).toString(
         'base64',
       );
@@ -75,7 +75,7 @@ for (;;) {
       });
     }
   } catch {
-    // The ledger does not answer: the next round asks again.
+    // The ledger did not respond. The next poll retries.
   }
   await systemClock.sleep(pollMs);
 }

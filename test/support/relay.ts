@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
-import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
+import { readRequestBytes, closeServer, listen } from '../../local/loopback.ts';
 import type { Hosts, RelaySettings } from '../../adapters/alerts/index.ts';
 
 /**
@@ -184,7 +184,7 @@ export class Receivers {
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = request.url ?? '';
     const body = (
-      await bytesOf(request, 524_288, () => new Error('larger than PagerDuty takes'))
+      await readRequestBytes(request, 524_288, () => new Error('larger than PagerDuty takes'))
     ).toString('utf8');
     const one = { path, headers: request.headers, body };
     this.received.push(one);

@@ -14,7 +14,7 @@ import { startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { randomHex, systemClock } from '../../adapters/os/clock.ts';
 import { putPendingApproval } from './fake-approvals.ts';
 import { toFactories, FakeWorld } from './deps.ts';
-import { botToken, channel, signatureOf, signingSecret, FakeSlack, team } from './slack.ts';
+import { botToken, channel, signRequest, signingSecret, FakeSlack, team } from './slack.ts';
 
 /**
  * The deployed path from Slack to the table: the gateway's route, the real handler, a real table,
@@ -171,7 +171,7 @@ export class SlackGateway {
       ...(bodiless ? {} : { 'content-length': String(Buffer.byteLength(of.body)) }),
       'content-type': 'application/x-www-form-urlencoded',
       'x-slack-request-timestamp': timestamp,
-      'x-slack-signature': signatureOf(of.secret ?? signingSecret, timestamp, of.signed ?? of.body),
+      'x-slack-signature': signRequest(of.secret ?? signingSecret, timestamp, of.signed ?? of.body),
       ...of.headers,
     }).flatMap(([name, sent]) =>
       sent === undefined ? [] : [[name, typeof sent === 'string' ? sent : [...sent]] as const],

@@ -3,7 +3,7 @@ import { epochMs, monotonicMs } from '../../core/safety/time.ts';
 import type { ViewSent as View } from '../../local/slack/blocks.ts';
 import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
-import { signatureOf } from '../../local/slack/signature.ts';
+import { signRequest } from '../../local/slack/signature.ts';
 import type { Workspace } from '../../local/slack/workspace.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
@@ -13,7 +13,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
  */
 
 export { blocks, view } from '../../local/slack/blocks.ts';
-export { signatureOf, team };
+export { signRequest, team };
 export type { View };
 export const signingSecret = '8f742231b10e8888abcd99yyyzzz85a5';
 export const botToken = 'xoxb-1234567890-abcdefghij';
@@ -116,7 +116,7 @@ export class FakeSlack {
     const { whispers } = this.#workspace;
     this.replies.push(...whispers.slice(this.#repliesSeen).map(({ text }) => text));
     this.#repliesSeen = whispers.length;
-    const view = this.#workspace.viewOf('U0ALEX');
+    const view = this.#workspace.getTopView('U0ALEX');
     if (!view) return;
     this.views.push(view.sent);
     this.#workspace.close(view, true);
@@ -228,7 +228,7 @@ export const makeSlackEvent = (
     headers: {
       'content-type': 'application/x-www-form-urlencoded',
       'x-slack-request-timestamp': timestamp,
-      'x-slack-signature': signatureOf(of.secret ?? signingSecret, timestamp, body),
+      'x-slack-signature': signRequest(of.secret ?? signingSecret, timestamp, body),
       ...of.headers,
     },
     requestContext: { accountId: '123456789012', http: { method: 'POST', path: '/slack' } },

@@ -1,4 +1,4 @@
-/** Elements from parts. A text becomes a text node and nothing else. */
+/** Builds DOM elements. Text always becomes a text node. */
 
 export const el = (name, attributes = {}, ...children) => {
   const made = document.createElement(name);
@@ -37,7 +37,7 @@ const tokens = {
     date.toLocaleTimeString('en-US', { hour: 'numeric', minute: '2-digit', second: '2-digit' }),
 };
 
-/** As the reader's own clock shows it; the text beside it where its format is unknown. */
+/** Formats a date in the viewer's time zone. Falls back to the given text for an unknown format. */
 const momentOf = ({ seconds, format, text }) => {
   const date = new Date(seconds * 1_000);
   let known = !Number.isNaN(date.getTime());
@@ -136,7 +136,7 @@ const makers = {
   input: (block, of) => inputOf(block, of),
 };
 
-/** @param of.level of headings. @param of.values and of.errors by block. */
+/** @param of `level` is the heading level. `values` and `errors` are keyed by block. */
 export const blocksOf = (blocks, of) =>
   blocks
     .filter(({ type }) => Object.hasOwn(makers, type))

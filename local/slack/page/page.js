@@ -1,13 +1,13 @@
 import { blocksOf, el } from './draw.js';
 
-/** The channel as one person sees it, and what that person does in it. */
+/** The channel as one user sees it, and that user's actions. */
 
 const byId = (id) => document.getElementById(id);
 const [who, list, news, dialog, confirmation] = ['who', 'messages', 'news', 'view', 'confirm'].map(
   byId,
 );
 let state = null;
-/** Warnings beside a message, as Slack shows a press that nobody answered. */
+/** Warnings beside a message, which Slack shows when the app does not respond to a press. */
 const warnings = new Map();
 let shownView = null;
 
@@ -22,7 +22,7 @@ const post = async (path, body) => {
   return response.ok ? response.json() : { warning: 'This is there no more.' };
 };
 
-/** @returns whether the person goes on. */
+/** @returns whether the user confirms. */
 const confirmed = (of) =>
   new Promise((resolve) => {
     byId('confirm-title').textContent = of.title;
@@ -38,7 +38,7 @@ const confirmed = (of) =>
     byId('confirm-no').onclick = finish(false);
     confirmation.returnValue = 'no';
     confirmation.onclose = () => {
-      // The event of the question before can arrive after this one has opened.
+      // The close event of the previous confirmation can arrive after this one has opened.
       if (!confirmation.open) resolve(confirmation.returnValue === 'yes');
     };
     confirmation.showModal();
@@ -98,7 +98,7 @@ const messageOf = (one, { inThread, replies }) => {
   );
 };
 
-/** One message is drawn anew only when it has changed: what has the focus keeps it. */
+/** A message is redrawn only when it changes, so that it keeps the focus. */
 const drawn = new Map();
 const drawMessages = () => {
   const all = [...state.messages, ...state.whispers.map((one) => ({ ...one, whisper: true }))];
@@ -208,7 +208,7 @@ const load = async () => {
   const mine = loads;
   const response = await fetch(me() ? `/page/state?as=${encodeURIComponent(me())}` : '/page/state');
   const next = await response.json();
-  // An answer that was overtaken by a later one tells what was.
+  // Ignore a response that a later one has overtaken.
   if (mine !== loads || !response.ok) return;
   const first = state === null;
   const [before, count] = [state?.messages.length ?? 0, next.messages.length];

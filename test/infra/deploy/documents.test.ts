@@ -1,7 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { documentIn, readDocument, scriptOf, type SsmDocument } from '../../../local/aws/ssm.ts';
+import {
+  parseDocumentYaml,
+  readDocument,
+  scriptOf,
+  type SsmDocument,
+} from '../../../local/aws/ssm.ts';
 import { countExamples, documentFindings, headerFindings } from './documents.ts';
 import { listCodes } from './finding.ts';
 
@@ -164,7 +169,7 @@ describe('the reader rejects', () => {
   ])('%s', (_, from, to) => {
     const text = readDocumentText('fence');
     expect(text).toContain(from);
-    expect(() => documentIn(text.replace(from, to))).toThrow('"code"');
+    expect(() => parseDocumentYaml(text.replace(from, to))).toThrow('"code"');
   });
 });
 

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { loadTemplate, type TemplateName } from '../../../cli/node/ejected.ts';
 import type { Site } from '../../../core/config/site.ts';
-import { namedIn } from '../../../local/aws/sites.ts';
+import { findResourcesByType } from '../../../local/aws/sites.ts';
 import { type Resolved, resolveTemplate } from '../../../local/template/index.ts';
-import { readYaml, treeOf } from '../../../local/template/read.ts';
+import { readYaml, requireTree } from '../../../local/template/read.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { type Context, findAwsManagedPolicy, type Identity } from './ask.ts';
 import { collectPolicies, type Stack, type Statement } from './stack.ts';
@@ -19,7 +19,7 @@ export const resolveText = (
   parameters: Record<string, string>,
 ): Resolved =>
   resolveTemplate(
-    { folder: '/nowhere', tree: treeOf(stack, readYaml(text, { tags: true })) },
+    { folder: '/nowhere', tree: requireTree(stack, readYaml(text, { tags: true })) },
     { account, region, stack, parameters },
   );
 
@@ -80,8 +80,8 @@ export const buildSession = (
     Policies = [],
     ManagedPolicyArns = [],
     Tags = [],
-  } = (namedIn(own, 'AWS::IAM::Role').get(name) ?? {}) as Role;
-  const managed = namedIn(own, 'AWS::IAM::ManagedPolicy');
+  } = (findResourcesByType(own, 'AWS::IAM::Role').get(name) ?? {}) as Role;
+  const managed = findResourcesByType(own, 'AWS::IAM::ManagedPolicy');
   const toPolicy = (of: Readonly<Record<string, unknown>> | undefined) =>
     of
       ? [

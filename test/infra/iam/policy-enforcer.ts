@@ -1,5 +1,5 @@
 import { ServiceError, type Call as LocalCall } from '../../../local/aws/server.ts';
-import { siteOfCall } from '../../../local/aws/sites.ts';
+import { getCallSite } from '../../../local/aws/sites.ts';
 import type { Deployment } from '../../../local/deployment.ts';
 import type { MachineRecord } from '../../../local/machines.ts';
 import type { Resolved } from '../../../local/template/index.ts';
@@ -114,7 +114,7 @@ export class PolicyEnforcer {
 
   #questionsOf({ caller, target, action, input }: LocalCall): AccessRequest[] {
     const identity = this.#who(caller.arn);
-    const site = siteOfCall(caller);
+    const site = getCallSite(caller);
     if (action === 'AssumeRole') {
       const given = ['RoleSessionName', 'ExternalId'].filter((name) => name in input);
       return [

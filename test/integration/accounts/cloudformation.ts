@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Site, siteName } from '../../../core/config/site.ts';
-import { type Caller, type Service, ServiceError, textOf } from '../../../local/aws/server.ts';
-import { siteOfCall } from '../../../local/aws/sites.ts';
+import { type Caller, type Service, ServiceError, getText } from '../../../local/aws/server.ts';
+import { getCallSite } from '../../../local/aws/sites.ts';
 import type { Resolved } from '../../../local/template/index.ts';
 import { resolveText } from '../../infra/iam/other-stacks.ts';
 import { xml } from './xml.ts';
@@ -74,7 +74,7 @@ export class CloudFormation implements Service {
     }
     const parameters: Record<string, string> = {};
     for (const field of Object.keys(input).filter((one) => one.endsWith('.ParameterKey'))) {
-      const key = textOf(input, field);
+      const key = getText(input, field);
       const beside = (name: string) =>
         input[field.replace('ParameterKey', name)] as string | undefined;
       const value =
@@ -85,14 +85,14 @@ export class CloudFormation implements Service {
       parameters[key] = String(value);
     }
     const body =
-      textOf(input, 'TemplateBody') || textOf(input, 'TemplateURL') || (before?.body ?? '');
+      getText(input, 'TemplateBody') || getText(input, 'TemplateURL') || (before?.body ?? '');
     if (Buffer.byteLength(body) > 51_200) {
       throw invalid('templateBody must have length less than or equal to 51200');
     }
     const resolved =
       body.startsWith('http') && this.#hooks
         ? this.#hooks.uploaded(body, parameters)
-        : resolveText(body, site, textOf(input, 'StackName'), parameters);
+        : resolveText(body, site, getText(input, 'StackName'), parameters);
     return body === before?.body &&
       isDeepStrictEqual(resolved.parameters, before.resolved.parameters)
       ? null
@@ -153,8 +153,8 @@ export class CloudFormation implements Service {
   }
 
   async handle(action: string, input: Input, caller: Caller): Promise<string> {
-    const site = siteOfCall(caller);
-    const name = textOf(input, 'StackName');
+    const site = getCallSite(caller);
+    const name = getText(input, 'StackName');
     const key = `${siteName(site)}/${name}`;
     const found = this.stacks.get(key);
     if (name === samStack.StackName) return xml({ Stacks: [samStack] });

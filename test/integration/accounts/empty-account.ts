@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadSamBuild } from '../../../infra/build/artifacts.ts';
-import { type Service, ServiceError, textOf } from '../../../local/aws/server.ts';
-import { namedIn } from '../../../local/aws/sites.ts';
+import { type Service, ServiceError, getText } from '../../../local/aws/server.ts';
+import { findResourcesByType } from '../../../local/aws/sites.ts';
 import { type Cloud, people, startCloud } from '../../../local/cloud.ts';
 import { account, deploymentOf, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
@@ -28,7 +28,7 @@ const createAliasService = (cloud: () => Cloud, aliases: Set<string>): Service =
   actionAt: (path) =>
     /^\/2015-03-31\/functions\/[\w-]+\/(versions|aliases(\/stable)?)$/.exec(path)?.[1],
   handle: async (action, input) => {
-    const name = textOf(input, 'path').split('/')[3] ?? '';
+    const name = getText(input, 'path').split('/')[3] ?? '';
     if (action === 'versions') return { body: { Version: '1' } };
     if (action !== 'aliases' && !aliases.has(name)) {
       throw new ServiceError('ResourceNotFoundException', 'Alias not found');
@@ -80,7 +80,8 @@ export const startEmptyAccount = async (
   });
   const stacks = () => cloudFormation.live().filter(({ stack }) => stack !== 'baton');
   const s3 = await startS3(
-    (name) => name === samBucket || namedIn(cloudFormation.live(), 'AWS::S3::Bucket').has(name),
+    (name) =>
+      name === samBucket || findResourcesByType(cloudFormation.live(), 'AWS::S3::Bucket').has(name),
   );
   const inventory = new Inventory(stacks);
   const getRecord = (id: string) => inventory.records.get(id);

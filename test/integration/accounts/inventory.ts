@@ -1,6 +1,6 @@
 import { isSameSite, type Site } from '../../../core/config/site.ts';
-import { type Service, ServiceError, textOf } from '../../../local/aws/server.ts';
-import { namedIn, siteOfCall } from '../../../local/aws/sites.ts';
+import { type Service, ServiceError, getText } from '../../../local/aws/server.ts';
+import { findResourcesByType, getCallSite } from '../../../local/aws/sites.ts';
 import type { MachineRecord } from '../../../local/machines.ts';
 import type { Resolved } from '../../../local/template/index.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
@@ -54,7 +54,7 @@ export class Inventory {
 
   #existing({ account }: Site, type: string, name: string): string {
     if (
-      namedIn(
+      findResourcesByType(
         this.#stacks().filter((one) => one.account === account),
         `AWS::IAM::${type}`,
       ).has(name)
@@ -66,7 +66,7 @@ export class Inventory {
 
   readonly #writes: Actions = {
     CreateTags: (input, site) =>
-      this.#change(site, input['ResourceId.1'], { tag: textOf(input, 'Tag.1.Value') }),
+      this.#change(site, input['ResourceId.1'], { tag: getText(input, 'Tag.1.Value') }),
     DeleteTags: (input, site) => this.#change(site, input['ResourceId.1'], { tag: undefined }),
     AddTagsToResource: (input, site) =>
       this.#change(site, input['ResourceId'], {
@@ -79,19 +79,19 @@ export class Inventory {
         throw new ServiceError('IncorrectState', 'There is an existing association');
       }
       this.#change(site, input['InstanceId'], {
-        role: this.#existing(site, 'InstanceProfile', textOf(input, 'IamInstanceProfile.Name')),
+        role: this.#existing(site, 'InstanceProfile', getText(input, 'IamInstanceProfile.Name')),
       });
     },
     DisassociateIamInstanceProfile: (input, site) =>
-      this.#change(site, textOf(input, 'AssociationId').replace('iip-assoc-', ''), {
+      this.#change(site, getText(input, 'AssociationId').replace('iip-assoc-', ''), {
         role: undefined,
       }),
     DeregisterManagedInstance: (input, site) =>
-      this.#at(site, input['InstanceId']) && this.records.delete(textOf(input, 'InstanceId')),
-    DeleteActivation: (input) => this.activations.delete(textOf(input, 'ActivationId')),
+      this.#at(site, input['InstanceId']) && this.records.delete(getText(input, 'InstanceId')),
+    DeleteActivation: (input) => this.activations.delete(getText(input, 'ActivationId')),
     AttachRolePolicy: (input, site) =>
-      this.attached.set(textOf(input, 'RoleName'), [
-        this.#existing(site, 'ManagedPolicy', textOf(input, 'PolicyArn')),
+      this.attached.set(getText(input, 'RoleName'), [
+        this.#existing(site, 'ManagedPolicy', getText(input, 'PolicyArn')),
       ]),
   };
 
@@ -100,7 +100,7 @@ export class Inventory {
       xml(
         {
           iamInstanceProfileAssociationSet: [
-            { associationId: `iip-assoc-${textOf(input, 'Filter.1.Value.1')}` },
+            { associationId: `iip-assoc-${getText(input, 'Filter.1.Value.1')}` },
           ],
         },
         'item',
@@ -118,8 +118,8 @@ export class Inventory {
       this.activations.set(ActivationId, {
         ...site,
         code,
-        name: textOf(input, 'DefaultInstanceName'),
-        role: this.#existing(site, 'Role', textOf(input, 'IamRole')),
+        name: getText(input, 'DefaultInstanceName'),
+        role: this.#existing(site, 'Role', getText(input, 'IamRole')),
       });
       return { ActivationId, ActivationCode: code };
     },
@@ -141,7 +141,7 @@ export class Inventory {
     return ['2016-11-15', 'AmazonSSM', '2010-05-08'].map((target) => ({
       target,
       handle: async (action, input, caller) => {
-        const site = siteOfCall(caller);
+        const site = getCallSite(caller);
         const write = this.#writes[action];
         if (!write) {
           return (

@@ -7,7 +7,7 @@ import {
   channel,
   toFormBody,
   makeClickPayload,
-  signatureOf,
+  signRequest,
   signingSecret,
   makeSubmission,
   team,
@@ -175,14 +175,14 @@ describe('a request that Slack did not sign: 401', () => {
       () => ({
         body: good,
         headers: {
-          'x-slack-signature': signatureOf(signingSecret, now(), good).replace('v0', 'v1'),
+          'x-slack-signature': signRequest(signingSecret, now(), good).replace('v0', 'v1'),
         },
       }),
     ],
     [
       'the signature twice',
       () => {
-        const signature = signatureOf(signingSecret, now(), good);
+        const signature = signRequest(signingSecret, now(), good);
         return { body: good, headers: { 'x-slack-signature': [signature, signature] } };
       },
     ],
@@ -190,7 +190,7 @@ describe('a request that Slack did not sign: 401', () => {
       'a false signature before the right one',
       () => ({
         body: good,
-        headers: { 'x-slack-signature': ['v0=0', signatureOf(signingSecret, now(), good)] },
+        headers: { 'x-slack-signature': ['v0=0', signRequest(signingSecret, now(), good)] },
       }),
     ],
     [

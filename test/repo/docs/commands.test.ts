@@ -5,7 +5,7 @@ import { defaultParts, fullParts } from '../../../.ci/parts.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
-import { treeOf } from '../../../local/template/read.ts';
+import { requireTree } from '../../../local/template/read.ts';
 import { buildInertProgram } from './schema.ts';
 import {
   parseBatonArgs,
@@ -118,7 +118,7 @@ describe('the pages on deploying', () => {
     .join('\n');
   const { tree } = loadTemplate(join(root, 'template.yaml'));
   test('names only parameters of the template', () => {
-    const parameters = treeOf('Parameters', tree['Parameters']);
+    const parameters = requireTree('Parameters', tree['Parameters']);
     const overrides = [...text.matchAll(/--parameter-overrides ([^\n]*)/g)].flatMap(
       ([, list = '']) => splitShellWords(list).filter((word) => !word.startsWith('--')),
     );
@@ -130,7 +130,7 @@ describe('the pages on deploying', () => {
     expect(named.filter((name) => !(name in parameters))).toEqual([]);
   });
   test('names only outputs of the template', () => {
-    const outputs = Object.keys(treeOf('Outputs', tree['Outputs']));
+    const outputs = Object.keys(requireTree('Outputs', tree['Outputs']));
     for (const name of [
       'NextCommand',
       'TopicArn',

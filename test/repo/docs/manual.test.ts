@@ -7,7 +7,7 @@ import { validatorsFile } from '../../../chains/registry.ts';
 import { metricTable } from '../../../functions/middleware/metrics.ts';
 import { guardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
-import { treeOf } from '../../../local/template/read.ts';
+import { requireTree } from '../../../local/template/read.ts';
 import { buildInertProgram } from './schema.ts';
 import { documents, read, root } from './extract-commands.ts';
 
@@ -31,7 +31,7 @@ const listAnchors = (file: string): string[] =>
   );
 
 const { tree } = loadTemplate(join(root, 'template.yaml'));
-const listNames = (part: string): string[] => Object.keys(treeOf(part, tree[part]));
+const listNames = (part: string): string[] => Object.keys(requireTree(part, tree[part]));
 
 const collectFields = (shape: unknown): string[] => {
   if (shape === null || typeof shape !== 'object') return [];

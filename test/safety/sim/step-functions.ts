@@ -8,7 +8,7 @@ import {
 } from '../../../local/asl/interpreter.ts';
 import { type TaskReply, TaskTokens } from '../../../local/asl/tokens.ts';
 import { StateError } from '../../../local/asl/state-error.ts';
-import { ServiceError, textOf } from '../../../local/aws/server.ts';
+import { ServiceError, getText } from '../../../local/aws/server.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { Input } from './clients.ts';
 import type { Prng } from './prng.ts';
@@ -57,19 +57,19 @@ export class SimStates {
   serve(action: string, input: Input, staleMs: number): unknown {
     switch (action) {
       case 'StartExecution':
-        return this.#start(textOf(input, 'name'), textOf(input, 'input'));
+        return this.#start(getText(input, 'name'), getText(input, 'input'));
       case 'DescribeExecution':
-        return this.#describe(textOf(input, 'executionArn').split(':').at(-1) ?? '', staleMs);
+        return this.#describe(getText(input, 'executionArn').split(':').at(-1) ?? '', staleMs);
       case 'ListExecutions':
         return this.#list(staleMs);
       case 'SendTaskSuccess':
       case 'SendTaskFailure':
         try {
           this.tokens.answer(
-            textOf(input, 'taskToken'),
+            getText(input, 'taskToken'),
             action === 'SendTaskSuccess'
-              ? { ok: true, result: JSON.parse(textOf(input, 'output')) as unknown }
-              : { ok: false, error: textOf(input, 'error'), cause: textOf(input, 'cause') },
+              ? { ok: true, result: JSON.parse(getText(input, 'output')) as unknown }
+              : { ok: false, error: getText(input, 'error'), cause: getText(input, 'cause') },
           );
           return {};
         } catch (error) {

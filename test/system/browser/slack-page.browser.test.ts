@@ -230,7 +230,7 @@ test('a dialog keeps the typed text, shows errors at their fields, and traps the
   await dialog.waitFor();
   await page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'hidden' });
-  expect(harness.slack.workspace.viewOf('U0ALEX')).toBeUndefined();
+  expect(harness.slack.workspace.getTopView('U0ALEX')).toBeUndefined();
 });
 
 test.each(['light', 'dark'] as const)(

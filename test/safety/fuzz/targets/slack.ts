@@ -14,7 +14,7 @@ import {
   makeSlackEvent,
   toFormBody,
   makeClickPayload,
-  signatureOf,
+  signRequest,
   signingSecret,
   makeSubmission,
   team,
@@ -61,7 +61,7 @@ const isSigned = (event: unknown): boolean => {
   return (
     skewMs <= 300_000 &&
     skewMs >= -300_000 &&
-    settings.signingSecrets.some((secret) => signatureOf(secret, timestamp, bytes) === signature)
+    settings.signingSecrets.some((secret) => signRequest(secret, timestamp, bytes) === signature)
   );
 };
 

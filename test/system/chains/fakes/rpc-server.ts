@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:http';
-import { bytesOf, closeServer, listen } from '../../../../local/loopback.ts';
+import { readRequestBytes, closeServer, listen } from '../../../../local/loopback.ts';
 
 /** A JSON-RPC 2.0 endpoint on loopback, strict about what it is asked. */
 
@@ -72,7 +72,7 @@ export const serveRpc = async (
       send(found === undefined ? 404 : 200, found ?? null);
       return;
     }
-    bytesOf(request, maxBytes, () => new Error('too large')).then(
+    readRequestBytes(request, maxBytes, () => new Error('too large')).then(
       (bytes) => {
         send(200, replyTo(bytes.toString('utf8'), answer));
       },
