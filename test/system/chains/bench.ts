@@ -6,15 +6,15 @@ import { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { SwitchFacts } from './facts.ts';
 
-/** What the server has seen of one duty. */
+/** One duty, as the server saw it. */
 export interface Done {
   readonly node: string;
   /** Its slot or height. */
   readonly at: number;
 }
 
-/** Two nodes on a protocol server, whatever its chain. */
-export abstract class ChainBench {
+/** Two nodes on a fake protocol server, for any chain. */
+export abstract class ChainHarness {
   readonly root: string;
   readonly never = new AbortController().signal;
 
@@ -25,7 +25,7 @@ export abstract class ChainBench {
   abstract key(): Buffer;
   /** Every duty, in order. */
   protected abstract done(): readonly Done[];
-  /** Duties done by two nodes at once, or against what was done before. */
+  /** Duties that two nodes both performed, or that contradict earlier ones. */
   abstract conflicts(): number;
   abstract head(): number;
   protected abstract end(): Promise<void>;
@@ -34,12 +34,12 @@ export abstract class ChainBench {
     return { kind: 'slot', slot: this.head() + margin };
   }
 
-  async until(is: () => boolean, longestMs = 20_000): Promise<void> {
-    const ending = systemClock.timeout(durationMs(longestMs));
+  async until(is: () => boolean, timeoutMs = 20_000): Promise<void> {
+    const ending = systemClock.timeout(durationMs(timeoutMs));
     while (!is()) await systemClock.sleep(durationMs(10), ending);
   }
 
-  /** Waits for so many new duties of a node. */
+  /** Waits for `count` new duties of a node. */
   async more(name: string, count: number): Promise<void> {
     const of = (): number => this.done().filter(({ node }) => node === name).length;
     const before = of();
@@ -64,7 +64,7 @@ export abstract class ChainBench {
   }
 }
 
-interface Stand {
+interface FakeNode {
   readonly up: boolean;
   readonly url: string;
   start(): Promise<void>;
@@ -72,17 +72,17 @@ interface Stand {
 }
 
 /**
- * systemd's view of a stand-in. One that starts anew has another port, which its configuration then
- * follows.
+ * systemd's view of a fake node. A restarted node has a new port, and its configuration is updated
+ * to match.
  */
-export const unitsOf = (unit: string, stand: Stand, node: { rpc: string }): NodeUnits =>
+export const createUnits = (unit: string, fake: FakeNode, node: { rpc: string }): NodeUnits =>
   new NodeUnits(unit, {
     get up() {
-      return stand.up;
+      return fake.up;
     },
     start: async () => {
-      await stand.start();
-      node.rpc = stand.url;
+      await fake.start();
+      node.rpc = fake.url;
     },
-    stop: () => stand.stop(),
+    stop: () => fake.stop(),
   });

@@ -7,14 +7,14 @@ import {
   sceneNames,
   type Scene,
 } from '../clients/cometbft-recording.ts';
-import { wholeNodes } from '../clients/cometbft.ts';
-import { strangeIn } from '../clients/shape.ts';
+import { fullNodeVersions } from '../clients/cometbft.ts';
+import { findUnexpected } from '../clients/shape.ts';
 import * as round from '../../support/cometbft-round.ts';
 import * as rpc from '../../support/cometbft-rpc.ts';
 
-/** The probe, the node's health and the stand-ins against what real nodes have answered. */
+/** The probe, the node health check and the fakes against responses recorded from real nodes. */
 
-describe.each(wholeNodes)('CometBFT %s', (version) => {
+describe.each(fullNodeVersions)('CometBFT %s', (version) => {
   const recording = readRecording(version);
   const replayed = (scene: Scene) => async (path: string) =>
     recording.exchanges.find((one) => one.scene === scene && one.path === path) ?? {
@@ -22,7 +22,7 @@ describe.each(wholeNodes)('CometBFT %s', (version) => {
       body: null,
     };
 
-  test('the node itself has named this line of releases', () => {
+  test('the recorded node reported this release line', () => {
     expect(recording.version).toBe(version);
     expect(recordedAt(recording, '/status')).toMatchObject({
       result: {
@@ -39,7 +39,7 @@ describe.each(wholeNodes)('CometBFT %s', (version) => {
     ['signing', 'failing'],
     ['failing', 'signing'],
     ['slashed', 'signing'],
-  ] as const)('Baton does not read %s where the node shows %s', async (scene, shown) => {
+  ] as const)('Baton does not read %s if the node shows %s', async (scene, shown) => {
     expect(await sceneAt(scene, recording, replayed(shown))).toBeNull();
   });
 
@@ -47,11 +47,11 @@ describe.each(wholeNodes)('CometBFT %s', (version) => {
     ['"catching_up":false', '"catching_up":"no"', 'catching_up: string and boolean'],
     ['"catching_up":false', '"catching_up":false,"more":1', 'more is in one only'],
     [',"catching_up":false', '', 'catching_up is in one only'],
-  ])('a live reply with %s turned into %j is told', (from, to, told) => {
+  ])('a live reply with %s changed to %j is reported', (from, to, expected) => {
     const text = JSON.stringify(recording.exchanges);
     expect(driftOf(recording.exchanges, recording)).toEqual([]);
     expect(driftOf(JSON.parse(text.replace(from, to)) as [], recording)).toContain(
-      `/status .result.sync_info.${told}`,
+      `/status .result.sync_info.${expected}`,
     );
   });
 });
@@ -62,15 +62,15 @@ test.each([
   ['/commit', rpc.makeCommit({ height: 3, signer: null })],
   ['/validators', rpc.makeValidators(['AB'])],
   ['/block', rpc.makeBlock({ vote_a: { validator_address: 'AB' } })],
-])('the stand-in of %s has no field that the real node lacks', (route, result) => {
+])('the fake of %s has no field that the real node lacks', (route, result) => {
   const real = recordedAt(readRecording(rpc.recordedClient.version), route);
-  expect(strangeIn({ result }, real)).toEqual([]);
+  expect(findUnexpected({ result }, real)).toEqual([]);
 });
 
-test('the stand-in of /consensus_state has the real fields, and writes votes as the node does', () => {
+test('the fake of /consensus_state has the real fields, and formats votes as the node does', () => {
   const real = recordedAt(readRecording(round.recordedClient.version), '/consensus_state');
   const shown = round.consensusState({ height: 9, step: 4, prevotes: round.voterAddresses });
-  expect(strangeIn(shown, real)).toEqual([]);
+  expect(findUnexpected(shown, real)).toEqual([]);
   for (const reply of [real, shown].map((one) => JSON.stringify(one))) {
     expect(reply).toMatch(
       /"Vote\{\d:\w{12} \d+\/\d\d\/SIGNED_MSG_TYPE_PREVOTE\(Prevote\)( \w{12}){3} @ [^ ]+Z\}"/,

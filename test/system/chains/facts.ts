@@ -7,10 +7,10 @@ import type { Observation } from '../../../core/watch/verdict.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 
-/** What a chain's scenario found: the same questions for every chain. */
+/** The results of a chain's scenarios, in the same form for every chain. */
 
 export interface SwitchFacts {
-  /** Duties done by two nodes at once, or against what was done before: must be 0. */
+  /** Duties that two nodes both performed, or that contradict earlier ones. Must be 0. */
   readonly conflicts: number;
   /** Slots or blocks between the last duty of the old holder and the first of the new one. */
   readonly gap: number;
@@ -19,10 +19,7 @@ export interface SwitchFacts {
   readonly first: number;
 }
 
-/**
- * What the probe told from outside: of the holder that works, of one that is dead, and of the one
- * after it.
- */
+/** The probe's observations: of a healthy holder, a dead one, and its successor. */
 export interface Probed {
   readonly healthy: Observation;
   readonly down: Observation;
@@ -32,63 +29,63 @@ export interface Probed {
 export interface ReturnFacts {
   /** Must be 0. */
   readonly conflicts: number;
-  /** The same without a guard: must be more. */
+  /** The same without a guard. Must be above 0. */
   readonly control: number;
 }
 
 export interface ChainFacts {
   readonly chain: string;
-  /** What stood in for the chain and its programs. */
+  /** What was used in place of the chain and its programs. */
   readonly against: string;
   readonly planned: SwitchFacts;
   readonly crash: SwitchFacts & {
-    /** What the new holder was told not to sign at or below. */
+    /** The new holder's starting watermark. */
     readonly floor: number;
     readonly probe: Probed;
   };
   /** The holder loses its power and its last writes, and returns in its term. */
   readonly powerCut: ReturnFacts;
-  /** An earlier holder gets a new term, with its home of then. */
+  /** An earlier holder gets a new term, with its old home. */
   readonly oldHome: ReturnFacts;
-  /** Both nodes with the key at once: what the server must see. */
+  /** Both nodes have the key, which the server must detect. */
   readonly negative: { readonly conflicts: number };
 }
 
-const lookEveryMs = durationMs(50);
-const longestMs = 15_000;
+const probeIntervalMs = durationMs(50);
+const timeoutMs = 15_000;
 
 /**
- * Looks from outside, again and again with what it remembers, until it tells what is waited for.
- * @returns what it told last.
+ * Probes repeatedly, keeping its memory, until it sees the expected observation.
+ * @returns the last observation.
  */
-export const proberOf = (
+export const createProber = (
   chain: ChainConfig,
 ): ((url: string, wanted: Observation) => Promise<Observation>) => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
   const config: ValidatorConfig = { ...makeConfig(), chain };
   let before: PreviousProbe | null = null;
-  let lookedMs = systemClock.monotonicMs();
+  let probedMs = systemClock.monotonicMs();
   return async (url, wanted) => {
     const startedMs = systemClock.monotonicMs();
     for (;;) {
-      const look: ProbeReading = await probe.observe(
+      const reading: ProbeReading = await probe.observe(
         config,
         createEndpoint(url, systemClock.timeout(durationMs(2_000))),
         before,
       );
       const nowMs = systemClock.monotonicMs();
-      before = { memory: look.memory, agoMs: elapsedMs(lookedMs, nowMs) };
-      lookedMs = nowMs;
-      if (look.result.observation === wanted || elapsedMs(startedMs, nowMs) > longestMs) {
-        return look.result.observation;
+      before = { memory: reading.memory, agoMs: elapsedMs(probedMs, nowMs) };
+      probedMs = nowMs;
+      if (reading.result.observation === wanted || elapsedMs(startedMs, nowMs) > timeoutMs) {
+        return reading.result.observation;
       }
-      await systemClock.sleep(lookEveryMs);
+      await systemClock.sleep(probeIntervalMs);
     }
   };
 };
 
-/** When a planned move begins best, as this node tells it: within ten minutes. */
-export const quietIn = async (chain: ChainConfig, url: string): Promise<number | null> => {
+/** The delay until the best start of a planned move within ten minutes, according to this node. */
+export const getQuietDelay = async (chain: ChainConfig, url: string): Promise<number | null> => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
   return (
     (await probe.getQuietDelay?.(

@@ -1,22 +1,22 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { NearBench } from './near.ts';
+import { NearHarness } from './near.ts';
 
-/** A neard that signed in this term, and lost what it knew of that with the power. */
+/** A neard that signed in this term, and lost its record of that in a power cut. */
 
-let made: NearBench;
+let harness: NearHarness;
 beforeEach(() => {
-  made = new NearBench();
-  made.chain.run(systemClock, 20);
+  harness = new NearHarness();
+  harness.chain.run(systemClock, 20);
 });
-afterEach(() => made.close());
+afterEach(() => harness.close());
 
 const floor = { kind: 'slot', slot: 0 } as const;
 
-test('signs for no height that it can have signed for before', async () => {
-  const { driver } = await made.side('amber');
-  const head = made.chain.height;
-  await driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
-  await made.more('amber', 1);
-  expect(made.chain.produced.at(0)?.height).toBeGreaterThan(head + 30);
+test('signs no height that it may have signed before', async () => {
+  const { driver } = await harness.side('amber');
+  const head = harness.chain.height;
+  await driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+  await harness.more('amber', 1);
+  expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(head + 30);
 });

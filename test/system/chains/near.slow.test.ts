@@ -6,16 +6,16 @@ import type { Driver } from '../../../chains/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
-import { NearBench, nearFacts } from './near.ts';
+import { NearHarness, nearFacts } from './near.ts';
 
-/** The NEAR driver against a chain that sees two producers where one may be. */
+/** The NEAR driver against a chain that detects two producers. */
 
-let made: NearBench;
+let harness: NearHarness;
 beforeEach(() => {
-  made = new NearBench();
-  made.chain.run(systemClock, 20);
+  harness = new NearHarness();
+  harness.chain.run(systemClock, 20);
 });
-afterEach(() => made.close());
+afterEach(() => harness.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 
@@ -38,35 +38,38 @@ test(
 );
 
 describe('activation', () => {
-  test('puts the key in place for the owner alone and hangs up; neard then says what it is', async () => {
-    const { driver, keyDir, units } = await made.side('amber');
+  test('writes the key for its owner only and sends SIGHUP, and neard confirms its role', async () => {
+    const { driver, keyDir, units } = await harness.side('amber');
     const asDriver: Driver = driver;
     asDriver.prepare(low);
-    await driver.activate({ key: made.key(), floor: low }, made.never);
+    await driver.activate({ key: harness.key(), floor: low }, harness.never);
     expect(statSync(join(keyDir, 'validator_key.json')).mode & 0o777).toBe(0o400);
-    expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
+    expect(await driver.health(true, harness.never)).toMatchObject({
+      synced: true,
+      distress: null,
+    });
     expect([units.starts, await driver.watermark(), driver.lostWatermark()]).toEqual([
       0,
       null,
       false,
     ]);
   });
-  test('a neard that overlooks SIGHUP is started anew', { timeout: 60_000 }, async () => {
-    const { driver, stand, units } = await made.side('amber');
+  test('a neard that misses SIGHUP is restarted', { timeout: 60_000 }, async () => {
+    const { driver, stand, units } = await harness.side('amber');
     stand.deaf = true;
-    await driver.activate({ key: made.key(), floor: low }, made.never);
-    expect([stand.signer?.account_id, units.starts]).toEqual([made.chain.account, 1]);
+    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    expect([stand.signer?.account_id, units.starts]).toEqual([harness.chain.account, 1]);
   });
-  test('nothing is signed up to the floor', async () => {
-    const { driver } = await made.side('birch');
-    const floor = made.floor(60);
-    await driver.activate({ key: made.key(), floor }, made.never);
-    await made.more('birch', 1);
-    expect(made.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
+  test('nothing is signed up to the starting watermark', async () => {
+    const { driver } = await harness.side('birch');
+    const floor = harness.floor(60);
+    await driver.activate({ key: harness.key(), floor }, harness.never);
+    await harness.more('birch', 1);
+    expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
   });
   const otherSeed = Buffer.alloc(32, 7);
   const otherPublic = rawPublicKeyOf(toPrivateKey(otherSeed));
-  const key = (of: object): Buffer => Buffer.from(JSON.stringify({ ...made.chain.key, ...of }));
+  const key = (of: object): Buffer => Buffer.from(JSON.stringify({ ...harness.chain.key, ...of }));
   test.each<[string, () => Buffer, string]>([
     [
       'of another account',
@@ -86,7 +89,7 @@ describe('activation', () => {
     [
       'whose secret ends in this public key but has another seed',
       () => {
-        const own = fromBase58(made.chain.key.public_key.slice('ed25519:'.length));
+        const own = fromBase58(harness.chain.key.public_key.slice('ed25519:'.length));
         return key({ secret_key: `ed25519:${base58(Buffer.concat([otherSeed, own]))}` });
       },
       'KeyInvalid: public_key does not belong to secret_key',
@@ -94,109 +97,111 @@ describe('activation', () => {
     ['without a secret', () => key({ secret_key: undefined }), 'KeyInvalid: secret_key'],
     ['that is none', () => Buffer.from('{}'), 'no validator_key.json'],
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
-  ])('a key %s is not put in place', async (_, bad, message) => {
-    const { driver, keyDir } = await made.side('amber');
-    await expect(driver.activate({ key: bad(), floor: low }, made.never)).rejects.toThrow(message);
+  ])('a key %s is not written', async (_, bad, message) => {
+    const { driver, keyDir } = await harness.side('amber');
+    await expect(driver.activate({ key: bad(), floor: low }, harness.never)).rejects.toThrow(
+      message,
+    );
     expect(readdirSync(keyDir)).toEqual([]);
   });
   test.each<[string, () => Buffer]>([
     [
       'with private_key',
-      () => key({ secret_key: undefined, private_key: made.chain.key.secret_key }),
+      () => key({ secret_key: undefined, private_key: harness.chain.key.secret_key }),
     ],
     ['with an unknown field', () => key({ seed_phrase_hd_path: "m/44'/397'/0'" })],
-    ['in UTF-16', () => Buffer.from(`\uFEFF${made.key().toString()}\r\n`, 'utf16le')],
-  ])('a key file that was sealed unread signs: %s', async (_, sealed) => {
-    const { driver } = await made.side('amber');
-    await driver.activate({ key: sealed(), floor: low }, made.never);
-    await made.more('amber', 1);
-    expect(await driver.health(true, made.never)).toMatchObject({ distress: null });
+    ['in UTF-16', () => Buffer.from(`\uFEFF${harness.key().toString()}\r\n`, 'utf16le')],
+  ])('a key file that was sealed unparsed signs: %s', async (_, sealed) => {
+    const { driver } = await harness.side('amber');
+    await driver.activate({ key: sealed(), floor: low }, harness.never);
+    await harness.more('amber', 1);
+    expect(await driver.health(true, harness.never)).toMatchObject({ distress: null });
   });
-  test('a node that syncs, or waits to be closed, gets no key', async () => {
-    const { driver, stand, keyDir } = await made.side('amber');
+  test('a node that is syncing, or is closed while it waits, gets no key', async () => {
+    const { driver, stand, keyDir } = await harness.side('amber');
     stand.syncing = true;
-    const activating = driver.activate({ key: made.key(), floor: low }, made.never);
+    const activating = driver.activate({ key: harness.key(), floor: low }, harness.never);
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
     expect(existsSync(join(keyDir, 'validator_key.json'))).toBe(false);
   });
-  test('a neard that looks for its key elsewhere is refused', async () => {
-    const { driver, keyDir } = await made.side('amber', { keyFile: 'validator_key.json' });
-    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
-      'GuardRefused: validator_key_file in config.json',
-    );
+  test('a neard configured with another key file is refused', async () => {
+    const { driver, keyDir } = await harness.side('amber', { keyFile: 'validator_key.json' });
+    await expect(
+      driver.activate({ key: harness.key(), floor: low }, harness.never),
+    ).rejects.toThrow('GuardRefused: validator_key_file in config.json');
     expect(readdirSync(keyDir)).toEqual([]);
   });
 });
 
 describe('demotion', () => {
-  test('takes the key and leaves neard running', async () => {
-    const { driver, stand, units, keyDir } = await made.side('amber');
-    await driver.activate({ key: made.key(), floor: low }, made.never);
-    await driver.demote(made.never);
+  test('removes the key and leaves neard running', async () => {
+    const { driver, stand, units, keyDir } = await harness.side('amber');
+    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await driver.demote(harness.never);
     expect([stand.up, stand.signer, units.starts, readdirSync(keyDir)]).toEqual([
       true,
       null,
       0,
       [],
     ]);
-    expect(await driver.health(false, made.never)).toMatchObject({ distress: null });
+    expect(await driver.health(false, harness.never)).toMatchObject({ distress: null });
   });
   test.each(['sticky', 'deaf'] as const)(
     'a neard that stays a validator (%s) is restarted without its key: nearcore#11995',
     async (how) => {
-      const { driver, stand, units } = await made.side('amber', { stopMs: 1_500 });
-      await driver.activate({ key: made.key(), floor: low }, made.never);
-      await made.more('amber', 2);
+      const { driver, stand, units } = await harness.side('amber', { stopMs: 1_500 });
+      await driver.activate({ key: harness.key(), floor: low }, harness.never);
+      await harness.more('amber', 2);
       stand[how] = true;
-      await driver.demote(made.never);
+      await driver.demote(harness.never);
       expect([stand.up, stand.signer, units.starts]).toEqual([true, null, 1]);
     },
   );
-  test('one with a key of its own stays down: a restart would make it a validator again', async () => {
-    const { driver, stand, units } = await made.side('amber', {
+  test('a neard with its own key stays down, because a restart would make it a validator again', async () => {
+    const { driver, stand, units } = await harness.side('amber', {
       stopMs: 1_500,
       keyFile: 'validator_key.json',
     });
-    writeFileSync(join(stand.home, 'validator_key.json'), made.key());
+    writeFileSync(join(stand.home, 'validator_key.json'), harness.key());
     await stand.hangUp();
-    expect((await driver.health(false, made.never)).distress?.code).toBe('ValidatorUnasked');
+    expect((await driver.health(false, harness.never)).distress?.code).toBe('ValidatorUnasked');
     expect([stand.up, units.starts]).toEqual([false, 0]);
   });
-  test('where nothing can be shown, it is not demoted', async () => {
-    const { driver, stand, units } = await made.side('amber', { stopMs: 600 });
-    await driver.activate({ key: made.key(), floor: low }, made.never);
+  test('fails if nothing can be verified', async () => {
+    const { driver, stand, units } = await harness.side('amber', { stopMs: 600 });
+    await driver.activate({ key: harness.key(), floor: low }, harness.never);
     Object.assign(stand, { deaf: true });
     units.silent = true;
-    await expect(driver.demote(made.never)).rejects.toThrow('neard.service does not stop');
+    await expect(driver.demote(harness.never)).rejects.toThrow('neard.service does not stop');
   });
-  test('a unit that is down is no validator; one that lost its key is told', async () => {
-    const { driver, stand } = await made.side('amber');
-    await driver.activate({ key: made.key(), floor: low }, made.never);
+  test('a unit that is down is not a validator, and one that lost its key is reported', async () => {
+    const { driver, stand } = await harness.side('amber');
+    await driver.activate({ key: harness.key(), floor: low }, harness.never);
     stand.signer = null;
-    expect(await driver.health(true, made.never)).toMatchObject({
+    expect(await driver.health(true, harness.never)).toMatchObject({
       stalled: true,
       distress: { code: 'ValidatorLost' },
     });
     await stand.stop();
-    expect((await driver.health(true, made.never)).distress?.code).toBe('ValidatorDown');
-    await driver.demote(made.never);
+    expect((await driver.health(true, harness.never)).distress?.code).toBe('ValidatorDown');
+    await driver.demote(harness.never);
   });
 });
 
-test('neard is started again on active and standby alike, but not while it is closed, and not with a key of its own', async () => {
-  const { driver, stand, units } = await made.side('amber');
+test('neard is restarted on holder and standby, but not while closing, and not with its own key', async () => {
+  const { driver, stand, units } = await harness.side('amber');
   const ending = new AbortController();
   const running = driver.run(ending.signal);
   await stand.stop();
   await systemClock.sleep(durationMs(1_300));
   expect(units.starts).toBe(0);
-  await driver.demote(made.never);
-  await made.until(() => stand.up);
-  await driver.activate({ key: made.key(), floor: low }, made.never);
+  await driver.demote(harness.never);
+  await harness.until(() => stand.up);
+  await driver.activate({ key: harness.key(), floor: low }, harness.never);
   await stand.stop();
-  await made.until(() => stand.up);
-  expect(stand.signer?.account_id).toBe(made.chain.account);
+  await harness.until(() => stand.up);
+  expect(stand.signer?.account_id).toBe(harness.chain.account);
   driver.closeGate();
   await stand.stop();
   await systemClock.sleep(durationMs(1_300));
@@ -206,42 +211,42 @@ test('neard is started again on active and standby alike, but not while it is cl
 });
 
 describe('planned work', () => {
-  test('a restart at the beginning of the longest window, once: the guard takes the height back', async () => {
-    const { driver, stand, units } = await made.side('amber');
+  test('restarts once at the start of the longest window, and the guard then clears the height', async () => {
+    const { driver, stand, units } = await harness.side('amber');
     const ending = new AbortController();
     const running = driver.run(ending.signal);
-    await driver.activate({ key: made.key(), floor: low }, made.never);
-    const { height } = made.chain;
-    made.chain.windows = [
+    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    const { height } = harness.chain;
+    harness.chain.windows = [
       [height - 500, height + 5],
       [height + 20, height + 90],
       [height + 60, height + 300],
     ];
-    expect(await driver.restartQuietly(made.never)).toContain(
+    expect(await driver.restartQuietly(harness.never)).toContain(
       `neard ends itself at height ${height + 60} (head `,
     );
     expect(stand.config).toMatchObject({
       expected_shutdown: height + 60,
       genesis_file: 'genesis.json',
     });
-    await made.until(() => !stand.up);
-    expect(made.chain.height).toBeGreaterThanOrEqual(height + 60);
-    await made.until(() => stand.up && stand.signer !== null);
+    await harness.until(() => !stand.up);
+    expect(harness.chain.height).toBeGreaterThanOrEqual(height + 60);
+    await harness.until(() => stand.up && stand.signer !== null);
     const { starts } = units;
     await systemClock.sleep(durationMs(1_300));
     expect([stand.up, units.starts, stand.config.expected_shutdown]).toEqual([true, starts, null]);
     ending.abort();
     await running;
   });
-  test('none that is long enough changes nothing; what was asked for is taken back', async () => {
-    const { driver, stand } = await made.side('amber');
-    made.chain.windows = [[made.chain.height + 500, made.chain.height + 505]];
-    await expect(driver.restartQuietly(made.never)).rejects.toThrow(
+  test('changes nothing without a long enough window, and can be cancelled', async () => {
+    const { driver, stand } = await harness.side('amber');
+    harness.chain.windows = [[harness.chain.height + 500, harness.chain.height + 505]];
+    await expect(driver.restartQuietly(harness.never)).rejects.toThrow(
       'the longest window of this epoch has 5 blocks, 200 are needed',
     );
     expect(stand.config.expected_shutdown).toBe(null);
-    made.chain.windows = [[made.chain.height + 5_000, made.chain.height + 5_500]];
-    await driver.restartQuietly(made.never);
+    harness.chain.windows = [[harness.chain.height + 5_000, harness.chain.height + 5_500]];
+    await driver.restartQuietly(harness.never);
     expect(stand.config.expected_shutdown).toBeGreaterThan(5_000);
     expect(await driver.cancelRestart()).toBe('neard does not end itself.');
     expect(stand.config.expected_shutdown).toBe(null);

@@ -4,33 +4,33 @@ import { join } from 'node:path';
 import type { NearNode } from '../../../chains/near/config.ts';
 import { NearDriver } from '../../../chains/near/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { NearStandIn, standsFor, type NearNodeStandIn } from './fakes/near/server.ts';
+import { FakeNear, fakedClient, type FakeNearNode } from './fakes/near/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
-import { ChainBench, unitsOf, type Done } from './bench.ts';
+import { ChainHarness, createUnits, type Done } from './bench.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 
-/** Two neards of one pool on a protocol server, each under its own driver. */
+/** Two neards of one pool on a fake protocol server, each under its own driver. */
 
 const unit = 'neard.service';
 const blockMs = 20;
 
 export interface NearSide {
-  readonly stand: NearNodeStandIn;
+  readonly stand: FakeNearNode;
   readonly units: NodeUnits;
   readonly driver: NearDriver;
   /** The driver of a new guard on this node. */
   boot(): NearDriver;
-  /** Where its RPC is now: a stand-in that starts anew has another port. */
+  /** Updates the RPC URL, because a restarted fake has a new port. */
   follow(): void;
   readonly keyDir: string;
 }
 
-export class NearBench extends ChainBench {
-  readonly chain = new NearStandIn();
+export class NearHarness extends ChainHarness {
+  readonly chain = new FakeNear();
 
   constructor() {
     super('near-');
@@ -58,7 +58,7 @@ export class NearBench extends ChainBench {
     const follow = (): void => {
       node.rpc = stand.url;
     };
-    const units = unitsOf(unit, stand, node);
+    const units = createUnits(unit, stand, node);
     units.properties['User'] = userInfo().username;
     const boot = (): NearDriver =>
       new NearDriver({
@@ -92,21 +92,21 @@ export class NearBench extends ChainBench {
   }
 }
 
-const toPair = (bench: NearBench, amber: NearSide, birch: NearSide): NodePair => ({
-  bench,
+const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePair => ({
+  bench: harness,
   amber,
   birch,
   unit,
-  chain: { kind: 'near', chainId: 'mainnet', accountId: bench.chain.account },
+  chain: { kind: 'near', chainId: 'mainnet', accountId: harness.chain.account },
   margin: 2,
   // Twenty blocks, of the thirty that the driver allows for.
   lostDuties: 10,
   movePlanned: async () => {
-    await amber.driver.demote(bench.never);
-    await birch.driver.activate({ key: bench.key(), floor: bench.floor(2) }, bench.never);
+    await amber.driver.demote(harness.never);
+    await birch.driver.activate({ key: harness.key(), floor: harness.floor(2) }, harness.never);
   },
   copyHome: () => {
-    const { height } = bench.chain;
+    const { height } = harness.chain;
     return async () => {
       await amber.stand.stop();
       wipe(amber.keyDir);
@@ -114,31 +114,31 @@ const toPair = (bench: NearBench, amber: NearSide, birch: NearSide): NodePair =>
     };
   },
   startWithKey: () => {
-    writeFileSync(join(amber.keyDir, 'validator_key.json'), bench.key());
+    writeFileSync(join(amber.keyDir, 'validator_key.json'), harness.key());
     return amber.stand.start();
   },
 });
 
 const withPair: WithPair = async (scenario) => {
-  const bench = new NearBench();
+  const harness = new NearHarness();
   try {
-    const amber = await bench.side('amber');
-    const birch = await bench.side('birch');
-    bench.chain.run(systemClock, blockMs);
+    const amber = await harness.side('amber');
+    const birch = await harness.side('birch');
+    harness.chain.run(systemClock, blockMs);
     await amber.driver.activate(
-      { key: bench.key(), floor: { kind: 'slot', slot: 0 } },
-      bench.never,
+      { key: harness.key(), floor: { kind: 'slot', slot: 0 } },
+      harness.never,
     );
-    await bench.more('amber', 5);
-    return await scenario(toPair(bench, amber, birch));
+    await harness.more('amber', 5);
+    return await scenario(toPair(harness, amber, birch));
   } finally {
-    await bench.close();
+    await harness.close();
   }
 };
 
 /** Takes about ten seconds. */
 export const nearFacts = async (): Promise<ChainFacts> => ({
   chain: 'near',
-  against: `stand-in for ${standsFor.client} ${standsFor.version}`,
+  against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
   ...(await runScenarios(withPair)),
 });

@@ -8,16 +8,16 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { sessionKeysOf } from './fakes/polkadot/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
-import { PolkadotBench, polkadotFacts } from './polkadot.ts';
+import { PolkadotHarness, polkadotFacts } from './polkadot.ts';
 
-/** The Polkadot driver in both modes, against a chain that sees one key in two nodes. */
+/** The Polkadot driver in both modes, against a chain that detects one key on two nodes. */
 
-let made: PolkadotBench;
+let harness: PolkadotHarness;
 beforeEach(() => {
-  made = new PolkadotBench();
-  made.chain.run(systemClock, 20);
+  harness = new PolkadotHarness();
+  harness.chain.run(systemClock, 20);
 });
-afterEach(() => made.close());
+afterEach(() => harness.close());
 
 const low = { kind: 'slot', slot: 0 } as const;
 const nothing = Buffer.from('{}');
@@ -41,43 +41,53 @@ test(
 );
 
 describe('distinct keys', () => {
-  test('a node whose keys the stash has not set tells the call that a person must sign, and signs nothing', async () => {
-    const { driver, keys } = await made.side('birch');
-    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
+  test('a node with unregistered keys reports the call that an operator must sign, and signs nothing', async () => {
+    const { driver, keys } = await harness.side('birch');
+    await expect(driver.activate({ key: nothing, floor: low }, harness.never)).rejects.toThrow(
       `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${keys.all}, proof: as author_rotateKeysWithOwner gave it) on the Hub with the stash`,
     );
-    made.chain.setKeys(keys);
-    await driver.activate({ key: nothing, floor: low }, made.never);
-    expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
+    harness.chain.setKeys(keys);
+    await driver.activate({ key: nothing, floor: low }, harness.never);
+    expect(await driver.health(true, harness.never)).toMatchObject({
+      synced: true,
+      distress: null,
+    });
     expect([await driver.watermark(), driver.lostWatermark()]).toEqual([null, false]);
   });
-  test('the chain takes new keys only with the proof that the node made for this stash', async () => {
-    const { stand } = await made.side('birch');
+  test('the chain accepts new keys only with the node’s proof for this stash', async () => {
+    const { stand } = await harness.side('birch');
     const rotate = async (owner: string) => {
       const call = { method: 'author_rotateKeysWithOwner', params: [owner] };
-      const told = (await callRpc(stand.url, call, made.never)) as { keys: string; proof: string };
-      return { all: told.keys, proof: told.proof };
+      const rotated = (await callRpc(stand.url, call, harness.never)) as {
+        keys: string;
+        proof: string;
+      };
+      return { all: rotated.keys, proof: rotated.proof };
     };
     const ofAnother = await rotate(`0x${'11'.repeat(32)}`);
-    const own = await rotate(made.chain.stash);
-    for (const wrong of [ofAnother, { ...own, proof: '0x' }, { ...own, proof: made.keys.proof }]) {
-      expect(() => made.chain.setKeys(wrong)).toThrow('InvalidProof');
+    const own = await rotate(harness.chain.stash);
+    for (const wrong of [
+      ofAnother,
+      { ...own, proof: '0x' },
+      { ...own, proof: harness.keys.proof },
+    ]) {
+      expect(() => harness.chain.setKeys(wrong)).toThrow('InvalidProof');
     }
-    expect(made.chain.next).toBe(made.keys.all);
-    made.chain.setKeys(own);
-    await made.more('birch', 1);
-    expect(made.chain.current).toBe(own.all);
+    expect(harness.chain.next).toBe(harness.keys.all);
+    harness.chain.setKeys(own);
+    await harness.more('birch', 1);
+    expect(harness.chain.current).toBe(own.all);
   });
-  test('a node without its keys is no standby', async () => {
-    const { driver, stand } = await made.side('birch');
+  test('a node without its keys is not a ready standby', async () => {
+    const { driver, stand } = await harness.side('birch');
     const asDriver: Driver = driver;
     asDriver.prepare(low);
     stand.keys.clear();
-    expect(await driver.health(false, made.never)).toMatchObject({
+    expect(await driver.health(false, harness.never)).toMatchObject({
       synced: false,
       distress: { code: 'SessionKeysMissing' },
     });
-    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
+    await expect(driver.activate({ key: nothing, floor: low }, harness.never)).rejects.toThrow(
       'SessionKeysMissing',
     );
   });
@@ -85,60 +95,60 @@ describe('distinct keys', () => {
     ['that syncs', { syncing: true }, 'the node is syncing'],
     ['that is no validator', { authority: false }, 'was not started with --validator'],
   ])('a node %s is not activated', async (_, change, message) => {
-    const { driver, stand } = await made.side('amber');
+    const { driver, stand } = await harness.side('amber');
     Object.assign(stand, change);
-    await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
+    await expect(driver.activate({ key: nothing, floor: low }, harness.never)).rejects.toThrow(
       message,
     );
   });
-  test('a node that the chain names is stopped; one that it names nowhere stays up', async () => {
-    const [amber, birch] = [await made.side('amber'), await made.side('birch')];
-    await birch.driver.demote(made.never);
+  test('a node with registered keys is stopped, and one without stays up', async () => {
+    const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
+    await birch.driver.demote(harness.never);
     expect(birch.stand.up).toBe(true);
-    await amber.driver.demote(made.never);
+    await amber.driver.demote(harness.never);
     expect(amber.stand.up).toBe(false);
-    await amber.driver.demote(made.never);
+    await amber.driver.demote(harness.never);
   });
-  test('keys that are set but do not count yet, or still count, keep a node from being spared', async () => {
+  test('a node is stopped if its keys are registered for a past or future session', async () => {
     const [amber, birch] = [
-      await made.side('amber', { stopMs: 1_000 }),
-      await made.side('birch', { stopMs: 1_000 }),
+      await harness.side('amber', { stopMs: 1_000 }),
+      await harness.side('birch', { stopMs: 1_000 }),
     ];
-    made.chain.setKeys(birch.keys);
-    await birch.driver.demote(made.never);
+    harness.chain.setKeys(birch.keys);
+    await birch.driver.demote(harness.never);
     expect(birch.stand.up).toBe(false);
-    await made.until(
-      () => made.chain.queued === birch.keys.all && made.chain.current === amber.keys.all,
+    await harness.until(
+      () => harness.chain.queued === birch.keys.all && harness.chain.current === amber.keys.all,
     );
-    await amber.driver.demote(made.never);
+    await amber.driver.demote(harness.never);
     expect(amber.stand.up).toBe(false);
   });
-  test('a node that does not tell is stopped; where nothing can be shown, it is not demoted', async () => {
-    const { driver, stand, units } = await made.side('birch', { stopMs: 600 });
+  test('an unresponsive node is stopped, and demotion fails if nothing can be verified', async () => {
+    const { driver, stand, units } = await harness.side('birch', { stopMs: 600 });
     stand.syncing = true;
-    await driver.demote(made.never);
+    await driver.demote(harness.never);
     expect(stand.up).toBe(false);
     await stand.start();
     units.silent = true;
-    await expect(driver.demote(made.never)).rejects.toThrow('polkadot.service does not stop');
+    await expect(driver.demote(harness.never)).rejects.toThrow('polkadot.service does not stop');
   });
 });
 
-describe('a node that runs on active and standby alike', () => {
-  test('is started again while nothing stands against it, and stays down while the chain names its keys', async () => {
-    const [amber, birch] = [await made.side('amber'), await made.side('birch')];
+describe('a node that runs on both holder and standby', () => {
+  test('is restarted if allowed, and stays down while its keys are registered', async () => {
+    const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
     const ending = new AbortController();
     const running = Promise.all([amber.driver.run(ending.signal), birch.driver.run(ending.signal)]);
-    await birch.driver.demote(made.never);
+    await birch.driver.demote(harness.never);
     await birch.stand.stop();
-    await made.until(() => birch.stand.up);
-    await amber.driver.demote(made.never);
+    await harness.until(() => birch.stand.up);
+    await amber.driver.demote(harness.never);
     await systemClock.sleep(durationMs(1_500));
     expect([amber.stand.up, amber.units.starts, birch.units.starts]).toEqual([false, 0, 1]);
-    await amber.driver.activate({ key: nothing, floor: low }, made.never);
+    await amber.driver.activate({ key: nothing, floor: low }, harness.never);
     expect(amber.stand.up).toBe(true);
     await amber.stand.stop();
-    await made.until(() => amber.stand.up);
+    await harness.until(() => amber.stand.up);
     ending.abort();
     await running;
   });
@@ -146,28 +156,31 @@ describe('a node that runs on active and standby alike', () => {
 
 describe('insert-key', () => {
   const mode = 'insert-key' as const;
-  test('puts the keys into the keystore in memory after the floor, and takes them with the process', async () => {
-    const { driver, keyDir, stand, units } = await made.side('amber', { mode });
-    const floor = made.floor(20);
-    await driver.activate({ key: made.key(), floor }, made.never);
-    await made.more('amber', 1);
-    expect(made.chain.authored.at(0)?.height).toBeGreaterThan(floor.slot);
+  test('inserts the keys into the in-memory keystore after the starting watermark, and removes them with the process', async () => {
+    const { driver, keyDir, stand, units } = await harness.side('amber', { mode });
+    const floor = harness.floor(20);
+    await driver.activate({ key: harness.key(), floor }, harness.never);
+    await harness.more('amber', 1);
+    expect(harness.chain.authored.at(0)?.height).toBeGreaterThan(floor.slot);
     expect(readdirSync(keyDir)).toHaveLength(2);
-    expect(await driver.health(true, made.never)).toMatchObject({ synced: true, distress: null });
-    await driver.demote(made.never);
+    expect(await driver.health(true, harness.never)).toMatchObject({
+      synced: true,
+      distress: null,
+    });
+    await driver.demote(harness.never);
     expect([stand.up, stand.keys.size, readdirSync(keyDir), units.starts]).toEqual([
       true,
       0,
       [],
       1,
     ]);
-    await driver.demote(made.never);
+    await driver.demote(harness.never);
     expect(units.starts).toBe(1);
   });
   const key = (
     change: (keys: { type: string; suri: string; public: string }[]) => unknown,
   ): Buffer => {
-    const { keys } = JSON.parse(made.key().toString()) as {
+    const { keys } = JSON.parse(harness.key().toString()) as {
       keys: { type: string; suri: string; public: string }[];
     };
     return Buffer.from(JSON.stringify({ keys: change(keys) }));
@@ -187,71 +200,73 @@ describe('insert-key', () => {
       'are not the session keys',
     ],
   ])('a key %s is not inserted', async (_, bad, message) => {
-    const { driver, keyDir } = await made.side('amber', { mode });
-    await expect(driver.activate({ key: bad(), floor: low }, made.never)).rejects.toThrow(message);
+    const { driver, keyDir } = await harness.side('amber', { mode });
+    await expect(driver.activate({ key: bad(), floor: low }, harness.never)).rejects.toThrow(
+      message,
+    );
     expect(readdirSync(keyDir)).toEqual([]);
   });
   test("keys of another stash are not inserted, although the guard's file names them", async () => {
-    const [other] = made.chain.others;
+    const [other] = harness.chain.others;
     if (!other) throw new Error('the chain has no other validator');
-    const { driver, keyDir } = await made.side('amber', { mode, keys: other.keys });
+    const { driver, keyDir } = await harness.side('amber', { mode, keys: other.keys });
     await expect(
-      driver.activate({ key: made.key(other.keys), floor: low }, made.never),
+      driver.activate({ key: harness.key(other.keys), floor: low }, harness.never),
     ).rejects.toThrow(`KeyInvalid: the sealed keys belong to the stash ${other.stash}`);
     expect(readdirSync(keyDir)).toEqual([]);
   });
-  test('the holder reopens with its old keys after the stash has set new ones', async () => {
-    const side = await made.side('amber', { mode });
-    await side.driver.activate({ key: made.key(), floor: low }, made.never);
-    made.chain.setKeys(sessionKeysOf('next'));
+  test('the holder reactivates with its old keys after the stash has set new ones', async () => {
+    const side = await harness.side('amber', { mode });
+    await side.driver.activate({ key: harness.key(), floor: low }, harness.never);
+    harness.chain.setKeys(sessionKeysOf('next'));
     const restarted = side.boot();
-    await restarted.demote(made.never);
-    await restarted.activate({ key: made.key(), floor: low, isResumed: true }, made.never);
+    await restarted.demote(harness.never);
+    await restarted.activate({ key: harness.key(), floor: low, isResumed: true }, harness.never);
     expect(side.stand.keys.size).toBe(2);
   });
-  test('a node with its keystore elsewhere is refused, and so is one that takes the keys elsewhere', async () => {
-    const amber = await made.side('amber', { mode, execStart: 'polkadot --validator' });
+  test('a node is refused if its keystore is elsewhere, or if it writes the keys elsewhere', async () => {
+    const amber = await harness.side('amber', { mode, execStart: 'polkadot --validator' });
     await expect(
-      amber.driver.activate({ key: made.key(), floor: low }, made.never),
+      amber.driver.activate({ key: harness.key(), floor: low }, harness.never),
     ).rejects.toThrow('GuardRefused: polkadot.service must start the node with');
-    const birch = await made.side('birch', { mode, keystore: join(made.root, 'elsewhere') });
+    const birch = await harness.side('birch', { mode, keystore: join(harness.root, 'elsewhere') });
     await expect(
-      birch.driver.activate({ key: made.key(), floor: low }, made.never),
+      birch.driver.activate({ key: harness.key(), floor: low }, harness.never),
     ).rejects.toThrow('the keys did not go to');
-    await birch.driver.demote(made.never);
+    await birch.driver.demote(harness.never);
     expect([birch.stand.up, birch.units.starts]).toEqual([false, 0]);
   });
-  test('a node that keeps nothing, or is closed while it waits, gets nowhere', async () => {
-    const { driver, stand } = await made.side('amber', { mode });
+  test('activation fails if the node stores nothing, or is closed while it waits', async () => {
+    const { driver, stand } = await harness.side('amber', { mode });
     stand.deaf = true;
-    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
-      'the keys did not go to',
-    );
+    await expect(
+      driver.activate({ key: harness.key(), floor: low }, harness.never),
+    ).rejects.toThrow('the keys did not go to');
     const activating = driver.activate(
-      { key: made.key(), floor: made.floor(1_000_000) },
-      made.never,
+      { key: harness.key(), floor: harness.floor(1_000_000) },
+      harness.never,
     );
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
   });
-  test('keys that nobody gave it are taken away with the process, and told; keys that are lost are told', async () => {
-    const { driver, stand } = await made.side('amber', { mode });
-    stand.keep('gran', made.keys.grandpa);
-    stand.keep('babe', made.keys.babe);
-    await expect(driver.activate({ key: made.key(), floor: low }, made.never)).rejects.toThrow(
-      'nobody gave it them',
-    );
-    await driver.demote(made.never);
-    stand.keep('gran', made.keys.grandpa);
-    stand.keep('babe', made.keys.babe);
-    expect((await driver.health(false, made.never)).distress?.code).toBe('KeysUnasked');
+  test('unexpected keys are removed with the process and reported, and so are lost keys', async () => {
+    const { driver, stand } = await harness.side('amber', { mode });
+    stand.keep('gran', harness.keys.grandpa);
+    stand.keep('babe', harness.keys.babe);
+    await expect(
+      driver.activate({ key: harness.key(), floor: low }, harness.never),
+    ).rejects.toThrow('nobody gave it them');
+    await driver.demote(harness.never);
+    stand.keep('gran', harness.keys.grandpa);
+    stand.keep('babe', harness.keys.babe);
+    expect((await driver.health(false, harness.never)).distress?.code).toBe('KeysUnasked');
     expect(stand.keys.size).toBe(0);
-    expect(await driver.health(true, made.never)).toMatchObject({
+    expect(await driver.health(true, harness.never)).toMatchObject({
       stalled: true,
       distress: { code: 'KeysLost' },
     });
     await stand.stop();
-    expect((await driver.health(true, made.never)).distress?.code).toBe('ValidatorDown');
+    expect((await driver.health(true, harness.never)).distress?.code).toBe('ValidatorDown');
   });
 });
 
@@ -260,8 +275,8 @@ describe('the configuration', () => {
     const { policy } = makeConfig();
     const chain = {
       kind: 'polkadot',
-      genesisHash: made.chain.genesisHash,
-      stash: made.chain.stash,
+      genesisHash: harness.chain.genesisHash,
+      stash: harness.chain.stash,
       mode,
     };
     return rules.check?.({

@@ -5,25 +5,25 @@ import { durationMs } from '../../../core/safety/time.ts';
 import {
   PolkadotStandIn,
   sessionKeysOf,
-  standsFor,
-  type PolkadotNodeStandIn,
+  fakedClient,
+  type FakePolkadotNode,
   type SessionKeys,
 } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
-import { ChainBench, unitsOf, type Done } from './bench.ts';
+import { ChainHarness, createUnits, type Done } from './bench.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 
-/** Two nodes of one stash on a protocol server, each under its own driver, in both modes. */
+/** Two nodes of one stash on a fake protocol server, each under its own driver, in both modes. */
 
 const unit = 'polkadot.service';
 const blockMs = 20;
 
 export interface PolkadotSide {
-  readonly stand: PolkadotNodeStandIn;
+  readonly stand: FakePolkadotNode;
   readonly units: NodeUnits;
   readonly driver: PolkadotDriver;
   /** The driver of a new guard on this node. */
@@ -32,8 +32,8 @@ export interface PolkadotSide {
   readonly keyDir: string;
 }
 
-export class PolkadotBench extends ChainBench {
-  /** With insert-key the one set of keys, else those of amber. */
+export class PolkadotHarness extends ChainHarness {
+  /** The shared keys with insert-key, or else amber's. */
   readonly keys = sessionKeysOf('amber');
   readonly chain = new PolkadotStandIn(this.keys);
 
@@ -81,7 +81,7 @@ export class PolkadotBench extends ChainBench {
       babeKey: keys.babe,
       rpc: stand.url,
     };
-    const units = unitsOf(unit, stand, node);
+    const units = createUnits(unit, stand, node);
     units.properties['ExecStart'] =
       of.execStart ??
       `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
@@ -116,15 +116,15 @@ export class PolkadotBench extends ChainBench {
   }
 }
 
-const toPair = (bench: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide): NodePair => ({
-  bench,
+const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSide): NodePair => ({
+  bench: harness,
   amber,
   birch,
   unit,
   chain: {
     kind: 'polkadot',
-    genesisHash: bench.chain.genesisHash,
-    stash: bench.chain.stash,
+    genesisHash: harness.chain.genesisHash,
+    stash: harness.chain.stash,
     mode: 'insert-key',
     patience: 3,
   },
@@ -132,14 +132,14 @@ const toPair = (bench: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide):
   // Up to six blocks, of the ten that the driver allows for.
   lostDuties: 1,
   movePlanned: async () => {
-    bench.chain.setKeys(birch.keys);
-    await bench.more('birch', 1);
-    await amber.driver.demote(bench.never);
-    await birch.driver.activate({ key: Buffer.from('{}'), floor: bench.floor(2) }, bench.never);
+    harness.chain.setKeys(birch.keys);
+    await harness.more('birch', 1);
+    await amber.driver.demote(harness.never);
+    await birch.driver.activate({ key: Buffer.from('{}'), floor: harness.floor(2) }, harness.never);
   },
   copyHome: () => {
     // Its last finality votes are not on the disk yet.
-    const height = bench.chain.height - 2;
+    const height = harness.chain.height - 2;
     return async () => {
       await amber.stand.stop();
       wipe(amber.keyDir);
@@ -147,34 +147,34 @@ const toPair = (bench: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide):
     };
   },
   startWithKey: () => {
-    amber.stand.keep('gran', bench.keys.grandpa);
-    amber.stand.keep('babe', bench.keys.babe);
+    amber.stand.keep('gran', harness.keys.grandpa);
+    amber.stand.keep('babe', harness.keys.babe);
     return amber.stand.start();
   },
 });
 
 /** The planned move uses distinct keys and the other scenarios move one key, to cover both modes. */
 const withPair: WithPair = async (scenario, isPlanned) => {
-  const bench = new PolkadotBench();
+  const harness = new PolkadotHarness();
   const mode = isPlanned ? 'distinct-keys' : 'insert-key';
   try {
-    const amber = await bench.side('amber', { mode });
-    const birch = await bench.side('birch', { mode });
-    bench.chain.run(systemClock, blockMs);
+    const amber = await harness.side('amber', { mode });
+    const birch = await harness.side('birch', { mode });
+    harness.chain.run(systemClock, blockMs);
     await amber.driver.activate(
-      { key: bench.key(), floor: { kind: 'slot', slot: 0 } },
-      bench.never,
+      { key: harness.key(), floor: { kind: 'slot', slot: 0 } },
+      harness.never,
     );
-    await bench.more('amber', 5);
-    return await scenario(toPair(bench, amber, birch));
+    await harness.more('amber', 5);
+    return await scenario(toPair(harness, amber, birch));
   } finally {
-    await bench.close();
+    await harness.close();
   }
 };
 
 /** Takes about ten seconds. */
 export const polkadotFacts = async (): Promise<ChainFacts> => ({
   chain: 'polkadot',
-  against: `stand-in for ${standsFor.client} ${standsFor.version}`,
+  against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
   ...(await runScenarios(withPair)),
 });

@@ -10,11 +10,11 @@ import { polkadotFacts } from './polkadot.ts';
 import { solanaFacts } from './solana.ts';
 
 /**
- * `npm run chains [-- --only near,solana]`: for each chain a planned switch, a crash, and the
- * negative control, with what the probe told from outside and what the new holder signed first.
- * On stand-ins also a power cut and an old home that comes back, each with a control of its own.
- * Says what each was tried against. The last line is one JSON object; exit code 1 unless all is as
- * it must be.
+ * `npm run chains [-- --only near,solana]`: runs a planned switch, a crash and the negative control
+ * for each chain, and reports the probe's observations and the new holder's first signature. On
+ * fakes it also runs a power cut and the return of an old home, each with its own control. It
+ * prints what each chain was tested against. The last line is one JSON object, and the exit code is
+ * 1 unless everything passed.
  */
 
 const { values } = parseArgs({ options: { only: { type: 'string' } } });
@@ -32,14 +32,14 @@ interface Row {
   readonly good: boolean;
 }
 
-const say = (line: string): void => {
+const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
-const returned = ({ conflicts, control }: ReturnFacts): string =>
+const formatReturn = ({ conflicts, control }: ReturnFacts): string =>
   `${conflicts} conflicts, ${control} without a guard`;
 
-const rowOf = (facts: ChainFacts, unit: string): Row => {
+const toRow = (facts: ChainFacts, unit: string): Row => {
   const { chain, against, planned, crash, powerCut, oldHome, negative } = facts;
   const { healthy, down, after } = crash.probe;
   const probed = healthy === 'signing' && down === 'failing' && after === 'signing';
@@ -50,8 +50,8 @@ const rowOf = (facts: ChainFacts, unit: string): Row => {
     probe: `${healthy}, ${down}, ${after}`,
     planned: `${planned.conflicts} conflicts, ${planned.gap} ${unit} between`,
     crash: `${crash.conflicts} conflicts, ${crash.gap} ${unit} between`,
-    powerCut: returned(powerCut),
-    oldHome: returned(oldHome),
+    powerCut: formatReturn(powerCut),
+    oldHome: formatReturn(oldHome),
     watermark: `floor ${crash.floor}, first ${crash.first}`,
     negative: `${negative.conflicts} conflicts`,
     good:
@@ -66,7 +66,7 @@ const drill = (of: {
   scenario: 'switchover' | 'crash';
   guarded: boolean;
 }): Promise<DrillResult> => {
-  say(`cometbft: ${of.guarded ? of.scenario : 'no guard'}`);
+  log(`cometbft: ${of.guarded ? of.scenario : 'no guard'}`);
   const how = {
     clock: systemClock,
     chain: 'cometbft',
@@ -74,21 +74,21 @@ const drill = (of: {
     built: null,
     ask: null,
   } as const;
-  return runDrill({ ...how, ...of, report: (line) => say(`  ${line}`) }, () => undefined);
+  return runDrill({ ...how, ...of, report: (line) => log(`  ${line}`) }, () => undefined);
 };
 
 const cometbft = async (): Promise<Row> => {
   const planned = await drill({ scenario: 'switchover', guarded: true });
   const crash = await drill({ scenario: 'crash', guarded: true });
   const negative = await drill({ scenario: 'crash', guarded: false });
-  const foundOf = ({ findings }: DrillResult): string =>
+  const formatFindings = ({ findings }: DrillResult): string =>
     `${findings.doubleSigned} conflicts, ${findings.missed} blocks missed`;
   return {
     chain: 'cometbft',
     against: 'real CometBFT v0.38, real guards',
     probe: crash.ok ? 'signing, failing, signing' : crash.end,
-    planned: foundOf(planned),
-    crash: foundOf(crash),
+    planned: formatFindings(planned),
+    crash: formatFindings(crash),
     watermark: `${crash.findings.late} signatures after the new holder’s first`,
     negative: `${negative.findings.doubleSigned} conflicts`,
     good:
@@ -99,9 +99,9 @@ const cometbft = async (): Promise<Row> => {
   };
 };
 
-/** By the command of its own: it makes a chain of Prysm, and has one JSON line at its end. */
+/** Runs the separate Ethereum command, which starts a Prysm chain and ends with one JSON line. */
 const ethereum = async (): Promise<Row[]> => {
-  say('ethereum: npm run chains:ethereum');
+  log('ethereum: npm run chains:ethereum');
   const child = spawn(process.execPath, [join(import.meta.dirname, '..', 'ethereum', 'run.ts')], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -143,11 +143,11 @@ const chains: Readonly<Record<string, () => Promise<Row[]>>> = {
   cometbft: async () => [await cometbft()],
   ethereum,
   solana: async () => [
-    rowOf(await solanaFacts('tower'), 'slots of 10 ms'),
-    rowOf(await solanaFacts('alpenglow'), 'slots of 10 ms'),
+    toRow(await solanaFacts('tower'), 'slots of 10 ms'),
+    toRow(await solanaFacts('alpenglow'), 'slots of 10 ms'),
   ],
-  near: async () => [rowOf(await nearFacts(), 'blocks')],
-  polkadot: async () => [rowOf(await polkadotFacts(), 'blocks')],
+  near: async () => [toRow(await nearFacts(), 'blocks')],
+  polkadot: async () => [toRow(await polkadotFacts(), 'blocks')],
 };
 
 const columns = [
@@ -174,7 +174,7 @@ const main = async (): Promise<void> => {
   const only = values.only?.split(',') ?? Object.keys(chains);
   const wrong = only.find((name) => !Object.hasOwn(chains, name));
   if (wrong !== undefined) {
-    say(`--only names ${wrong}: expected some of ${Object.keys(chains).join(', ')}.`);
+    log(`--only names ${wrong}: expected some of ${Object.keys(chains).join(', ')}.`);
     process.exit(2);
   }
   const rows: Row[] = [];

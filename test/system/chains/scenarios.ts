@@ -3,14 +3,14 @@ import type { Driver } from '../../../chains/driver.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { runFault } from '../../../local/fault-run.ts';
 import { t } from '../../support/core.ts';
-import type { ChainBench } from './bench.ts';
-import { proberOf, type ChainFacts, type ReturnFacts, type SwitchFacts } from './facts.ts';
+import type { ChainHarness } from './bench.ts';
+import { createProber, type ChainFacts, type ReturnFacts, type SwitchFacts } from './facts.ts';
 
 /** The scenarios that every simulated chain goes through. */
 
 /** Two nodes on a new chain. amber signs in term 1, and birch is its standby. */
 export interface NodePair {
-  readonly bench: ChainBench;
+  readonly bench: ChainHarness;
   readonly birch: {
     readonly driver: Driver;
     readonly stand: { url: string; stop(): Promise<void> };
@@ -41,41 +41,41 @@ export type WithPair = <T>(
 
 /** Injects a fault, waits for five duties of `signer`, and counts. */
 const breakUntilSigned = async (
-  { bench }: NodePair,
+  { bench: harness }: NodePair,
   signer: 'amber' | 'birch',
   inject: () => Promise<unknown>,
 ): Promise<SwitchFacts> => {
   const { counts } = await runFault({
     clock: systemClock,
     witness: {
-      head: () => bench.head(),
-      settle: () => bench.more(signer, 5),
-      count: () => bench.facts('amber', 'birch'),
+      head: () => harness.head(),
+      settle: () => harness.more(signer, 5),
+      count: () => harness.facts('amber', 'birch'),
     },
     inject,
   });
   return counts;
 };
 
-const activateBirch = ({ bench, birch }: NodePair, slot: number): Promise<unknown> =>
+const activateBirch = ({ bench: harness, birch }: NodePair, slot: number): Promise<unknown> =>
   birch.driver.activate(
-    { key: bench.key(), floor: { kind: 'slot', slot }, term: t(2) },
-    bench.never,
+    { key: harness.key(), floor: { kind: 'slot', slot }, term: t(2) },
+    harness.never,
   );
 
 const planned = (pair: NodePair): Promise<SwitchFacts> =>
   breakUntilSigned(pair, 'birch', () => pair.movePlanned());
 
 const crash = async (pair: NodePair): Promise<ChainFacts['crash']> => {
-  const { bench, amber, birch } = pair;
-  const observe = proberOf(pair.chain);
+  const { bench: harness, amber, birch } = pair;
+  const observe = createProber(pair.chain);
   const healthy = await observe(birch.stand.url, 'signing');
   let down = healthy;
   let floor = 0;
   const facts = await breakUntilSigned(pair, 'birch', async () => {
     await amber.stand.stop();
     down = await observe(birch.stand.url, 'failing');
-    floor = bench.floor(pair.margin).slot;
+    floor = harness.floor(pair.margin).slot;
     await activateBirch(pair, floor);
   });
   const after = await observe(birch.stand.url, 'signing');
@@ -101,26 +101,26 @@ const powerCut: Outage = async (pair) => {
 
 /** birch holds term 2 and crashes. amber gets term 3 with its home of term 1. */
 const oldHome: Outage = async (pair) => {
-  const { bench, margin } = pair;
+  const { bench: harness, margin } = pair;
   const restoreHome = pair.copyHome();
-  await bench.more('amber', 3);
+  await harness.more('amber', 3);
   await restoreHome();
-  await activateBirch(pair, bench.floor(margin).slot);
-  await bench.more('birch', 5);
+  await activateBirch(pair, harness.floor(margin).slot);
+  await harness.more('birch', 5);
   await pair.birch.stand.stop();
-  return { term: 3, slot: bench.floor(margin).slot, again: false };
+  return { term: 3, slot: harness.floor(margin).slot, again: false };
 };
 
 const returnGuarded = async (pair: NodePair, outage: Outage): Promise<void> => {
-  const { bench, amber } = pair;
+  const { bench: harness, amber } = pair;
   const lease = await outage(pair);
   const driver = amber.boot();
   const term = t(lease.term);
   const floor = { kind: 'slot', slot: lease.slot } as const;
-  await driver.demote(bench.never);
+  await driver.demote(harness.never);
   await amber.units.start(pair.unit);
   driver.prepare(floor, term);
-  await driver.activate({ key: bench.key(), floor, term, isResumed: lease.again }, bench.never);
+  await driver.activate({ key: harness.key(), floor, term, isResumed: lease.again }, harness.never);
 };
 
 const returnUnguarded = async (pair: NodePair, outage: Outage): Promise<void> => {

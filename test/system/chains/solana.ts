@@ -11,28 +11,28 @@ import { fdctl } from './fakes/solana/fdctl.ts';
 import {
   keypairFile,
   SolanaCluster,
-  standsFor,
-  type SolanaNodeStandIn,
+  fakedClient,
+  type FakeSolanaNode,
 } from './fakes/solana/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
-import { ChainBench, unitsOf, type Done } from './bench.ts';
+import { ChainHarness, createUnits, type Done } from './bench.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 
 /**
- * Two validators of one vote account on a protocol server, each under its own driver with the
- * commands of its client.
+ * Two validators of one vote account on a fake protocol server, each under its own driver with its
+ * client's commands.
  */
 
 const programs = join(import.meta.dirname, 'fakes', 'solana');
 const inside: Readonly<Record<string, Program>> = { 'agave-validator': agaveValidator, fdctl };
 
 /**
- * The stand-ins without a process for each call: the same arguments, the same refusals. Killed like
- * a process when the time is over.
+ * Runs the fake programs in this process, with the same arguments and errors. A timeout kills them
+ * like a process.
  */
 export const runInside: RunProgram = async ([program = '', ...args], { timeoutMs, input }) => {
   const ending = new AbortController();
@@ -54,7 +54,7 @@ const unit = 'sol.service';
 export const slotMs = 10;
 
 export interface SolanaSide {
-  readonly stand: SolanaNodeStandIn;
+  readonly stand: FakeSolanaNode;
   readonly units: NodeUnits;
   readonly driver: SolanaDriver;
   /** The driver of a new guard on this node. */
@@ -62,7 +62,7 @@ export interface SolanaSide {
   readonly node: SolanaNode;
 }
 
-export class SolanaBench extends ChainBench {
+export class SolanaHarness extends ChainHarness {
   readonly cluster = new SolanaCluster();
 
   constructor() {
@@ -96,7 +96,7 @@ export class SolanaBench extends ChainBench {
       spareKeypair: keypairFile(join(ledger, 'spare.json'), stand.spare),
       rpc: stand.url,
     };
-    const units = unitsOf(unit, stand, node);
+    const units = createUnits(unit, stand, node);
     const parts: NodeDeps = {
       unit,
       stopMs: durationMs(of.stopMs ?? 10_000),
@@ -127,29 +127,29 @@ export class SolanaBench extends ChainBench {
   }
 }
 
-const toPair = (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide): NodePair => ({
-  bench,
+const toPair = (harness: SolanaHarness, amber: SolanaSide, birch: SolanaSide): NodePair => ({
+  bench: harness,
   amber,
   birch,
   unit,
   chain: {
     kind: 'solana',
-    genesisHash: bench.cluster.genesisHash,
-    voteAccount: bench.cluster.voteAccount,
-    identity: bench.cluster.identity.address,
+    genesisHash: harness.cluster.genesisHash,
+    voteAccount: harness.cluster.voteAccount,
+    identity: harness.cluster.identity.address,
   },
   margin: 200,
   lostDuties: 100,
   movePlanned: async () => {
-    await amber.driver.demote(bench.never);
+    await amber.driver.demote(harness.never);
     const handover = (await amber.driver.handover())?.bytes ?? null;
     await birch.driver.activate(
-      { key: bench.key(), floor: bench.floor(100_000), handover, term: t(2) },
-      bench.never,
+      { key: harness.key(), floor: harness.floor(100_000), handover, term: t(2) },
+      harness.never,
     );
   },
   copyHome: () => {
-    const { slot, consensus } = bench.cluster;
+    const { slot, consensus } = harness.cluster;
     const { ledger, identity } = amber.node;
     const kept = [votesFile(ledger, identity, consensus), join(ledger, 'state')];
     for (const path of kept) cpSync(path, `${path}.copy`, { recursive: true });
@@ -161,34 +161,34 @@ const toPair = (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide): NodeP
   },
   startWithKey: async () => {
     await amber.stand.start();
-    amber.stand.addVoter(bench.cluster.voter);
-    amber.stand.setIdentity(bench.cluster.identity, false, true);
+    amber.stand.addVoter(harness.cluster.voter);
+    amber.stand.setIdentity(harness.cluster.identity, false, true);
   },
 });
 
 const withPair =
   (consensus: SolanaConsensus): WithPair =>
   async (scenario) => {
-    const bench = new SolanaBench();
-    bench.cluster.consensus = consensus;
+    const harness = new SolanaHarness();
+    harness.cluster.consensus = consensus;
     try {
-      const amber = await bench.side('amber');
-      const birch = await bench.side('birch');
-      bench.cluster.run(systemClock, slotMs);
+      const amber = await harness.side('amber');
+      const birch = await harness.side('birch');
+      harness.cluster.run(systemClock, slotMs);
       await amber.driver.activate(
-        { key: bench.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
-        bench.never,
+        { key: harness.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
+        harness.never,
       );
-      await bench.more('amber', 5);
-      return await scenario(toPair(bench, amber, birch));
+      await harness.more('amber', 5);
+      return await scenario(toPair(harness, amber, birch));
     } finally {
-      await bench.close();
+      await harness.close();
     }
   };
 
 /** Takes about twenty seconds. */
 export const solanaFacts = async (consensus: SolanaConsensus = 'tower'): Promise<ChainFacts> => ({
   chain: `solana, ${consensus}`,
-  against: `stand-in for ${standsFor.client} ${standsFor.version}`,
+  against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
   ...(await runScenarios(withPair(consensus))),
 });

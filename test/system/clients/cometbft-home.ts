@@ -16,7 +16,7 @@ import type { NodeHome, Testnet } from '../../../local/testnet/testnet.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { createProcessUnit } from '../../support/process-unit.ts';
 
-/** One machine of the validator: a whole CometBFT node, Baton's driver, and their disk. */
+/** One machine of the validator: a full CometBFT node, Baton's driver, and their disk. */
 
 export interface SignedDuty {
   readonly mark: Watermark;
@@ -24,7 +24,7 @@ export interface SignedDuty {
 }
 
 export class CometbftHome {
-  /** Every signature that has left this machine, in all of its lives. */
+  /** Every signature that this machine has released, across restarts. */
   readonly signed: SignedDuty[] = [];
   readonly place: NodeHome;
   readonly #net: Testnet;
@@ -87,7 +87,7 @@ export class CometbftHome {
     await this.#unit.start();
   }
 
-  /** Node and guard end at once, and neither puts anything away. */
+  /** Kills node and guard immediately, without any cleanup. */
   async powerOff(): Promise<void> {
     await Promise.all([this.#unit.kill(), this.#guard?.end()]);
     this.#guard = null;
@@ -100,7 +100,7 @@ export class CometbftHome {
     await this.driver.activate({ key, floor, handover, term: term as Term });
   }
 
-  /** Copies the disk while the power is off. @returns what puts the copy back. */
+  /** Copies the disk while the power is off. @returns a function that restores the copy. */
   snapshot(): () => void {
     const { dir } = this.place;
     cpSync(dir, `${dir}.old`, { recursive: true });

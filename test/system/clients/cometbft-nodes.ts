@@ -26,11 +26,11 @@ import {
 } from './cometbft-recording.ts';
 
 /**
- * Whole CometBFT nodes under Baton's driver, signer and probe. This file moves the key as a guard
+ * Full CometBFT nodes under Baton's driver, signer and probe. This file moves the key as a guard
  * would, without a lease.
  */
 
-const soon = <T>(what: string, look: () => Promise<T>) => until(clock, 90_000, what, look);
+const soon = <T>(what: string, poll: () => Promise<T>) => until(clock, 90_000, what, poll);
 const first: Watermark = { kind: 'consensus', height: 0, round: 0, step: 3 };
 
 const expectThat = (holds: boolean, otherwise: string): void => {
@@ -60,13 +60,13 @@ class Validator {
       ),
   };
 
-  /** Waits until Baton's readers find the scene at a node, and keeps what that answered. */
+  /** Waits until Baton's readers find the scene at a node, and records that node's responses. */
   async shows(scene: Scene, rpc = this.net.rpcOf(1)): Promise<void> {
     const found = await soon(`${scene} at ${rpc}`, () => sceneAt(scene, this.net, answersOf(rpc)));
     if (!this.exchanges.some((one) => one.scene === scene)) this.exchanges.push(...(found ?? []));
   }
 
-  /** Opens a home, and waits until a final commit holds a vote that it has signed since. */
+  /** Activates a home, and waits until a final commit holds a vote that it has signed since. */
   async signsOn(home: CometbftHome, ...opening: Parameters<CometbftHome['open']>): Promise<void> {
     const [, floor, handover] = opening;
     const before = home.signed.length;
@@ -84,7 +84,7 @@ class Validator {
             : null;
         }),
     });
-    // A vote that was handed over may be given again.
+    // A vote that was handed over may be repeated.
     const low = home.signed
       .slice(before)
       .filter(({ mark }) => covers(floor, mark) && !(handover && covers(mark, floor)));
@@ -93,8 +93,9 @@ class Validator {
   }
 
   /**
-   * Closes the holder, and opens it only when the others have made the next block without it.
-   * @returns whether that block's final commit has its vote all the same.
+   * Closes the holder, and activates it only after the others have produced the next block without
+   * it.
+   * @returns whether that block's final commit still has its vote.
    */
   async signsLate(home: CometbftHome, term: number, version: number): Promise<boolean> {
     home.driver.expectKey(version);
@@ -130,7 +131,7 @@ const guardedMoves = async function* (validator: Validator) {
 
   await amber.powerOff();
   const putBack = amber.snapshot();
-  // What the node had not synced is gone: only the signer knows the last votes.
+  // The node loses what it had not synced, so only the signer knows the last votes.
   rmSync(join(amber.place.dir, 'data', 'cs.wal'), { recursive: true });
   await amber.powerOn();
   await validator.signsOn(amber, 1, first);
@@ -142,7 +143,7 @@ const guardedMoves = async function* (validator: Validator) {
   await validator.signsOn(birch, 2, exact, (await amber.driver.handover())?.bytes ?? null);
   yield 'planned move';
 
-  // On a busy machine the key may come too late, so this is tried until it has worked.
+  // On a busy machine the key may arrive too late, so retry until it works.
   let version = 0;
   await soon('a late vote in a commit', () => validator.signsLate(birch, 2, (version += 1)));
   yield 'a vote that waited for the key reaches the commit';
@@ -164,7 +165,7 @@ const guardedMoves = async function* (validator: Validator) {
   yield 'the old home takes over with an old state';
 };
 
-/** The second home is opened while nobody has fenced the first. */
+/** The second home is activated without fencing the first. */
 const control = async function* (validator: Validator) {
   const { net, amber, birch } = validator;
   await birch.powerOn();
@@ -198,16 +199,16 @@ const preparedNet = async (dir: string, binary: string): Promise<Testnet> => {
   return net;
 };
 
-/** @throws at the first check that fails, and then keeps the logs. */
+/** @throws at the first failing check, and then keeps the logs. */
 export const nodeChecks = async (of: {
   readonly version: string;
   readonly binary: string;
   readonly record: boolean;
   readonly say: (line: string) => void;
 }): Promise<string[]> => {
-  const { version, say } = of;
+  const { version, say: log } = of;
   const dir = mkdtempSync(join(tmpdir(), 'baton-cometbft-'));
-  say(`CometBFT ${version} logs to ${dir}`);
+  log(`CometBFT ${version} logs to ${dir}`);
   const net = await preparedNet(dir, of.binary);
   const validator = new Validator(net);
   const { amber, birch, exchanges } = validator;

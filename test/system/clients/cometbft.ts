@@ -11,20 +11,20 @@ import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { root } from '../../../adapters/os/installation.ts';
 
-/** Builds CometBFT's node and its own privval client, and lets the client question the signer. */
+/** Builds CometBFT's node and its own privval client, and runs that client against the signer. */
 
 export const cometbftVersions = ['v0.37.18', 'v0.38.26', 'v0.39.4', 'v0.40.1', 'v1.0.1'];
-export const wholeNodes = ['v0.37.18', 'v0.38.26', 'v1.0.1'];
+export const fullNodeVersions = ['v0.37.18', 'v0.38.26', 'v1.0.1'];
 
 /** Go's build cache holds nearly all of it once the privval client of this version is built. */
 export const nodeProgram = async (
   version: string,
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<string> => {
   const module = 'github.com/cometbft/cometbft';
   const programs = ['cmd/cometbft'];
   return join(
-    await buildGoPrograms({ name: 'cometbft', module, version, programs }, say),
+    await buildGoPrograms({ name: 'cometbft', module, version, programs }, log),
     'cometbft',
   );
 };

@@ -47,14 +47,14 @@ const etcdPrograms = (): string => {
   return join(cwd, 'usr/bin');
 };
 
-export const lightningPrograms = async (say: (line: string) => void) => ({
-  lnd: await buildGoPrograms(lnd, say),
-  btcd: await buildGoPrograms(btcd, say),
+export const lightningPrograms = async (log: (line: string) => void) => ({
+  lnd: await buildGoPrograms(lnd, log),
+  btcd: await buildGoPrograms(btcd, log),
   etcd: etcdPrograms(),
 });
 
-export const soon = <T>(what: string, look: () => Promise<T>) =>
-  until(systemClock, 60_000, what, look);
+export const soon = <T>(what: string, poll: () => Promise<T>) =>
+  until(systemClock, 60_000, what, poll);
 const address = async () => `127.0.0.1:${await freePort()}`;
 const printed = async (program: string, args: string[]) =>
   (await promisify(execFile)(program, args, { timeout: 30_000 })).stdout;
@@ -81,8 +81,8 @@ export class LightningNet {
     return child;
   }
 
-  async start(say: (line: string) => void) {
-    this.bin = await lightningPrograms(say);
+  async start(log: (line: string) => void) {
+    this.bin = await lightningPrograms(log);
     this.#rpc = await address();
     this.etcd = await this.#startEtcd('etcd');
     await this.startBtcd();

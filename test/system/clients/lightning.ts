@@ -68,7 +68,7 @@ const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {
       { key: Buffer.from(password), floor: { kind: 'slot', slot: 0 }, isResumed: again },
       new AbortController().signal,
     );
-  /** The folder of the key is a tmpfs on a real node. */
+  /** On a real node, the key folder is a tmpfs. */
   const cutPower = async () => {
     await unit.kill();
     rmSync(paths.keyDir, { recursive: true });
@@ -121,7 +121,7 @@ const fundedPeer = async (net: LightningNet) => {
   return peer;
 };
 
-/** An old home has a database of its own: in a file that is left, or by its lnd.conf. */
+/** An old home has its own database, either in a leftover file or through its lnd.conf. */
 const refusesLocalState = async (node: Guarded, realFile: string) => {
   const left = join(node.home, 'data', 'channel.db');
   copyFileSync(realFile, left);
@@ -204,13 +204,13 @@ const moves = async function* (net: LightningNet) {
   yield 'the control loses the channel';
 };
 
-/** @throws at the first check that fails, and then keeps the logs. */
-export const lightningChecks = async (say: (line: string) => void): Promise<string[]> => {
+/** @throws at the first failing check, and then keeps the logs. */
+export const lightningChecks = async (log: (line: string) => void): Promise<string[]> => {
   const net = new LightningNet();
   const checks = [];
   try {
-    await net.start(say);
-    say(`lnd logs to ${net.folder}`);
+    await net.start(log);
+    log(`lnd logs to ${net.folder}`);
     for await (const check of moves(net)) checks.push(`ok ${check}`);
   } finally {
     await net.close();

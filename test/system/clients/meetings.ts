@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { standsFor as near } from '../chains/fakes/near/server.ts';
-import { standsFor as polkadot } from '../chains/fakes/polkadot/server.ts';
-import { standsFor as solana } from '../chains/fakes/solana/server.ts';
+import { fakedClient as near } from '../chains/fakes/near/server.ts';
+import { fakedClient as polkadot } from '../chains/fakes/polkadot/server.ts';
+import { fakedClient as solana } from '../chains/fakes/solana/server.ts';
 import { ethereumClients, installEthereum } from '../ethereum/prysm/install.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { nodeChecks } from './cometbft-nodes.ts';
@@ -14,44 +14,44 @@ import {
   nodeProgram,
   privvalChecks,
   privvalProgram,
-  wholeNodes,
+  fullNodeVersions,
 } from './cometbft.ts';
 import { lightningPrograms, lnd } from './lightning-net.ts';
 import { lightningChecks } from './lightning.ts';
 import { testValidator } from './solana-build.ts';
 import { agave, solanaChecks } from './solana.ts';
 
-/** Each client that Baton meets, and how: the rows of docs/clients.md. */
+/** Each client that Baton is tested with, and how: the rows of docs/clients.md. */
 
-export interface MeetingOptions {
+export interface ClientTestOptions {
   readonly say: (line: string) => void;
   readonly record: boolean;
   readonly quick: boolean;
-  /** Of the Ethereum chain. */
+  /** The slot length of the Ethereum chain. */
   readonly slotSeconds: string;
 }
 
-export interface Meeting {
+export interface ClientTest {
   readonly chain: string;
   readonly client: string;
   readonly version: string;
   readonly real: string;
   readonly recorded: string;
-  /** Only a stand-in of this client is met. */
+  /** Only a fake of this client is tested. */
   readonly standIn?: boolean;
   /** `--quick` runs it too. */
   readonly isQuick?: boolean;
-  /** Whether it is built already, for a client that is too slow to build unasked. */
+  /** Whether it is already built, for a client that is too slow to build by default. */
   readonly isBuilt?: () => boolean;
-  /** Its run blocks this process, so no other may be under way. */
+  /** Its run blocks this process, so no other may run in parallel. */
   readonly runsAlone?: boolean;
-  build?(options: MeetingOptions): Promise<unknown>;
+  build?(options: ClientTestOptions): Promise<unknown>;
   /** @returns one line for each check. Those that passed begin with `ok `. */
-  run(options: MeetingOptions): Promise<string[]>;
+  run(options: ClientTestOptions): Promise<string[]>;
 }
 
 /** Runs a program of test/ as one check. */
-const ran = async (file: string, ...args: string[]): Promise<string[]> => {
+const runAsCheck = async (file: string, ...args: string[]): Promise<string[]> => {
   const child = spawn(process.execPath, [join(import.meta.dirname, '..', '..', file), ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -65,16 +65,16 @@ const ran = async (file: string, ...args: string[]): Promise<string[]> => {
 const moves = 'planned move, crash, power cut, old home, control';
 const quickNode = 'v1.0.1';
 
-const cometbft = (version: string): Meeting => {
-  const isWhole = wholeNodes.includes(version);
-  const runsNodes = ({ quick }: MeetingOptions): boolean =>
-    quick ? version === quickNode : isWhole;
+const cometbft = (version: string): ClientTest => {
+  const hasFullNode = fullNodeVersions.includes(version);
+  const runsNodes = ({ quick }: ClientTestOptions): boolean =>
+    quick ? version === quickNode : hasFullNode;
   return {
     chain: 'cometbft',
     client: 'CometBFT',
     version,
-    real: isWhole ? `privval client; whole nodes: ${moves}, probe` : 'privval client',
-    recorded: isWhole ? 'probe, node health' : 'nothing',
+    real: hasFullNode ? `privval client; whole nodes: ${moves}, probe` : 'privval client',
+    recorded: hasFullNode ? 'probe, node health' : 'nothing',
     isQuick: ['v0.38.26', quickNode].includes(version),
     build: async (options) => {
       await privvalProgram(version);
@@ -89,20 +89,20 @@ const cometbft = (version: string): Meeting => {
   };
 };
 
-const standIn = (chain: string, of: { client: string; version: string }): Meeting => ({
+const fakeClientTest = (chain: string, of: { client: string; version: string }): ClientTest => ({
   chain,
   client: of.client,
   version: of.version,
   real: 'nothing: only a stand-in, written from its sources',
   recorded: 'nothing',
   standIn: true,
-  run: () => ran('chains/run.ts', '--only', chain),
+  run: () => runAsCheck('chains/run.ts', '--only', chain),
 });
 
 const [, prysmVersion = '', executionClient = ''] =
   /^Prysm (\S+), (.*)/.exec(ethereumClients) ?? [];
 
-export const meetings: readonly Meeting[] = [
+export const clientTests: readonly ClientTest[] = [
   ...cometbftVersions.map(cometbft),
   {
     chain: 'ethereum',
@@ -112,7 +112,7 @@ export const meetings: readonly Meeting[] = [
     recorded: 'probe, keymanager API',
     build: ({ say }) => installEthereum(say),
     run: ({ record, slotSeconds }) =>
-      ran(
+      runAsCheck(
         'chain/ethereum/run.ts',
         `--slot-seconds=${slotSeconds}`,
         ...(record ? ['--record'] : []),
@@ -138,7 +138,7 @@ export const meetings: readonly Meeting[] = [
     build: ({ say }) => testValidator(say),
     run: ({ say, record }) => solanaChecks(say, { record }),
   },
-  standIn('solana', solana),
-  standIn('near', near),
-  standIn('polkadot', polkadot),
+  fakeClientTest('solana', solana),
+  fakeClientTest('near', near),
+  fakeClientTest('polkadot', polkadot),
 ];

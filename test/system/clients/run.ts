@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { elapsedMs } from '../../../core/safety/time.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { meetings, type Meeting } from './meetings.ts';
-import { pageFile, pageWith, tableOf } from './table.ts';
+import { clientTests, type ClientTest } from './meetings.ts';
+import { pageFile, updatePage, formatTable } from './table.ts';
 
 /**
  * `npm run clients [-- --only CHAIN,… --quick --record --write --slot-seconds N]`: builds the
@@ -19,20 +19,20 @@ const { values } = parseArgs({
     write: { type: 'boolean', default: false },
   },
 });
-const say = (line: string): void => void process.stderr.write(`${line}\n`);
+const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const options = {
-  say,
+  say: log,
   quick: values.quick,
   record: values.record,
   slotSeconds: values['slot-seconds'],
 };
 
-const refuse = (why: string): never => {
-  say(why);
+const refuse = (reason: string): never => {
+  log(reason);
   process.exit(2);
 };
 
-const offered = meetings.filter(({ isQuick }) => isQuick === true || !values.quick);
+const offered = clientTests.filter(({ isQuick }) => isQuick === true || !values.quick);
 const known = [...new Set(offered.map(({ chain }) => chain))];
 const only = values.only?.split(',');
 if (only?.some((chain) => !known.includes(chain))) {
@@ -45,20 +45,23 @@ if (values.quick && values.write) refuse('--write needs whole runs: leave out --
 
 const chosen = offered.filter(({ chain }) => only?.includes(chain) ?? true);
 const results = new Map(chosen.map((one) => [one, 'not run']));
-const nameOf = ({ client, version }: Meeting): string => `${client} ${version}`;
+const formatName = ({ client, version }: ClientTest): string => `${client} ${version}`;
 const unbuilt = only === undefined ? chosen.filter((one) => one.isBuilt?.() === false) : [];
 for (const one of unbuilt) {
-  say(`${nameOf(one)} takes long to build. Next: npm run clients -- --only ${one.chain}`);
+  log(`${formatName(one)} takes long to build. Next: npm run clients -- --only ${one.chain}`);
 }
 
-const fail = (meeting: Meeting, lines: readonly string[]): void => {
-  for (const line of lines) say(`${nameOf(meeting)} ${line}`);
-  results.set(meeting, 'failed');
+const fail = (clientTest: ClientTest, lines: readonly string[]): void => {
+  for (const line of lines) log(`${formatName(clientTest)} ${line}`);
+  results.set(clientTest, 'failed');
   process.exitCode = 1;
 };
 
-/** Takes two at a time, and goes on after one that fails. */
-const inPairs = async (list: readonly Meeting[], work: (one: Meeting) => Promise<unknown>) => {
+/** Runs two at a time, and continues after a failure. */
+const inPairs = async (
+  list: readonly ClientTest[],
+  work: (one: ClientTest) => Promise<unknown>,
+) => {
   const queue = list.values();
   const lane = async (): Promise<void> => {
     for (const one of queue) {
@@ -68,31 +71,34 @@ const inPairs = async (list: readonly Meeting[], work: (one: Meeting) => Promise
   await Promise.all([lane(), lane()]);
 };
 
-const meet = async (meeting: Meeting): Promise<void> => {
+const runClientTest = async (clientTest: ClientTest): Promise<void> => {
   const startedMs = clock.monotonicMs();
-  const checks = await meeting.run(options);
+  const checks = await clientTest.run(options);
   const failed = checks.filter((line) => !line.startsWith('ok '));
-  if (failed.length > 0) fail(meeting, failed);
-  else results.set(meeting, 'passed');
+  if (failed.length > 0) fail(clientTest, failed);
+  else results.set(clientTest, 'passed');
   const seconds = Math.round(elapsedMs(startedMs, clock.monotonicMs()) / 1_000);
-  say(`${nameOf(meeting)}: ${results.get(meeting)}, ${checks.length} checks, ${seconds} s`);
+  log(
+    `${formatName(clientTest)}: ${results.get(clientTest)}, ${checks.length} checks, ${seconds} s`,
+  );
 };
 
-// The longest goes first. All is built before anything runs: Ethereum misses slots beside a compiler.
-const wanted = chosen
+// The longest goes first. Everything is built before anything runs, because Ethereum misses slots
+// while a compiler is running.
+const selected = chosen
   .filter((one) => !unbuilt.includes(one))
   .toSorted((a, b) => Number(b.chain === 'ethereum') - Number(a.chain === 'ethereum'));
-await inPairs(wanted, async (one) => one.build?.(options));
-const built = wanted.filter((one) => results.get(one) !== 'failed');
+await inPairs(selected, async (one) => one.build?.(options));
+const built = selected.filter((one) => results.get(one) !== 'failed');
 await inPairs(
   built.filter(({ runsAlone }) => !runsAlone),
-  meet,
+  runClientTest,
 );
-for (const one of built.filter(({ runsAlone }) => runsAlone)) await inPairs([one], meet);
+for (const one of built.filter(({ runsAlone }) => runsAlone)) await inPairs([one], runClientTest);
 
-process.stdout.write(tableOf(results));
-if (values.quick) say('--quick has run whole nodes of the last version only.');
+process.stdout.write(formatTable(results));
+if (values.quick) log('--quick has run whole nodes of the last version only.');
 if (values.write) {
   for (const one of unbuilt) results.delete(one);
-  writeFileSync(pageFile, pageWith(readFileSync(pageFile, 'utf8'), meetings, results));
+  writeFileSync(pageFile, updatePage(readFileSync(pageFile, 'utf8'), clientTests, results));
 }

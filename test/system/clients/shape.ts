@@ -1,25 +1,27 @@
 import { isRecord } from '../../../core/config/chain-rules.ts';
 
-/** Holds a JSON reply to the shape of a real one: the names of its fields, and their types. */
+/** Compares the shape of a JSON reply with a real one: its field names and their types. */
 
-const typeOf = (value: unknown): string => (Array.isArray(value) ? 'list' : typeof value);
+const getType = (value: unknown): string => (Array.isArray(value) ? 'list' : typeof value);
 
 /**
- * What `reply` has that `real` has not, or has with another type. A null and an empty list fit
- * everything: a real client writes them for what is absent now.
+ * The fields of `reply` that `real` lacks or has with another type. Null and an empty list match
+ * everything, because a real client uses them for absent values.
  */
-export const strangeIn = (reply: unknown, real: unknown, path = ''): string[] => {
+export const findUnexpected = (reply: unknown, real: unknown, path = ''): string[] => {
   if (reply === null || real === null) return [];
   if (real === undefined) return [`${path} is in one only`];
-  if (typeOf(reply) !== typeOf(real)) return [`${path}: ${typeOf(reply)} and ${typeOf(real)}`];
+  if (getType(reply) !== getType(real)) return [`${path}: ${getType(reply)} and ${getType(real)}`];
   if (Array.isArray(reply) && Array.isArray(real)) {
-    return reply.flatMap((one) => strangeIn(one, real[0] ?? null, `${path}[]`));
+    return reply.flatMap((one) => findUnexpected(one, real[0] ?? null, `${path}[]`));
   }
   if (!isRecord(reply) || !isRecord(real)) return [];
-  return Object.keys(reply).flatMap((key) => strangeIn(reply[key], real[key], `${path}.${key}`));
+  return Object.keys(reply).flatMap((key) =>
+    findUnexpected(reply[key], real[key], `${path}.${key}`),
+  );
 };
 
-/** What either has that the other has not. */
+/** The differences in both directions. */
 export const shapeDifferences = (live: unknown, recorded: unknown): string[] => [
-  ...new Set([...strangeIn(live, recorded), ...strangeIn(recorded, live)]),
+  ...new Set([...findUnexpected(live, recorded), ...findUnexpected(recorded, live)]),
 ];

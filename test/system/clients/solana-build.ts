@@ -10,7 +10,9 @@ export const agave = { version: '4.2.2' } as const;
 
 const cwd = join(root, '.cache', 'clients', `agave-${agave.version}`);
 const lib = join(cwd, 'lib');
-/** The version that agave names. Its library for Java has the C API too, and saves compiling it. */
+/**
+ * The version that agave requires. Its Java library also has the C API, which saves compiling it.
+ */
 const rocksdb = 'rocksdbjni:10.4.2';
 /** Unoptimised, these are too slow for a slot. The rest builds faster without. */
 const optimised = ['sha2', 'curve25519-dalek', 'blake3', 'blst', 'reed-solomon-erasure'];
@@ -32,10 +34,10 @@ const run = async (program: string, ...args: string[]): Promise<void> => {
 };
 
 /** Builds it once. @returns the command line that starts it. */
-export const testValidator = async (say: (line: string) => void): Promise<string[]> => {
+export const testValidator = async (log: (line: string) => void): Promise<string[]> => {
   const program = join(cwd, 'bin', 'solana-test-validator');
   if (!existsSync(program)) {
-    say(`Building agave ${agave.version} with cargo; this takes long, once.`);
+    log(`Building agave ${agave.version} with cargo; this takes long, once.`);
     mkdirSync(lib, { recursive: true });
     const jar = `${rocksdb.replace(':', '-')}-linux64.jar`;
     const artifact = `-Dartifact=org.rocksdb:${rocksdb}:jar:linux64`;

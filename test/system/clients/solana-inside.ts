@@ -24,7 +24,7 @@ import {
 
 /**
  * `solana-inside.ts FOLDER CONSENSUS COMMAND…`: what solana.ts runs inside the validator's network
- * namespace. Prints a line for each check that holds, and leaves FOLDER/recording.json.
+ * namespace. It prints a line for each passing check, and writes FOLDER/recording.json.
  */
 
 const [folder = '', consensus = '', ...command] = process.argv.slice(2);
@@ -37,7 +37,7 @@ const soon = async (what: string, is: () => Promise<boolean>): Promise<void> => 
   const how = { clock, signal, timeoutMs: 240_000, intervalMs: durationMs(1_000) };
   assert.ok(await pollUntil(how, () => is().catch(() => false)), `waited in vain for ${what}`);
 };
-const keyIn = (name: string): Buffer => readFileSync(join(ledger, `${name}-keypair.json`));
+const readKey = (name: string): Buffer => readFileSync(join(ledger, `${name}-keypair.json`));
 
 const checkReaders = async (identity: string, voteAccount: string): Promise<SolanaExchange[]> => {
   const exchanges: SolanaExchange[] = [];
@@ -60,7 +60,7 @@ const checkProbe = async (identity: string, voteAccount: string): Promise<void> 
   const genesisHash = await fetchGenesisHash(callRpc, url, signal);
   const config = { ...makeConfig(), chain: { kind: 'solana', genesisHash, voteAccount, identity } };
   let before: PreviousProbe | null = null;
-  for (let looks = 0; looks < 3; looks += 1) {
+  for (let probes = 0; probes < 3; probes += 1) {
     const { result, memory } = await solanaProbe.observe(
       config,
       createEndpoint(url, signal),
@@ -79,10 +79,10 @@ const checkProbe = async (identity: string, voteAccount: string): Promise<void> 
   ok('the probe sees votes land');
 };
 
-/** The stand-in's command line speaks to the real admin socket here. */
+/** Here the fake command line talks to the real admin socket. */
 const checkVoter = async (identity: string): Promise<void> => {
   const voter = (...args: string[]): Promise<void> =>
-    agaveValidator(['-l', ledger, 'authorized-voter', ...args], keyIn('vote-account').toString());
+    agaveValidator(['-l', ledger, 'authorized-voter', ...args], readKey('vote-account').toString());
   const isQuiet = async (): Promise<boolean> => {
     const stamp = getVotesStamp(ledger, identity);
     await clock.sleep(durationMs(3_000));
@@ -114,8 +114,8 @@ try {
   // It takes its first sample after a minute.
   await soon('a sample of slots', async () => (await fetchSlotMs(callRpc, url, signal)) > 0);
   await soon('a final slot', async () => (await fetchSlot(callRpc, url, signal, 'finalized')) > 0);
-  const { identity } = parseKeys(keyIn('validator'));
-  const voteAccount = parseKeys(keyIn('vote-account')).identity;
+  const { identity } = parseKeys(readKey('validator'));
+  const voteAccount = parseKeys(readKey('vote-account')).identity;
   const exchanges = await checkReaders(identity, voteAccount);
   await checkProbe(identity, voteAccount);
   const saved = consensus === 'tower' ? { tower: checkTower(identity) } : {};

@@ -12,7 +12,10 @@ import {
   fetchVoteAccount,
 } from '../../../chains/solana/node-rpc.ts';
 
-/** All that Baton asks a Solana node: put to the real one, to its recording, and to the stand-in. */
+/**
+ * Every query that Baton sends to a Solana node. They run against the real node, its recording, and
+ * the fake.
+ */
 
 export interface SolanaExchange {
   readonly method: string;
@@ -35,32 +38,32 @@ export interface SolanaRecording {
 const stranger = 'B97CCUW3AEZFGy6uUg6zUdnNYvnVq5VG8PUtb2HayTDD';
 
 export const readingsOf = async (
-  ask: RpcCall,
+  call: RpcCall,
   { url, identity, voteAccount }: { url: string; identity: string; voteAccount: string },
   signal: AbortSignal,
 ) => {
-  await requireHealthy(ask, url, signal);
-  const epoch = await fetchEpoch(ask, url, signal);
+  await requireHealthy(call, url, signal);
+  const epoch = await fetchEpoch(call, url, signal);
   const { start, end } = epoch;
   return {
     epoch,
-    version: await ask(url, { method: 'getVersion' }, signal),
-    identity: await fetchIdentity(ask, url, signal),
-    genesis: await fetchGenesisHash(ask, url, signal),
-    consensus: await fetchConsensus(ask, url, signal),
-    finalized: await fetchSlot(ask, url, signal, 'finalized'),
-    confirmed: await fetchSlot(ask, url, signal),
-    slotMs: await fetchSlotMs(ask, url, signal),
-    lamports: await fetchBalance(ask, { url, account: voteAccount }, signal),
-    account: await fetchVoteAccount(ask, { url, vote: voteAccount }, signal),
-    strangersAccount: await fetchVoteAccount(ask, { url, vote: stranger }, signal),
-    leads: await fetchLeaderSlots(ask, { url, identity, start }, signal),
-    strangerLeads: await fetchLeaderSlots(ask, { url, identity: stranger, start }, signal),
-    leadsLater: await fetchLeaderSlots(ask, { url, identity, start: end * 10 }, signal),
+    version: await call(url, { method: 'getVersion' }, signal),
+    identity: await fetchIdentity(call, url, signal),
+    genesis: await fetchGenesisHash(call, url, signal),
+    consensus: await fetchConsensus(call, url, signal),
+    finalized: await fetchSlot(call, url, signal, 'finalized'),
+    confirmed: await fetchSlot(call, url, signal),
+    slotMs: await fetchSlotMs(call, url, signal),
+    lamports: await fetchBalance(call, { url, account: voteAccount }, signal),
+    account: await fetchVoteAccount(call, { url, vote: voteAccount }, signal),
+    strangersAccount: await fetchVoteAccount(call, { url, vote: stranger }, signal),
+    leads: await fetchLeaderSlots(call, { url, identity, start }, signal),
+    strangerLeads: await fetchLeaderSlots(call, { url, identity: stranger, start }, signal),
+    leadsLater: await fetchLeaderSlots(call, { url, identity, start: end * 10 }, signal),
   };
 };
 
-/** Notes what passes. Of a list of more than 200 entries (leader slots) it keeps eight. */
+/** Records each exchange. A list of more than 200 entries (leader slots) is cut to eight. */
 export const noting =
   (ask: RpcCall, exchanges: SolanaExchange[]): RpcCall =>
   async (url, call, signal) => {

@@ -17,7 +17,7 @@ export { agave } from './solana-build.ts';
 const apart = ['--map-root-user', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
 const inside = [process.execPath, join(import.meta.dirname, 'solana-inside.ts')];
 
-const checksOf = (consensus: SolanaConsensus, command: string[], record: boolean): string[] => {
+const runChecks = (consensus: SolanaConsensus, command: string[], record: boolean): string[] => {
   const folder = mkdtempSync(join(tmpdir(), 'agave-'));
   const { status, stdout, stderr, error } = spawnSync(
     'unshare',
@@ -35,14 +35,14 @@ const checksOf = (consensus: SolanaConsensus, command: string[], record: boolean
   return checks;
 };
 
-/** @param record writes what the validator answered to chains/solana/fixtures. */
+/** @param record writes the validator's responses to chains/solana/fixtures. */
 export const solanaChecks = async (
-  say: (line: string) => void,
+  log: (line: string) => void,
   { record = false }: { readonly record?: boolean | undefined } = {},
 ): Promise<string[]> => {
-  const command = await testValidator(say);
+  const command = await testValidator(log);
   return (['tower', 'alpenglow'] as const).flatMap((consensus) => {
-    say(`solana-test-validator, ${consensus}`);
-    return checksOf(consensus, command, record);
+    log(`solana-test-validator, ${consensus}`);
+    return runChecks(consensus, command, record);
   });
 };

@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { testedClients } from '../../../chains/tested-clients.ts';
-import { meetings } from './meetings.ts';
-import { pageFile, pageWith, resultIn } from './table.ts';
+import { clientTests } from './meetings.ts';
+import { pageFile, updatePage, findResult } from './table.ts';
 
 const page = readFileSync(pageFile, 'utf8');
 
 test('docs/clients.md has the rows of the code; else run npm run clients -- --write', () => {
-  expect(pageWith(page, meetings, new Map())).toBe(page);
+  expect(updatePage(page, clientTests, new Map())).toBe(page);
 });
 
 test('a run changes its own rows, and a new version has no result until it has run', () => {
-  const [first, second, ...rest] = meetings;
+  const [first, second, ...rest] = clientTests;
   if (!first || !second) throw new Error('too few clients');
   const all = [first, { ...second, version: 'v9.9.9' }, ...rest];
-  const changed = pageWith(page, all, new Map([[first, 'failed']]))
+  const changed = updatePage(page, all, new Map([[first, 'failed']]))
     .split('\n')
     .filter((line) => !page.includes(line));
   expect(changed).toEqual([
@@ -23,13 +23,13 @@ test('a run changes its own rows, and a new version has no result until it has r
   ]);
 });
 
-test('baton doctor calls tested what the table has run', () => {
+test('baton doctor lists as tested exactly what the table has run', () => {
   const ofDoctor = Object.entries(testedClients).flatMap(([chain, clients]) =>
     clients.map(({ name, version, standIn = false }) => `${chain} ${name} ${version} ${standIn}`),
   );
   // lnd runs as chain kind systemd, whose guard knows no client.
-  const ofTable = meetings
-    .filter((one) => one.chain !== 'lightning' && resultIn(page, one) !== 'not run')
+  const ofTable = clientTests
+    .filter((one) => one.chain !== 'lightning' && findResult(page, one) !== 'not run')
     .map(
       ({ chain, client, version, standIn = false }) =>
         `${chain} ${client} ${version.replace(/^v/, '')} ${standIn}`,

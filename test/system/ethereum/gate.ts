@@ -3,14 +3,14 @@ import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { nodeId } from '../../../core/safety/ids.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { localCredentials, startDynamo } from '../../../local/dynamo.ts';
-import { conflictsIn } from './prysm/conflicts.ts';
+import { findConflicts } from './prysm/conflicts.ts';
 import type { PrysmNet } from './prysm/net.ts';
-import { memberMachine, keyFileOf, openLanes, type MemberMachine } from './team.ts';
+import { memberMachine, buildKeyFile, openLanes, type MemberMachine } from './team.ts';
 
 /**
- * Active-active on a real Prysm chain: three machines with the same keys, every block and vote
- * decided by the arbiter. One is killed, and then another one's way to the arbiter is cut. Nothing
- * may conflict, and while one is left every key must vote in every epoch.
+ * Active-active on a real Prysm chain: three machines with the same keys, and the arbiter deciding
+ * every block and vote. One machine is killed, and then another is cut off from the arbiter.
+ * Nothing may conflict, and every key must vote in every epoch while one machine remains.
  */
 
 const zero: Watermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
@@ -23,14 +23,14 @@ export interface GateReport {
   readonly conflicts: number;
   readonly keys: number;
   readonly slots: number;
-  /** Votes that no machine published: of each key and epoch, by what had failed. */
+  /** Votes that no machine published, counted per key and epoch, for each failure. */
   readonly missedVotes: Readonly<Record<'none' | 'oneKilled' | 'oneKilledOneCut', number>>;
   readonly votes: Readonly<Record<string, number>>;
   readonly blocks: Readonly<Record<string, number>>;
   readonly writes: number;
 }
 
-const missedIn = (
+const countMissed = (
   machines: readonly MemberMachine[],
   of: { indices: readonly number[]; from: number; to: number },
 ): number => {
@@ -64,7 +64,7 @@ const started = async (
       },
       name,
     );
-    const key = keyFileOf(of.indices);
+    const key = buildKeyFile(of.indices);
     await machine.driver.activate(key);
     key.fill(0);
     machines.push(machine);
@@ -107,9 +107,9 @@ export const runActiveActive = async (
     birch.reaches = false;
     const end = steady + 7;
     await net.untilSlot(end * slotsPerEpoch);
-    const conflicts = conflictsIn(machines.flatMap(({ proxy }) => proxy.published)).length;
+    const conflicts = findConflicts(machines.flatMap(({ proxy }) => proxy.published)).length;
     const missed = (from: number, to: number): number =>
-      missedIn(machines, { indices: of.indices, from, to });
+      countMissed(machines, { indices: of.indices, from, to });
     const missedVotes = {
       none: missed(steady, steady + 2),
       oneKilled: missed(steady + 2, steady + 4),

@@ -6,22 +6,22 @@ import {
 } from '../../../core/safety/watermark.ts';
 import { stopSupervised } from '../../support/supervised-process.ts';
 import { freePort } from '../../../local/loopback.ts';
-import { conflictsIn } from './prysm/conflicts.ts';
+import { findConflicts } from './prysm/conflicts.ts';
 import { withKeys, type PrysmNet } from './prysm/net.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';
 import { open, publicKeysOf, signerMachine, zero, type Machine } from './team.ts';
 
 /**
- * More than a third of the validators goes away, so the chain justifies nothing. Then two holders
- * crash: one has declared its source, the other has not. Only the first one's successor may vote
- * before that third is back. At the end a key exits, and the beacon node verifies its signature.
+ * More than a third of the validators go offline, so the chain justifies no epoch. Then two holders
+ * crash, of which only one has declared its source. Only that one's successor may vote before the
+ * third is back. Finally a key exits, and the beacon node verifies its signature.
  */
 
 const epochs = { leaves: 5, crash: 7, returns: 10, end: 13 };
 const reportEveryMs = durationMs(500);
 
-/** As a guard reports. @returns what the table holds. */
+/** Reports as a guard does. @returns what the table holds. */
 const reporting = (machine: Machine, signal: AbortSignal): { ceiling?: Ceiling | undefined } => {
   const table: { ceiling?: Ceiling | undefined } = {};
   void (async () => {
@@ -35,8 +35,8 @@ const reporting = (machine: Machine, signal: AbortSignal): { ceiling?: Ceiling |
   return table;
 };
 
-/** @returns the signer's refusal, or else the status with which the beacon node takes the exit. */
-const exitOf = async (
+/** @returns the signer's refusal, or else the beacon node's status for the exit. */
+const submitExit = async (
   net: PrysmNet,
   of: { signerPort: number; key: string; index: number | undefined },
 ): Promise<number> => {
@@ -98,13 +98,13 @@ const runTeam = async (
 
   const exits = publicKeys
     .slice(0, 2)
-    .map((key, at) => exitOf(net, { signerPort, key, index: indices[at] }));
+    .map((key, at) => submitExit(net, { signerPort, key, index: indices[at] }));
   const votes = to.proxy.published.filter((one) => one.kind === 'vote');
   return {
     floor,
     votesWithoutFinality: votes.filter(({ target }) => target < epochs.returns).length,
     votesAfter: votes.filter(({ source }) => source > epochs.crash).length,
-    conflicts: conflictsIn([...from.proxy.published, ...to.proxy.published]).length,
+    conflicts: findConflicts([...from.proxy.published, ...to.proxy.published]).length,
     exits: await Promise.all(exits),
   };
 };

@@ -4,12 +4,12 @@ import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
 import type { PrysmNet } from './prysm/net.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { interopSecret } from './keys.ts';
-import { barredBy, keymanagerMachine, open, publicKeysOf, relinquish, zero } from './team.ts';
+import { countBlocked, keymanagerMachine, open, publicKeysOf, relinquish, zero } from './team.ts';
 
 /**
- * Keys come back to a client that has voted with them before, under a floor that lies epochs ahead.
- * The chain then asks for duties between the client's history and the floor. The control gets the
- * floor as one block and one vote, and must sign them.
+ * Keys return to a client that has voted with them before, with a starting watermark that is epochs
+ * ahead. The chain then has duties between the client's history and that watermark. The control
+ * gets the watermark as one block and one vote, and must sign those duties.
  */
 
 export const runOlderHistory = async (
@@ -47,8 +47,8 @@ export const runOlderHistory = async (
 
   await net.untilSlot(7 * slotsPerEpoch);
   const since = guarded.proxy.published.slice(before[0]);
-  const belowFloor = barredBy(floor, since);
-  const controlBelowFloor = barredBy(floor, control.proxy.published.slice(before[1]));
+  const belowFloor = countBlocked(floor, since);
+  const controlBelowFloor = countBlocked(floor, control.proxy.published.slice(before[1]));
   const aboveFloor = since.length - belowFloor;
   const ok = belowFloor === 0 && aboveFloor > 0 && controlBelowFloor > 0;
   return { ok, belowFloor, aboveFloor, controlBelowFloor };

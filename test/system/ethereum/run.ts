@@ -7,7 +7,7 @@ import {
   findLastPossibleDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { conflictsIn, type PublishedDuty } from './prysm/conflicts.ts';
+import { findConflicts, type PublishedDuty } from './prysm/conflicts.ts';
 import { epochLengths } from './prysm/genesis.ts';
 import { ethereumClients, installEthereum } from './prysm/install.ts';
 import { PrysmNet } from './prysm/net.ts';
@@ -18,7 +18,7 @@ import { runNoFinality } from './no-finality.ts';
 import { runOlderHistory } from './older-history.ts';
 import { observedUntil, recordKeymanager, recordLook } from './probe.ts';
 import {
-  barredBy,
+  countBlocked,
   graffiti,
   keymanagerMachine,
   open,
@@ -31,14 +31,17 @@ import {
 } from './team.ts';
 
 /**
- * `npm run chains:ethereum`: a real Prysm chain; two sets of keys, each between two validator
- * clients, one through the guard's signer and one through the clients' keymanagers. Each set meets
- * a power cut, a planned switch, a crash, and an old home that is back with an old disk. A third
- * set of keys without a guard must be found to conflict.
- * `-- --long`: instead, a chain that stops justifying, and a client with an older history.
- * `-- --control`: the third alone. `-- --gate`: active-active, three machines with the same keys.
- * `-- --slot-seconds N`: for a machine with other work. `-- --fulu`: instead of Electra.
- * `-- --record`: writes the recordings of the beacon and keymanager APIs anew.
+ * `npm run chains:ethereum`: a real Prysm chain with two sets of keys, each moving between two
+ * validator clients. One set uses the guard's signer, and the other the clients' keymanagers. Each
+ * goes through a power cut, a planned switch, a crash, and the return of an old home with an old
+ * disk. A third set without a guard must be found to conflict.
+ *
+ * - `-- --long`: instead, a chain that stops justifying, and a client with an older history.
+ * - `-- --control`: only the third set.
+ * - `-- --gate`: active-active, three machines with the same keys.
+ * - `-- --slot-seconds N`: for a busy machine.
+ * - `-- --fulu`: Fulu instead of Electra.
+ * - `-- --record`: rewrites the recordings of the beacon and keymanager APIs.
  */
 
 const { values } = parseArgs({
@@ -54,7 +57,7 @@ const { values } = parseArgs({
 const fork = values.fulu ? 'fulu' : 'electra';
 const slotsPerEpoch = epochLengths[fork];
 const secondsPerSlot = Number(values['slot-seconds']);
-const say = (line: string): void => {
+const log = (line: string): void => {
   process.stderr.write(`${line}\n`);
 };
 
@@ -66,13 +69,13 @@ const sets = {
   signer: range(0, setSize),
   keymanager: range(4, setSize),
   control: range(8, setSize),
-  /** Nobody runs them: the probe must say so. */
+  /** No client runs these, and the probe must report that. */
   dead: range(12, 3),
 };
 
 interface Move {
   readonly what: string;
-  /** The floor is what was signed, and not the head. */
+  /** The starting watermark comes from what was signed, not from the head. */
   readonly exact: boolean;
   readonly fromEpoch: number;
   readonly closedToOpenMs: number;
@@ -92,60 +95,60 @@ const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
   const published = [from.proxy.published.length, to.proxy.published.length] as const;
   if (exact === null) {
     const { distress } = await from.driver.health(false, systemClock.timeout(durationMs(5_000)));
-    say(`${from.name} does not know what it signed: ${distress?.message}`);
+    log(`${from.name} does not know what it signed: ${distress?.message}`);
   }
-  const mark =
+  const watermark =
     exact ??
     maxWatermark(
       zero,
       findLastPossibleDuty({ duty, evidence: {}, head: await net.nowSlot(), margin: 2 }),
     );
-  if (mark === null) throw new Error('no floor');
-  await open(to, { indices: team.indices, floor: mark });
+  if (watermark === null) throw new Error('no floor');
+  await open(to, { indices: team.indices, floor: watermark });
   const move = {
     what: 'planned switch',
     exact: exact !== null,
     fromEpoch,
     closedToOpenMs: Math.round(elapsedMs(startedMs, systemClock.monotonicMs())),
-    floor: mark,
+    floor: watermark,
     published,
   };
-  say(
-    `${from.name} → ${to.name} planned, ${move.closedToOpenMs} ms, floor ${JSON.stringify(mark)}`,
+  log(
+    `${from.name} → ${to.name} planned, ${move.closedToOpenMs} ms, floor ${JSON.stringify(watermark)}`,
   );
   return move;
 };
 
 /**
- * A switch that is taken back: the floor is the client's own last vote, for which Prysm may ban a
- * key.
+ * A reverted switch. The starting watermark is the client's own last vote, for which Prysm may ban
+ * a key.
  */
-const takenBack = async ({ machines: [holder], indices }: Team): Promise<void> => {
+const revertedSwitch = async ({ machines: [holder], indices }: Team): Promise<void> => {
   const floor = await relinquish(holder);
   if (floor === null) throw new Error(`${holder.name} does not know what it signed`);
   await open(holder, { indices, floor });
-  say(`${holder.name} has its keys back, floor ${JSON.stringify(floor)}`);
+  log(`${holder.name} has its keys back, floor ${JSON.stringify(floor)}`);
 };
 
-/** The holder loses its power and goes on in the same term. A copy of its disk is kept. */
+/** The holder loses power and continues in the same term. A copy of its disk is kept. */
 const powerCut = async ({ machines: [holder], indices }: Team): Promise<void> => {
   await holder.crash();
   cpSync(holder.home, `${holder.home}.old`, { recursive: true });
   await holder.powerOn();
   await open(holder, { indices, floor: zero, again: true });
-  say(`${holder.name} is back after a power cut.`);
+  log(`${holder.name} is back after a power cut.`);
 };
 
 /** The first machine, now a standby, boots from the disk that it had as the holder. */
-const putBack = async ({ machines: [standby] }: Team): Promise<void> => {
+const restoreDisk = async ({ machines: [standby] }: Team): Promise<void> => {
   await standby.crash();
   rmSync(standby.home, { recursive: true });
   cpSync(`${standby.home}.old`, standby.home, { recursive: true });
   await standby.powerOn();
-  say(`${standby.name} is back with an old disk.`);
+  log(`${standby.name} is back with an old disk.`);
 };
 
-/** The second machine loses its power; the floor is told by the head alone. */
+/** The second machine loses power, so the starting watermark comes only from the head. */
 const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Move> => {
   const [to, from] = team.machines;
   const fromEpoch = await epochNow(net);
@@ -169,14 +172,14 @@ const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Mo
     floor,
     published,
   };
-  say(
+  log(
     `${from.name} crashed, ${to.name} opens, ${move.closedToOpenMs} ms, floor ${JSON.stringify(floor)}`,
   );
   return move;
 };
 
 /** Which epochs each key did not vote for, from `from` to before `to`. */
-const missedIn = (
+const findMissed = (
   all: readonly PublishedDuty[],
   of: { indices: readonly number[]; from: number; to: number },
 ): number => {
@@ -198,7 +201,7 @@ const teamReport = (
   const [switched, crash] = moves;
   if (switched === undefined || crash === undefined) throw new Error('not all moves were made');
   const missed = (from: number, to: number): number =>
-    missedIn(all, { indices: team.indices, from, to });
+    findMissed(all, { indices: team.indices, from, to });
   const votes = (machine: Machine): number =>
     machine.proxy.published.filter(({ kind }) => kind === 'vote').length;
   const blocks = (machine: Machine): number =>
@@ -211,19 +214,22 @@ const teamReport = (
       ({ kind, data }) => kind === 'block' && Buffer.from(data, 'base64').includes(graffiti),
     ).length,
     unknown: team.machines.reduce((sum, { proxy }) => sum + proxy.unknown, 0),
-    conflicts: conflictsIn(all),
+    conflicts: findConflicts(all),
     belowFloor:
-      barredBy(
+      countBlocked(
         toEthereumWatermark(switched.floor),
         second.proxy.published.slice(switched.published[1]),
       ) +
-      barredBy(toEthereumWatermark(crash.floor), first.proxy.published.slice(crash.published[1])),
+      countBlocked(
+        toEthereumWatermark(crash.floor),
+        first.proxy.published.slice(crash.published[1]),
+      ),
     // The crashed machine has its power again, with the keys on its disk in mode keymanager.
     afterReturn: second.proxy.published.length - crash.published[0],
     isBack:
       team.machines.every((one) => votes(one) > 0) &&
       team.indices.every(
-        (index) => missedIn(all, { indices: [index], from: of.end - 2, to: of.end }) < 2,
+        (index) => findMissed(all, { indices: [index], from: of.end - 2, to: of.end }) < 2,
       ),
     missedVotes: {
       before: missed(of.steady, of.cut),
@@ -237,7 +243,7 @@ const teamReport = (
 
 const start = async (net: PrysmNet): Promise<{ signer: Team; keymanager: Team }> => {
   await net.start();
-  say(`The chain answers at ${net.url}; logs in ${net.folder}`);
+  log(`The chain answers at ${net.url}; logs in ${net.folder}`);
   const [a, b] = [
     await signerMachine({ net, indices: sets.signer }, 'amber'),
     await signerMachine({ net, indices: sets.signer }, 'birch'),
@@ -264,7 +270,7 @@ const controlReport = (machines: readonly { readonly proxy: RecordingProxy }[]) 
   return {
     votes: counted('vote'),
     blocks: counted('block'),
-    conflicts: conflictsIn(all.flat()).length,
+    conflicts: findConflicts(all.flat()).length,
   };
 };
 
@@ -281,20 +287,20 @@ const run = async (net: PrysmNet): Promise<unknown> => {
   const { signer, keymanager } = await start(net);
   const steady = (await epochNow(net)) + 1;
   await net.untilSlot(steady * slotsPerEpoch);
-  say('Beside them two clients with the same keys and no guard.');
+  log('Beside them two clients with the same keys and no guard.');
   const control = await Promise.all(
     ['elm', 'fir'].map((name) => plainMachine({ net, indices: sets.control }, name)),
   );
-  // In the middle of an epoch: nobody chooses when a machine fails.
+  // In the middle of an epoch, because a machine can fail at any time.
   const middle = slotsPerEpoch / 2;
   const cut = steady + 1;
   await net.untilSlot(cut * slotsPerEpoch + middle);
   await Promise.all([signer, keymanager].map(powerCut));
   await net.untilSlot((cut + 2) * slotsPerEpoch + middle);
-  await takenBack(keymanager);
+  await revertedSwitch(keymanager);
   const switches = [await planned(net, signer), await planned(net, keymanager)] as const;
   const crashEpoch = (await epochNow(net)) + 2;
-  await Promise.all([signer, keymanager].map(putBack));
+  await Promise.all([signer, keymanager].map(restoreDisk));
   await net.untilSlot(crashEpoch * slotsPerEpoch + middle);
   const crashes = [
     await crashed(net, signer, switches[0].floor),
@@ -350,7 +356,7 @@ const longSets = {
 
 const runLong = async (net: PrysmNet) => {
   await net.start();
-  say(`The chain answers at ${net.url}; logs in ${net.folder}`);
+  log(`The chain answers at ${net.url}; logs in ${net.folder}`);
   const [noFinality, olderHistory] = await Promise.all([
     runNoFinality(net, longSets),
     runOlderHistory(net, longSets),
@@ -361,7 +367,7 @@ const runLong = async (net: PrysmNet) => {
 
 const main = async (): Promise<void> => {
   const net = new PrysmNet({
-    programs: await installEthereum(say),
+    programs: await installEthereum(log),
     fork,
     clock: systemClock,
     // More than two thirds vote while both guarded sets wait.
@@ -374,9 +380,11 @@ const main = async (): Promise<void> => {
   try {
     if (values.gate || values.long) {
       const indices = [...sets.signer, ...sets.keymanager];
-      const told = await (values.gate ? runActiveActive(net, { say, indices }) : runLong(net));
-      process.stdout.write(`${JSON.stringify(told)}\n`);
-      process.exitCode = told.ok ? 0 : told.conflicts > 0 ? 3 : 1;
+      const result = await (values.gate
+        ? runActiveActive(net, { say: log, indices })
+        : runLong(net));
+      process.stdout.write(`${JSON.stringify(result)}\n`);
+      process.exitCode = result.ok ? 0 : result.conflicts > 0 ? 3 : 1;
       return;
     }
     const found = (await (values.control ? runControl(net) : run(net))) as {
@@ -397,8 +405,8 @@ const main = async (): Promise<void> => {
       found.probe?.isRight !== false &&
       found.control.conflicts > 0;
     process.stdout.write(`${JSON.stringify({ ok: good, ...found })}\n`);
-    // Three is what a drill ends with too: two signatures for one duty. A control that found
-    // nothing shows that this machine was too slow to tell.
+    // Exit code 3 means two signatures for one duty, as in a drill. A control that found nothing
+    // shows that this machine was too slow for a valid result.
     process.exitCode = good ? 0 : guarded.length > 0 ? 3 : 1;
   } finally {
     await systemClock.sleep(durationMs(100));

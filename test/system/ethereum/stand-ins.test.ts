@@ -5,7 +5,7 @@ import keymanagerRecording from '../../../chains/ethereum/fixtures/prysm-keymana
 import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { ethereumClients } from './prysm/install.ts';
 import { tryParseJson } from '../../../adapters/os/reply.ts';
-import { strangeIn } from '../clients/shape.ts';
+import { findUnexpected } from '../clients/shape.ts';
 import { recordedBeaconVersion, makeBeaconState, serveBeacon } from '../../support/beacon.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
 import {
@@ -14,14 +14,14 @@ import {
 } from '../../support/keymanager-exchanges.ts';
 import { recordedKeymanagerVersion, TestClient, token } from '../../support/keymanager.ts';
 
-/** The stand-ins against what real Prysm said to `npm run chains:ethereum -- --record`. */
+/** The fakes against real Prysm responses, recorded by `npm run chains:ethereum -- --record`. */
 
 useEthereumFolder();
 
 test.each([
   ['beacon node', recordedBeaconVersion, beaconRecording.source],
   ['keymanager', recordedKeymanagerVersion, keymanagerRecording.source],
-])('the %s stands for the client that is built and recorded', (_, standsFor, source) => {
+])('the %s fakes the client that is built and recorded', (_, standsFor, source) => {
   expect(ethereumClients).toContain(`${standsFor},`);
   expect(source).toContain(ethereumClients);
 });
@@ -34,32 +34,32 @@ test('the keymanager gives the same statuses and values, and no field that Prysm
   const tokenFile = join(folder, 'token');
   writeFileSync(tokenFile, token);
   const exchanges = await keymanagerExchanges({ url: client.url, tokenFile }, chainRoot);
-  const said = ({ what, status, body }: KeymanagerExchange) => ({
+  const summarize = ({ what, status, body }: KeymanagerExchange) => ({
     what,
     status,
     values: JSON.stringify(body).match(
       /"(status|validating_pubkey|ethaddress|gas_limit|graffiti)":"\w*"/g,
     ),
   });
-  expect(exchanges.map(said)).toEqual(keymanagerRecording.exchanges.map(said));
+  expect(exchanges.map(summarize)).toEqual(keymanagerRecording.exchanges.map(summarize));
   expect(
     exchanges.flatMap(({ what, body }, at) =>
-      strangeIn(body, keymanagerRecording.exchanges[at]?.body, what),
+      findUnexpected(body, keymanagerRecording.exchanges[at]?.body, what),
     ),
   ).toEqual([]);
 });
 
-test('the beacon node answers each recorded request alike, with no field that Prysm lacks', async () => {
+test('the beacon node responds to each recorded request alike, with no field that Prysm lacks', async () => {
   const replies = Object.entries<{ status: number; body: unknown }>(beaconRecording.replies);
-  const slotsOf = (status: number): number[] =>
+  const slotsWithStatus = (status: number): number[] =>
     replies
       .filter(([request, reply]) => request.includes('/blocks/') && reply.status === status)
       .map(([request]) => Number(request.split('/').at(-1)));
   const { url, close } = await serveBeacon({
     ...makeBeaconState(),
     electra: true,
-    head: Math.max(...slotsOf(200)),
-    empty: new Set(slotsOf(404)),
+    head: Math.max(...slotsWithStatus(200)),
+    empty: new Set(slotsWithStatus(404)),
     keys: new Map(publicKeys.entries()),
   });
   onTestFinished(close);
@@ -67,7 +67,7 @@ test('the beacon node answers each recorded request alike, with no field that Pr
   for (const [request, real] of replies) {
     const [method = '', path = ''] = request.split(' ');
     const reply = await fetch(url + path, { method, body: method === 'POST' ? '["0"]' : null });
-    const strange = strangeIn(tryParseJson(await reply.text()) ?? null, real.body);
+    const strange = findUnexpected(tryParseJson(await reply.text()) ?? null, real.body);
     expect({ request, status: reply.status, strange }).toEqual({
       request,
       status: real.status,

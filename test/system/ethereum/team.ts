@@ -23,8 +23,8 @@ import { createProcessUnit } from '../../support/process-unit.ts';
 import { interopSecret } from './keys.ts';
 
 /**
- * A set of keys and two machines that may hold them: each a validator client behind its recorder,
- * with the driver of a guard.
+ * A set of keys, and two machines that may hold them. Each machine has a validator client behind a
+ * recorder, and a guard's driver.
  */
 
 const signal = new AbortController().signal;
@@ -35,21 +35,21 @@ export interface Machine {
   readonly home: string;
   driver: Driver;
   readonly proxy: RecordingProxy;
-  /** The hold rule of its guard. */
+  /** Whether its guard allows signing. */
   maySign: boolean;
-  /** Ends client and driver at once, as when its power is cut. */
+  /** Kills client and driver immediately, like a power cut. */
   readonly crash: () => Promise<void>;
   /** A new guard starts on what the disk holds, and the client after it. */
   readonly powerOn: () => Promise<void>;
 }
 
-/** The guard's file names it in mode keymanager. */
+/** Set in the guard's file in mode keymanager. */
 export const graffiti = 'moves with the key';
 
 export const zero: EthereumWatermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
 
-/** How many of these duties the floor forbids. */
-export const barredBy = (floor: EthereumWatermark, duties: readonly PublishedDuty[]): number =>
+/** How many of these duties the starting watermark forbids. */
+export const countBlocked = (floor: EthereumWatermark, duties: readonly PublishedDuty[]): number =>
   duties.filter((one) =>
     one.kind === 'block'
       ? one.slot <= floor.slot
@@ -61,7 +61,7 @@ export interface Team {
   readonly machines: readonly [Machine, Machine];
 }
 
-export const keyFileOf = (indices: readonly number[]): Buffer =>
+export const buildKeyFile = (indices: readonly number[]): Buffer =>
   Buffer.from(indices.map(interopSecret).join('\n'));
 
 export const publicKeysOf = async (indices: readonly number[]): Promise<string[]> => {
@@ -69,7 +69,7 @@ export const publicKeysOf = async (indices: readonly number[]): Promise<string[]
   return indices.map((index) => bls(Buffer.from(interopSecret(index), 'hex')).publicKey);
 };
 
-const configOf = (
+const buildConfig = (
   net: PrysmNet,
   name: string,
   chain: EthereumNode,
@@ -90,7 +90,7 @@ interface Places {
   readonly indices: readonly number[];
 }
 
-const proxyOf = async (
+const startProxy = async (
   { net }: Places,
   name: string,
 ): Promise<{ proxy: RecordingProxy; url: string }> => {
@@ -98,7 +98,7 @@ const proxyOf = async (
   return { proxy, url: await proxy.start() };
 };
 
-const nodeOf = async (of: Places, more: Record<string, unknown>): Promise<EthereumNode> =>
+const buildNode = async (of: Places, more: Record<string, unknown>): Promise<EthereumNode> =>
   nodeSchema.parse({
     kind: 'ethereum',
     publicKeys: await publicKeysOf(of.indices),
@@ -109,7 +109,7 @@ const nodeOf = async (of: Places, more: Record<string, unknown>): Promise<Ethere
   });
 
 /** The client's keymanager API, and the arguments that open it. */
-const apiOf = async (home: string): Promise<{ api: KeymanagerEndpoint; apiArgs: string[] }> => {
+const createApi = async (home: string): Promise<{ api: KeymanagerEndpoint; apiArgs: string[] }> => {
   const port = await freePort();
   const tokenFile = join(home, 'api', 'token');
   return {
@@ -124,11 +124,11 @@ export const signerMachine = async (
   name: string,
   settings: Partial<EthereumNode> = {},
 ): Promise<Machine> => {
-  const { proxy, url } = await proxyOf(of, name);
+  const { proxy, url } = await startProxy(of, name);
   const signerPort = settings.signerPort ?? (await freePort());
   const home = join(of.net.folder, name);
-  const chain = await nodeOf(of, { mode: 'signer', signerPort, ...settings });
-  const config = configOf(of.net, name, chain);
+  const chain = await buildNode(of, { mode: 'signer', signerPort, ...settings });
+  const config = buildConfig(of.net, name, chain);
   const newDriver = (): Driver =>
     new SignerDriver({
       config,
@@ -163,13 +163,13 @@ export const signerMachine = async (
 };
 
 /**
- * Custody gate: the same keys on every machine, and each block or vote claimed from the arbiter.
+ * Active-active: the same keys on every machine, with each block or vote claimed from the arbiter.
  */
 export interface MemberMachine {
   readonly name: string;
   readonly driver: EthereumMemberDriver;
   readonly proxy: RecordingProxy;
-  /** Its way to the arbiter is there. */
+  /** Whether it can reach the arbiter. */
   reaches: boolean;
   readonly crash: () => Promise<void>;
 }
@@ -178,9 +178,9 @@ export const memberMachine = async (
   of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
   name: string,
 ): Promise<MemberMachine> => {
-  const { proxy, url } = await proxyOf(of, name);
+  const { proxy, url } = await startProxy(of, name);
   const signerPort = await freePort();
-  const config = configOf(of.net, name, await nodeOf(of, { mode: 'signer', signerPort }));
+  const config = buildConfig(of.net, name, await buildNode(of, { mode: 'signer', signerPort }));
   const stop = new AbortController();
   const driver = new EthereumMemberDriver({
     config: {
@@ -237,11 +237,11 @@ export const openLanes = async (
 
 type KeymanagerMachine = Machine & { readonly api: KeymanagerEndpoint };
 
-/** Mode keymanager: keys are put into the client, and taken out of it. */
+/** Mode keymanager: keys are imported into the client, and deleted from it. */
 export const keymanagerMachine = async (of: Places, name: string): Promise<KeymanagerMachine> => {
-  const { proxy, url } = await proxyOf(of, name);
+  const { proxy, url } = await startProxy(of, name);
   const home = join(of.net.folder, name);
-  const { api, apiArgs } = await apiOf(home);
+  const { api, apiArgs } = await createApi(home);
   const keymanager = {
     ...api,
     restartProves: true,
@@ -250,8 +250,8 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Keyma
       default: { feeRecipient: `0x${'ab'.repeat(20)}`, gasLimit: 45_000_000, graffiti },
     },
   };
-  const config = configOf(of.net, name, await nodeOf(of, { mode: 'keymanager', keymanager }));
-  // Without a builder, Prysm takes no gas limit.
+  const config = buildConfig(of.net, name, await buildNode(of, { mode: 'keymanager', keymanager }));
+  // Without a builder, Prysm accepts no gas limit.
   const args = [...of.net.wallet(name), ...apiArgs, '--enable-builder'];
   const unit = createProcessUnit(() => of.net.client(name, { url, args }), 'KILL');
   const newDriver = (): Driver =>
@@ -285,24 +285,24 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Keyma
 };
 
 /**
- * No guard: the client has the keys itself. Two machines that were set up by hand differ in
+ * No guard: the client has the keys itself. Two machines that were set up by hand always differ in
  * something.
  */
 export const plainMachine = async (
   of: Places,
   name: string,
 ): Promise<{ proxy: RecordingProxy }> => {
-  const { proxy, url } = await proxyOf(of, name);
+  const { proxy, url } = await startProxy(of, name);
   of.net.client(name, { url, args: withKeys(of.indices[0] ?? 0, of.indices.length) });
   return { proxy };
 };
 
-/** As the guard opens a gate. */
+/** Activates the machine as the guard would. */
 export const open = async (
   machine: Machine,
   of: { indices: readonly number[]; floor: Watermark; term?: Term; again?: boolean },
 ): Promise<void> => {
-  const key = keyFileOf(of.indices);
+  const key = buildKeyFile(of.indices);
   machine.driver.prepare(of.floor, of.term);
   machine.maySign = true;
   await machine.driver.activate({ key, floor: of.floor, isResumed: of.again ?? false }, signal);
@@ -311,7 +311,7 @@ export const open = async (
   if (distress?.code === 'ProposerNotSet') throw new Error(distress.message);
 };
 
-/** As the guard relinquishes. @returns the exact mark. */
+/** Relinquishes as the guard would. @returns the exact watermark. */
 export const relinquish = async (machine: Machine): Promise<Watermark | null> => {
   machine.maySign = false;
   machine.driver.closeGate();

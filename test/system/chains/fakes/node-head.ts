@@ -1,9 +1,11 @@
-/** A node that has just started shows its old head for so many blocks, until its peers answer. */
+/**
+ * A node that has just started shows its old head for this many blocks, until its peers respond.
+ */
 const startBlocks = 15;
 
 /**
  * How far one node has followed the chain. After a power cut, or with an old home, it is back at an
- * earlier height. It then passes the heights since once more, and signs for them if it has a key.
+ * earlier height. It then replays the later heights, and signs for them if it has a key.
  */
 export class NodeHead {
   #behindAt: number | null = null;
@@ -18,7 +20,10 @@ export class NodeHead {
     return this.#behindAt ?? chainHead;
   }
 
-  /** The heights that the node passes while the chain makes this one: two, until it has caught up. */
+  /**
+   * The heights that the node passes while the chain produces this one: two, until it has caught
+   * up.
+   */
   advance(chainHead: number): number[] {
     const from = this.#behindAt;
     if (from === null) return [chainHead];
@@ -29,6 +34,6 @@ export class NodeHead {
   }
 }
 
-/** How many of these duties had been signed before, by whichever node. */
-export const repeatsIn = (duties: readonly (string | number)[]): number =>
+/** How many of these duties were already signed, by any node. */
+export const countRepeats = (duties: readonly (string | number)[]): number =>
   duties.length - new Set(duties).size;

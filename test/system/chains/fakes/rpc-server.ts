@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { readRequestBytes, closeServer, listen } from '../../../../local/loopback.ts';
 
-/** A JSON-RPC 2.0 endpoint on loopback, strict about what it is asked. */
+/** A strict JSON-RPC 2.0 endpoint on loopback. */
 
 const maxBytes = 100_000;
 
@@ -25,20 +25,20 @@ interface RpcRequest {
   readonly params?: unknown;
 }
 
-/** The reply to one request, as JSON-RPC has it. */
-export const replyTo = (text: string, answer: RpcMethod): unknown => {
-  let asked: RpcRequest;
+/** The JSON-RPC reply to one request. */
+export const replyTo = (text: string, handler: RpcMethod): unknown => {
+  let request: RpcRequest;
   try {
-    asked = JSON.parse(text) as RpcRequest;
+    request = JSON.parse(text) as RpcRequest;
   } catch {
     return { jsonrpc: '2.0', error: { code: -32700, message: 'Parse error' }, id: null };
   }
-  const { jsonrpc, id, method, params } = asked;
+  const { jsonrpc, id, method, params } = request;
   if (jsonrpc !== '2.0' || typeof method !== 'string') {
     return { jsonrpc: '2.0', error: { code: -32600, message: 'Invalid request' }, id: id ?? null };
   }
   try {
-    return { jsonrpc: '2.0', result: answer(method, params), id };
+    return { jsonrpc: '2.0', result: handler(method, params), id };
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
     return {
@@ -58,9 +58,9 @@ export interface Endpoint {
   close(): Promise<void>;
 }
 
-/** @param get answers GET requests by path; undefined is a 404. */
+/** @param get handles GET requests by path. Undefined gives a 404. */
 export const serveRpc = async (
-  answer: RpcMethod,
+  handler: RpcMethod,
   get: (path: string) => unknown = () => undefined,
 ): Promise<Endpoint> => {
   const server: Server = createServer((request, response) => {
@@ -74,7 +74,7 @@ export const serveRpc = async (
     }
     readRequestBytes(request, maxBytes, () => new Error('too large')).then(
       (bytes) => {
-        send(200, replyTo(bytes.toString('utf8'), answer));
+        send(200, replyTo(bytes.toString('utf8'), handler));
       },
       () => {
         send(413, null);

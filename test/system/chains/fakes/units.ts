@@ -1,6 +1,6 @@
 import type { Units } from '../../../../chains/node.ts';
 
-/** systemd of one stand-in node: it knows one unit, and says "down" only when the node is. */
+/** systemd for one fake node. It has one unit, and reports it down only if the node is. */
 
 export interface UnitProcess {
   readonly up: boolean;
@@ -13,9 +13,9 @@ export class NodeUnits implements Units {
   readonly #machine: UnitProcess;
   /** `stop` does nothing, as with a daemon that hangs; `kill` still works. */
   hangs = false;
-  /** systemd gives no answer. */
+  /** systemd does not respond. */
   silent = false;
-  /** What its unit file says. */
+  /** The properties in its unit file. */
   readonly properties: Record<string, string> = {};
   starts = 0;
   kills = 0;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { conflictsIn, type PublishedDuty } from './conflicts.ts';
+import { findConflicts, type PublishedDuty } from './conflicts.ts';
 
 const vote = (
   source: number,
@@ -22,10 +22,10 @@ const block = (slot: number, data: string, validator = 8): PublishedDuty => ({
   slot,
   data,
 });
-const kinds = (...all: PublishedDuty[]): string[] => conflictsIn(all).map(({ kind }) => kind);
+const kinds = (...all: PublishedDuty[]): string[] => findConflicts(all).map(({ kind }) => kind);
 
-describe('what was published', () => {
-  test('conflicts', () => {
+describe('published duties', () => {
+  test('conflict if they are slashable', () => {
     expect(kinds(vote(1, 3, 'a'), vote(1, 3, 'b'))).toEqual(['double vote']);
     expect(kinds(vote(1, 3, 'a'), vote(2, 3, 'b'))).toEqual(['double vote']);
     expect(kinds(vote(1, 5, 'a'), vote(2, 4, 'b'))).toEqual(['surround']);
@@ -33,15 +33,15 @@ describe('what was published', () => {
     expect(kinds(block(7, 'a'), block(7, 'b'))).toEqual(['two blocks']);
     expect(kinds(vote(1, 3, 'a'), vote(1, 3, 'b'), vote(1, 3, 'c'))).toHaveLength(3);
   });
-  test('does not', () => {
+  test('do not conflict otherwise', () => {
     expect(kinds(vote(1, 3, 'a'), vote(1, 3, 'a', { by: 'birch' }))).toEqual([]);
     expect(kinds(vote(1, 3, 'a'), vote(1, 3, 'b', { validator: 9 }))).toEqual([]);
     expect(kinds(vote(1, 3, 'a'), vote(1, 4, 'b'), vote(3, 5, 'c'))).toEqual([]);
     expect(kinds(block(7, 'a'), block(8, 'b'), block(7, 'b', 9))).toEqual([]);
     expect(kinds(block(24, 'a'), vote(1, 3, 'b'))).toEqual([]);
   });
-  test('is told with who published it', () => {
-    expect(conflictsIn([vote(1, 3, 'a'), vote(1, 3, 'b', { by: 'birch' })])).toEqual([
+  test('are reported with their publishers', () => {
+    expect(findConflicts([vote(1, 3, 'a'), vote(1, 3, 'b', { by: 'birch' })])).toEqual([
       {
         kind: 'double vote',
         validator: 8,

@@ -1,4 +1,4 @@
-/** What was published, compared: messages for which the chain slashes. */
+/** Compares published messages, and finds those that the chain would slash. */
 
 export interface PublishedVote {
   readonly kind: 'vote';
@@ -8,7 +8,7 @@ export interface PublishedVote {
   readonly slot: number;
   readonly source: number;
   readonly target: number;
-  /** All of its data, as it is told from another. */
+  /** All of its data, which distinguishes it from another vote. */
   readonly data: string;
 }
 export interface PublishedBlock {
@@ -33,21 +33,21 @@ const votesConflict = (a: PublishedVote, b: PublishedVote): Conflict['kind'] | n
   return surrounds(a, b) || surrounds(b, a) ? 'surround' : null;
 };
 
-const conflictOf = (a: PublishedDuty, b: PublishedDuty): Conflict['kind'] | null => {
+const findConflict = (a: PublishedDuty, b: PublishedDuty): Conflict['kind'] | null => {
   if (a.kind === 'vote' && b.kind === 'vote') return votesConflict(a, b);
   return a.kind === 'block' && b.kind === 'block' && a.slot === b.slot && a.data !== b.data
     ? 'two blocks'
     : null;
 };
 
-/** Every pair of messages of one validator that conflicts, whoever published them. */
-export const conflictsIn = (all: readonly PublishedDuty[]): Conflict[] => {
+/** Every conflicting pair of messages by one validator, from any publishers. */
+export const findConflicts = (all: readonly PublishedDuty[]): Conflict[] => {
   const found: Conflict[] = [];
   const byValidator = new Map<number, PublishedDuty[]>();
   for (const one of all) {
     const before = byValidator.get(one.validator) ?? [];
     for (const other of before) {
-      const kind = conflictOf(other, one);
+      const kind = findConflict(other, one);
       if (kind !== null) {
         found.push({
           kind,

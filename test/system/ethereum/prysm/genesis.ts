@@ -29,7 +29,7 @@ const consensusConfig = ({ fork, secondsPerSlot }: GenesisOptions): string =>
       `${name.toUpperCase()}_FORK_VERSION: 0x2000009${at}`,
       `${name.toUpperCase()}_FORK_EPOCH: ${at <= forks.indexOf(fork) ? 0 : farEpoch}`,
     ]),
-    // A validator may exit at once.
+    // A validator may exit immediately.
     'SHARD_COMMITTEE_PERIOD: 0',
     'TERMINAL_TOTAL_DIFFICULTY: 0',
     `SECONDS_PER_SLOT: ${secondsPerSlot}`,

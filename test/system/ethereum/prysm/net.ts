@@ -147,10 +147,10 @@ export class PrysmNet {
     ).nowSlot;
   }
 
-  /** @throws when it does not come about in its time. */
+  /** @throws on timeout. */
   async until(what: string, holds: () => Promise<boolean>, limitMs: number): Promise<void> {
     const { clock } = this.#options;
-    for (let look = 0; look < limitMs / pollMs; look += 1) {
+    for (let poll = 0; poll < limitMs / pollMs; poll += 1) {
       if (await holds().catch(() => false)) return;
       await clock.sleep(pollMs);
     }

@@ -12,10 +12,10 @@ const data = {
 };
 
 describe('the recorder', () => {
-  test('passes all on, and writes down whose votes and blocks are published', async () => {
-    const asked: string[] = [];
+  test('forwards everything, and records whose votes and blocks are published', async () => {
+    const requests: string[] = [];
     const node = createServer((request, response) => {
-      asked.push(`${request.method} ${request.url}`);
+      requests.push(`${request.method} ${request.url}`);
       response.setHeader('content-type', 'application/json').end(JSON.stringify({ data: 'ok' }));
     });
     const proxy = new RecordingProxy({
@@ -63,7 +63,7 @@ describe('the recorder', () => {
       },
     ]);
     expect(proxy.unknown).toBe(1);
-    expect(asked).toHaveLength(5);
+    expect(requests).toHaveLength(5);
     await proxy.stop();
     await closeServer(node);
     expect((await fetch(url).catch(() => null)) === null).toBe(true);

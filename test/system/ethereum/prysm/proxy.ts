@@ -9,7 +9,7 @@ import { closeServer, listen } from '../../../../local/loopback.ts';
 import type { PublishedDuty } from './conflicts.ts';
 
 /**
- * Stands between a validator client and its beacon node, and writes down every vote and block that
+ * A proxy between a validator client and its beacon node, which records every vote and block that
  * the client publishes.
  */
 
@@ -70,7 +70,7 @@ export class RecordingProxy {
         },
       );
       onward.on('error', reject);
-      // Event streams stay open until the client goes.
+      // Event streams stay open until the client disconnects.
       response.on('close', () => onward.destroy());
       onward.end(body);
     });

@@ -1,17 +1,18 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
-import { NodeHead, repeatsIn } from '../node-head.ts';
+import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
- * A NEAR chain that follows the protocol where a driver can see it: heights, epochs, one account
- * with work on every second height, nodes that read `validator_key_file` at start and at SIGHUP,
- * GET /status and JSON-RPC (docs.near.org/api/rpc). It keeps who signed for which height.
+ * A fake NEAR chain that follows the protocol wherever a driver can observe it: heights, epochs,
+ * one account with work at every second height, nodes that read `validator_key_file` at start and
+ * on SIGHUP, GET /status and JSON-RPC (docs.near.org/api/rpc). It records who signed at each
+ * height.
  */
 
-/** By the crates that are published with it: near-primitives and near-dyn-configs 0.38.0. */
-export const standsFor = { client: 'nearcore', version: '2.14.0' } as const;
+/** Based on that release's crates: near-primitives and near-dyn-configs 0.38.0. */
+export const fakedClient = { client: 'nearcore', version: '2.14.0' } as const;
 
 export interface Produced {
   readonly height: number;
@@ -26,22 +27,22 @@ interface Key {
 const epochBlocks = 10_000;
 const dueEvery = 2;
 
-export class NearNodeStandIn {
+export class FakeNearNode {
   readonly name: string;
   readonly home: string;
   readonly head = new NodeHead();
-  readonly #chain: NearStandIn;
+  readonly #chain: FakeNear;
   signer: Key | null = null;
   up = false;
   syncing = false;
   /** As in nearcore#11995: SIGHUP without a key file changes nothing. */
   sticky = false;
-  /** SIGHUP is overlooked. */
+  /** Ignores SIGHUP. */
   deaf = false;
   #endpoint: Endpoint | null = null;
   url = '';
 
-  constructor(chain: NearStandIn, of: { name: string; home: string; keyFile: string }) {
+  constructor(chain: FakeNear, of: { name: string; home: string; keyFile: string }) {
     this.#chain = chain;
     this.name = of.name;
     this.home = of.home;
@@ -94,7 +95,7 @@ export class NearNodeStandIn {
   }
 }
 
-export class NearStandIn {
+export class FakeNear {
   readonly account = 'amber.poolv1.near';
   readonly key: Key & { secret_key: string } = {
     account_id: 'amber.poolv1.near',
@@ -102,7 +103,7 @@ export class NearStandIn {
     secret_key:
       'ed25519:3UJrsmE96Do2ojkKivgfup3ssoWqA8uNSnDjwwmGScTQbUmCgsTCDjp8XkeVAdLgcnVKRqoMCoCs95bUCDuiDFfh',
   };
-  readonly nodes: NearNodeStandIn[] = [];
+  readonly nodes: FakeNearNode[] = [];
   readonly produced: Produced[] = [];
   height = 1_000;
   expected = 0;
@@ -111,8 +112,8 @@ export class NearStandIn {
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
-  node(of: { name: string; home: string; keyFile: string }): NearNodeStandIn {
-    const made = new NearNodeStandIn(this, of);
+  node(of: { name: string; home: string; keyFile: string }): FakeNearNode {
+    const made = new FakeNearNode(this, of);
     this.nodes.push(made);
     return made;
   }
@@ -143,12 +144,12 @@ export class NearStandIn {
     }
   }
 
-  /** Signatures for a height that had one already. */
+  /** Signatures for a height that was already signed. */
   get doubles(): number {
-    return repeatsIn(this.produced.map(({ height }) => height));
+    return countRepeats(this.produced.map(({ height }) => height));
   }
 
-  status(node: NearNodeStandIn): unknown {
+  status(node: FakeNearNode): unknown {
     return {
       chain_id: 'mainnet',
       latest_protocol_version: 88,
@@ -165,8 +166,8 @@ export class NearStandIn {
       validator_public_key: node.signer?.public_key ?? null,
       validators: [{ account_id: this.account }],
       version: {
-        version: standsFor.version,
-        build: standsFor.version,
+        version: fakedClient.version,
+        build: fakedClient.version,
         commit: '0'.repeat(40),
         rustc_version: '1.95.0',
       },
@@ -177,7 +178,7 @@ export class NearStandIn {
     return this.height - (this.height % epochBlocks);
   }
 
-  answer(node: NearNodeStandIn, method: string, params: unknown): unknown {
+  answer(node: FakeNearNode, method: string, params: unknown): unknown {
     if (method === 'status') return this.status(node);
     if (method === 'validators') return this.#validators();
     if (

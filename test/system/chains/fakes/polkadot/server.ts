@@ -9,17 +9,20 @@ import {
   sessionValidators,
 } from '../../../../../chains/polkadot/storage.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
-import { NodeHead, repeatsIn } from '../node-head.ts';
+import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 
 /**
- * A relay chain that follows the protocol where a driver can see it: final blocks with BABE
- * digests, sessions, `setKeys` that counts in the session after next, keystores, and the RPC of
- * polkadot-sdk (`sc-rpc-api` author, chain, state, system). It keeps who authored with which key.
+ * A fake relay chain that follows the protocol wherever a driver can observe it: finalized blocks
+ * with BABE digests, sessions, `setKeys` that takes effect in the session after next, keystores,
+ * and the RPC of polkadot-sdk (`sc-rpc-api` author, chain, state, system). It records who authored
+ * with which key.
  */
 
-/** By its crates: polkadot-cli 42.0.0, sc-rpc-api 0.61.0 and pallet-session 50.0.0. */
-export const standsFor = { client: 'polkadot', version: '1.25.1' } as const;
+/**
+ * Based on that release's crates: polkadot-cli 42.0.0, sc-rpc-api 0.61.0 and pallet-session 50.0.0.
+ */
+export const fakedClient = { client: 'polkadot', version: '1.25.1' } as const;
 
 const hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 const stash = `0x${hex('stash')}`;
@@ -38,19 +41,19 @@ export interface SessionKeys {
   readonly all: string;
   readonly grandpa: string;
   readonly babe: string;
-  /** Holds for these keys and one account only. */
+  /** Valid only for these keys and one account. */
   readonly proof: string;
 }
 /** A real proof is a signature of the owner's account by each key. */
-const proofOf = (keys: string, owner: string): string => `0x${hex(`${keys} of ${owner}`)}`;
+const createProof = (keys: string, owner: string): string => `0x${hex(`${keys} of ${owner}`)}`;
 export const sessionKeysOf = (name: string, owner: string = stash): SessionKeys => {
   const grandpa = hex(`${name} gran`);
   const babe = hex(`${name} babe`);
   const all = `0x${grandpa}${babe}`;
-  return { all, grandpa: `0x${grandpa}`, babe: `0x${babe}`, proof: proofOf(all, owner) };
+  return { all, grandpa: `0x${grandpa}`, babe: `0x${babe}`, proof: createProof(all, owner) };
 };
 
-export class PolkadotNodeStandIn {
+export class FakePolkadotNode {
   readonly name: string;
   /** Where `author_insertKey` puts keys, and where they are read at start. */
   readonly keystore: string;
@@ -59,7 +62,7 @@ export class PolkadotNodeStandIn {
   up = false;
   syncing = false;
   authority = true;
-  /** `author_insertKey` says yes and keeps nothing. */
+  /** `author_insertKey` succeeds but stores nothing. */
   deaf = false;
   keys = new Set<string>();
   #endpoint: Endpoint | null = null;
@@ -90,7 +93,7 @@ export class PolkadotNodeStandIn {
     this.#endpoint = null;
   }
 
-  /** As `author_rotateKeysWithOwner` leaves them. */
+  /** Stores a key as `author_rotateKeysWithOwner` does. */
   keep(type: string, publicKey: string): void {
     writeFileSync(
       join(this.keystore, `${Buffer.from(type).toString('hex')}${publicKey.slice(2)}`),
@@ -117,7 +120,7 @@ export class PolkadotNodeStandIn {
     }
     if (method === 'system_name') return 'Parity Polkadot';
     // The version and the commit.
-    if (method === 'system_version') return `${standsFor.version}-${hex('commit').slice(0, 11)}`;
+    if (method === 'system_version') return `${fakedClient.version}-${hex('commit').slice(0, 11)}`;
     if (method === 'author_rotateKeysWithOwner') return this.#rotateKeys(first);
     if (method === 'system_nodeRoles') return [this.authority ? 'Authority' : 'Full'];
     if (method === 'author_insertKey') {
@@ -144,11 +147,11 @@ export class PolkadotStandIn {
     stash: `0x${hex(`other ${index}`)}`,
     keys: sessionKeysOf(`other ${index}`),
   }));
-  readonly nodes: PolkadotNodeStandIn[] = [];
+  readonly nodes: FakePolkadotNode[] = [];
   readonly authored: AuthoredBlock[] = [];
-  /** Votes of GRANDPA, one a block. */
+  /** GRANDPA votes, one per block. */
   readonly voted: AuthoredBlock[] = [];
-  /** By height, from 0: the index of its author. */
+  /** The index of each block's author, by height from 0. */
   readonly blocks: number[] = [0];
   next: string | null;
   queued: string;
@@ -160,15 +163,15 @@ export class PolkadotStandIn {
     this.next = this.queued = this.current = keys.all;
   }
 
-  node(of: { name: string; keystore: string }): PolkadotNodeStandIn {
-    const made = new PolkadotNodeStandIn(this, of);
+  node(of: { name: string; keystore: string }): FakePolkadotNode {
+    const made = new FakePolkadotNode(this, of);
     this.nodes.push(made);
     return made;
   }
 
-  /** What a person signs with the stash. @throws Error as pallet_session does. */
+  /** The call that an operator signs with the stash. @throws Error as pallet_session does. */
   setKeys({ all, proof }: Pick<SessionKeys, 'all' | 'proof'>): void {
-    if (proof !== proofOf(all, this.stash)) throw new Error('InvalidProof');
+    if (proof !== createProof(all, this.stash)) throw new Error('InvalidProof');
     this.next = all;
   }
 
@@ -202,7 +205,7 @@ export class PolkadotStandIn {
         )
       : [];
     for (const { name } of able) this.authored.push({ height, node: name, key: babe });
-    // Without an author of its own, another one has the slot as a secondary.
+    // If the stash has no author, another validator takes the slot as a secondary.
     this.blocks.push(able.length > 0 ? 0 : 1 + (height % (authorities - 1)));
   }
 
@@ -215,14 +218,17 @@ export class PolkadotStandIn {
     }
   }
 
-  /** Blocks and finality votes for a height that the same key had signed for: what is slashed. */
+  /**
+   * Blocks and finality votes for a height that the same key already signed. These would be
+   * slashed.
+   */
   get doubles(): number {
-    return repeatsIn(
+    return countRepeats(
       [...this.authored, ...this.voted].map(({ height, key }) => `${height} ${key}`),
     );
   }
 
-  /** @param head of the node that is asked. */
+  /** @param head the head of the queried node. */
   answer(method: string, params: readonly unknown[], head: number): unknown {
     const [first] = params;
     if (method === 'chain_getBlockHash') {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { RpcError, replyTo } from '../rpc-server.ts';
 import { readPair, type Pair } from './pair.ts';
 
-/** `admin.rpc` in the ledger: JSON-RPC over a unix socket, one request a line. */
+/** `admin.rpc` in the ledger: JSON-RPC over a unix socket, one request per line. */
 
-/** What of a node the socket changes. */
+/** The part of a node that the socket controls. */
 interface Administered {
   readonly ledger: string;
   locked: boolean;
@@ -23,7 +23,7 @@ export interface AdminSocket {
 
 const invalid = (message: string): RpcError => new RpcError(-32602, message);
 
-const answer =
+const createHandler =
   (node: Administered) =>
   (method: string, params: unknown): unknown => {
     const [first, second, third] = Array.isArray(params) ? (params as unknown[]) : [];
@@ -69,7 +69,7 @@ export const serveAdmin = async (node: Administered): Promise<AdminSocket> => {
       if (!text.includes('\n') || node.wedged) return;
       const [line = ''] = text.split('\n');
       text = '';
-      socket.write(`${JSON.stringify(replyTo(line, answer(node)))}\n`);
+      socket.write(`${JSON.stringify(replyTo(line, createHandler(node)))}\n`);
     });
   });
   server.listen(path);

@@ -1,12 +1,12 @@
 import { realpathSync, readFileSync } from 'node:fs';
 import { parseArgs, type ParseArgsConfig } from 'node:util';
-import { askAdmin, asProgram } from './ask-admin.ts';
+import { callAdmin, asProgram } from './ask-admin.ts';
 import { readPair } from './pair.ts';
 
 /**
- * Stands in for `agave-validator` 4.4: the subcommands that Baton uses, with their arguments and no
- * others, against `admin.rpc` of the ledger. From
- * validator/src/commands/{set_identity,authorized_voter}/mod.rs. clap 2 ends wrong usage with 1.
+ * A fake `agave-validator` 4.4: exactly the subcommands and arguments that Baton uses, against the
+ * ledger's `admin.rpc`. Based on validator/src/commands/{set_identity,authorized_voter}/mod.rs.
+ * clap 2 exits with 1 on wrong usage.
  */
 
 const fail = (message: string): never => {
@@ -14,11 +14,13 @@ const fail = (message: string): never => {
 };
 
 type AgaveOptions = NonNullable<ParseArgsConfig['options']>;
-const parse = (args: readonly string[], options: AgaveOptions, most: number) => {
+const parse = (args: readonly string[], options: AgaveOptions, maxPositionals: number) => {
   try {
     const found = parseArgs({ args: [...args], options, allowPositionals: true, strict: true });
-    if (found.positionals.length > most) {
-      throw new Error(`Found argument '${found.positionals[most]}' which wasn't expected`);
+    if (found.positionals.length > maxPositionals) {
+      throw new Error(
+        `Found argument '${found.positionals[maxPositionals]}' which wasn't expected`,
+      );
     }
     return found;
   } catch (error) {
@@ -27,7 +29,8 @@ const parse = (args: readonly string[], options: AgaveOptions, most: number) => 
 };
 
 /**
- * A path is given to the validator as it is; without one the keypair is read from standard input.
+ * A path is passed to the validator unchanged. Without one, the keypair is read from standard
+ * input.
  */
 const keypair = (
   path: string | undefined,
@@ -42,7 +45,7 @@ const keypair = (
   }
 };
 
-/** @throws Error on wrong usage, or when the validator refuses. */
+/** @throws Error on wrong usage, or if the validator refuses. */
 export const agaveValidator = async (args: readonly string[], input: string): Promise<void> => {
   if (args[0] !== '-l' && args[0] !== '--ledger') {
     fail('the following required arguments were not provided: --ledger');
@@ -54,8 +57,8 @@ export const agaveValidator = async (args: readonly string[], input: string): Pr
       { 'require-tower': { type: 'boolean' }, 'do-not-require-vote-history': { type: 'boolean' } },
       1,
     );
-    const [by, key] = keypair(positionals[0], input);
-    await askAdmin(ledger, `setIdentity${by}`, [
+    const [source, key] = keypair(positionals[0], input);
+    await callAdmin(ledger, `setIdentity${source}`, [
       key,
       values['require-tower'] === true,
       values['do-not-require-vote-history'] !== true,
@@ -64,12 +67,12 @@ export const agaveValidator = async (args: readonly string[], input: string): Pr
   }
   if (command === 'authorized-voter' && rest[0] === 'remove-all') {
     parse(rest.slice(1), {}, 0);
-    await askAdmin(ledger, 'removeAllAuthorizedVoters', []);
+    await callAdmin(ledger, 'removeAllAuthorizedVoters', []);
     return;
   }
   if (command === 'authorized-voter' && rest[0] === 'add') {
-    const [by, key] = keypair(parse(rest.slice(1), {}, 1).positionals[0], input);
-    await askAdmin(ledger, `addAuthorizedVoter${by}`, [key]);
+    const [source, key] = keypair(parse(rest.slice(1), {}, 1).positionals[0], input);
+    await callAdmin(ledger, `addAuthorizedVoter${source}`, [key]);
     return;
   }
   fail(`Found argument '${String(command)}' which wasn't expected, or isn't valid in this context`);

@@ -2,7 +2,7 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 
 /** One request to `admin.rpc`. @throws Error with the validator's message. */
-export const askAdmin = (
+export const callAdmin = (
   ledger: string,
   method: string,
   params: readonly unknown[],
@@ -33,7 +33,7 @@ const standardInput = async (): Promise<string> => {
 
 export type Program = (args: readonly string[], input: string) => Promise<void>;
 
-/** As a process: wrong usage and refusals end with 1. */
+/** Runs as a process, which exits with 1 on wrong usage or a refusal. */
 export const asProgram = async (program: Program): Promise<void> => {
   try {
     await program(process.argv.slice(2), await standardInput());

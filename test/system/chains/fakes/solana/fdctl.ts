@@ -1,18 +1,18 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { askAdmin, asProgram } from './ask-admin.ts';
+import { callAdmin, asProgram } from './ask-admin.ts';
 import { readPair } from './pair.ts';
 
 /**
- * Stands in for `fdctl set-identity` (firedancer src/app/shared/commands/set_identity.c): flags
- * anywhere, then exactly one keypair or `-`. A change that was cut off keeps a lock, which only
- * --force takes. FD_LOG_ERR ends with 1.
+ * A fake `fdctl set-identity` (firedancer src/app/shared/commands/set_identity.c): flags anywhere,
+ * and exactly one keypair or `-`. An interrupted change leaves a lock, which only --force
+ * overrides. FD_LOG_ERR exits with 1.
  */
 
 const fail = (message: string): never => {
   throw new Error(message);
 };
 
-/** @throws Error on wrong usage, or when the validator refuses. */
+/** @throws Error on wrong usage, or if the validator refuses. */
 export const fdctl = async (
   [command, ...args]: readonly string[],
   input: string,
@@ -35,10 +35,10 @@ export const fdctl = async (
     fail('Usage: fdctl set-identity <keypair> [--require-tower]');
   }
   const pair = readPair(path === '-' ? input : readFileSync(String(path), 'utf8'));
-  if ((await askAdmin(ledger ?? '', 'isLocked', [])) === true && !force) {
+  if ((await callAdmin(ledger ?? '', 'isLocked', [])) === true && !force) {
     fail('Cannot set-identity because Firedancer is already in the process of switching keys');
   }
-  await askAdmin(ledger ?? '', 'setIdentityFromBytes', [JSON.parse(pair.text), requireTower]);
+  await callAdmin(ledger ?? '', 'setIdentityFromBytes', [JSON.parse(pair.text), requireTower]);
 };
 
 if (import.meta.main) void asProgram(fdctl);

@@ -12,13 +12,13 @@ export interface Pair {
   readonly text: string;
 }
 
-const pairOfSeed = (seed: Buffer): Pair => {
+const pairFromSeed = (seed: Buffer): Pair => {
   const privateKey = toPrivateKey(seed);
   const raw = rawPublicKeyOf(privateKey);
   return { address: base58(raw), privateKey, text: JSON.stringify([...seed, ...raw]) };
 };
 
-export const pairOf = (): Pair => pairOfSeed(createHash('sha256').update(randomHex(32)).digest());
+export const pairOf = (): Pair => pairFromSeed(createHash('sha256').update(randomHex(32)).digest());
 
 /** @throws Error as `read_keypair` does. */
 export const readPair = (text: string): Pair => {
@@ -31,7 +31,7 @@ export const readPair = (text: string): Pair => {
     throw new Error('invalid keypair');
   }
   const bytes = Buffer.from(value as number[]);
-  const pair = pairOfSeed(bytes.subarray(0, 32));
+  const pair = pairFromSeed(bytes.subarray(0, 32));
   if (pair.text !== JSON.stringify([...bytes])) throw new Error('keypair mismatch');
   return pair;
 };

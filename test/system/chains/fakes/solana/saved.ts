@@ -16,21 +16,21 @@ const framed = (identity: Pair, version: number, rest: Buffer): Buffer => {
   return Buffer.concat([Buffer.from([version, 0, 0, 0]), signature, u64(data.length), data]);
 };
 
-/** `SavedTowerVersions::Current`, with the last vote where a whole tower would follow. */
+/** `SavedTowerVersions::Current`, with only the last vote in place of a full tower. */
 export const towerOf = (identity: Pair, slot: number): Buffer => framed(identity, 1, u64(slot));
 
 const list = (entries: readonly Buffer[]): Buffer =>
   Buffer.concat([u64(entries.length), ...entries]);
-const blockOf = (slot: number): Buffer =>
+const blockId = (slot: number): Buffer =>
   Buffer.concat([u64(slot), createHash('sha256').update(String(slot)).digest()]);
 const vote = (tag: number, of: Buffer): Buffer =>
   Buffer.concat([Buffer.from([tag]), of, Buffer.alloc(2)]);
 
 /**
- * `VoteHistory` of agave-votor, field by field: a vote to notarise and one to finalise for each of
- * the `count` slots up to `last`. Each of its sets has an order of its own, as hash tables do.
+ * agave-votor's `VoteHistory`, field by field: one vote to notarize and one to finalize for each of
+ * the `count` slots up to `last`. Each set has its own order, like a hash table.
  */
-export const voteHistoryOf = (identity: Pair, last: number, count = 3): Buffer => {
+export const buildVoteHistory = (identity: Pair, last: number, count = 3): Buffer => {
   const slots = Array.from({ length: count }, (_, index) => last - index);
   const set = (name: string, of: readonly number[], entry: (slot: number) => Buffer): Buffer =>
     list(
@@ -41,28 +41,28 @@ export const voteHistoryOf = (identity: Pair, last: number, count = 3): Buffer =
     );
   const fields = [
     set('voted', slots, u64),
-    set('voted_notar', slots, blockOf),
+    set('voted_notar', slots, blockId),
     // voted_notar_fallback, voted_skip_fallback, skipped.
     list([]),
     list([]),
     list([]),
     set('its_over', slots, u64),
     set('votes_cast', slots, (slot) =>
-      Buffer.concat([u64(slot), list([vote(1, blockOf(slot)), vote(2, u64(slot))])]),
+      Buffer.concat([u64(slot), list([vote(1, blockId(slot)), vote(2, u64(slot))])]),
     ),
-    set('notarized_blocks', slots, blockOf),
+    set('notarized_blocks', slots, blockId),
     set(
       'parent_ready_slots',
       slots.filter((slot) => slot % 4 === 0),
-      (slot) => Buffer.concat([u64(slot), list([blockOf(slot - 1)])]),
+      (slot) => Buffer.concat([u64(slot), list([blockId(slot - 1)])]),
     ),
     u64(last - count + 1),
   ];
   return framed(identity, 0, Buffer.concat(fields));
 };
 
-/** Of a file that this module wrote. */
-export const lastVoteIn = (saved: Buffer): number => {
+/** Works only for a file that this module wrote. */
+export const readLastVote = (saved: Buffer): number => {
   const first = Number(saved.readBigUInt64LE(4 + 64 + 8 + 32));
   const isTower = saved.readUInt32LE(0) === 1;
   // A history begins with the number of its slots, and ends with its root.

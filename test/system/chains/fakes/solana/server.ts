@@ -5,20 +5,20 @@ import {
   type SolanaConsensus,
 } from '../../../../../chains/solana/saved-votes.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
-import { NodeHead, repeatsIn } from '../node-head.ts';
+import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
 import { pairOf, type Pair } from './pair.ts';
-import { lastVoteIn, towerOf, voteHistoryOf } from './saved.ts';
+import { readLastVote, towerOf, buildVoteHistory } from './saved.ts';
 
 /**
- * A Solana cluster that follows the protocol where a driver can see it: slots, one vote account,
- * nodes with an identity, voters and a tower, `admin.rpc` and JSON-RPC as in agave 4.4
- * (`validator/src/admin_rpc_service.rs`, `rpc/src/rpc.rs`). It keeps every vote with the node that
- * made it, and so sees what the real one would punish.
+ * A fake Solana cluster that follows the protocol wherever a driver can observe it: slots, one vote
+ * account, nodes with an identity, voters and a tower, and `admin.rpc` and JSON-RPC as in agave 4.4
+ * (`validator/src/admin_rpc_service.rs`, `rpc/src/rpc.rs`). It records every vote with its node,
+ * and so detects what the real cluster would punish.
  */
 
-export const standsFor = { client: 'agave', version: '4.4.0' } as const;
+export const fakedClient = { client: 'agave', version: '4.4.0' } as const;
 
 const epochSlots = 432_000;
 const landingSlots = 2;
@@ -36,7 +36,7 @@ export interface SolanaVote {
   readonly node: string;
 }
 
-export class SolanaNodeStandIn {
+export class FakeSolanaNode {
   readonly name: string;
   readonly ledger: string;
   readonly spare: Pair;
@@ -46,11 +46,11 @@ export class SolanaNodeStandIn {
   voters: Pair[] = [];
   up = false;
   behind = false;
-  /** `set-identity` says yes and changes nothing. */
+  /** `set-identity` succeeds but changes nothing. */
   deaf = false;
-  /** Its admin socket gives no answer. */
+  /** Its admin socket does not respond. */
   wedged = false;
-  /** A change that was cut off (Firedancer). */
+  /** An interrupted identity change left a lock (Firedancer). */
   locked = false;
   lastVote: number | null = null;
   #endpoint: Endpoint | null = null;
@@ -66,7 +66,7 @@ export class SolanaNodeStandIn {
     mkdirSync(of.ledger, { recursive: true });
   }
 
-  /** As systemd starts it: with the spare identity and without a voter. */
+  /** Starts as under systemd: with the spare identity and without a voter. */
   async start(): Promise<void> {
     if (this.up) return;
     Object.assign(this, { up: true, identity: this.spare, voters: [], lastVote: null });
@@ -102,11 +102,11 @@ export class SolanaNodeStandIn {
       );
     }
     this.identity = pair;
-    // Without a tower it is built from what has landed on chain.
+    // Without a tower, one is rebuilt from the votes on chain.
     this.lastVote =
       saved === null
         ? Math.min(this.#cluster.landed, this.head.at(this.#cluster.slot))
-        : lastVoteIn(saved);
+        : readLastVote(saved);
   }
 
   addVoter(pair: Pair): void {
@@ -129,14 +129,14 @@ export class SolanaNodeStandIn {
     this.lastVote = slot;
     writeFileSync(
       votesFile(this.ledger, identity.address, consensus),
-      (consensus === 'tower' ? towerOf : voteHistoryOf)(identity, slot),
+      (consensus === 'tower' ? towerOf : buildVoteHistory)(identity, slot),
     );
     this.#cluster.take({ slot, node: this.name });
   }
 
   #answer(method: string, params: unknown): unknown {
     if (method === 'getIdentity') return { identity: this.identity.address };
-    if (method === 'getVersion') return { 'feature-set': 1, 'solana-core': standsFor.version };
+    if (method === 'getVersion') return { 'feature-set': 1, 'solana-core': fakedClient.version };
     if (method === 'getHealth') {
       if (this.behind) {
         throw new RpcError(-32005, 'Node is behind by 42 slots', { numSlotsBehind: 42 });
@@ -152,7 +152,7 @@ export class SolanaCluster {
   readonly voter: Pair = this.identity;
   readonly voteAccount = pairOf().address;
   readonly genesisHash = genesisHash;
-  readonly nodes: SolanaNodeStandIn[] = [];
+  readonly nodes: FakeSolanaNode[] = [];
   readonly votes: SolanaVote[] = [];
   consensus: SolanaConsensus = 'tower';
   /** How many slots finality is behind. */
@@ -166,13 +166,13 @@ export class SolanaCluster {
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
-  node(of: { name: string; ledger: string }): SolanaNodeStandIn {
-    const made = new SolanaNodeStandIn(this, { ...of, spare: pairOf() });
+  node(of: { name: string; ledger: string }): FakeSolanaNode {
+    const made = new FakeSolanaNode(this, { ...of, spare: pairOf() });
     this.nodes.push(made);
     return made;
   }
 
-  /** A slot each `slotMs` until `close`. */
+  /** Produces a slot every `slotMs`, until `close`. */
   run(clock: Clock, slotMs: number): void {
     const { signal } = this.#ending;
     this.#running = (async () => {
@@ -199,12 +199,12 @@ export class SolanaCluster {
     this.votes.push(vote);
   }
 
-  /** Votes on a slot that had one already. */
+  /** Votes on a slot that already had one. */
   get doubles(): number {
-    return repeatsIn(this.votes.map(({ slot }) => slot));
+    return countRepeats(this.votes.map(({ slot }) => slot));
   }
 
-  /** Votes that some other node had voted beyond already: what a tower keeps a validator from. */
+  /** Votes below another node's earlier vote, which a tower would have prevented. */
   get forgotten(): number {
     let highest: SolanaVote | null = null;
     let count = 0;
@@ -215,7 +215,7 @@ export class SolanaCluster {
     return count;
   }
 
-  /** @param head of the node that is asked. */
+  /** @param head the head of the queried node. */
   answer(method: string, params: unknown, head: number): unknown {
     const [first] = Array.isArray(params) ? (params as unknown[]) : [];
     if (method === 'getSlot')
@@ -224,7 +224,7 @@ export class SolanaCluster {
     if (method === 'getGenesisHash') return this.genesisHash;
     if (method === 'getBalance' && typeof first === 'string') {
       return {
-        context: { apiVersion: standsFor.version, slot: this.slot },
+        context: { apiVersion: fakedClient.version, slot: this.slot },
         value: [this.identity.address, this.voteAccount].includes(first) ? this.lamports : 0,
       };
     }
@@ -255,7 +255,7 @@ export class SolanaCluster {
   }
 
   #accountInfo([address, options]: unknown[]): unknown {
-    const context = { apiVersion: standsFor.version, slot: this.slot };
+    const context = { apiVersion: fakedClient.version, slot: this.slot };
     if (address !== this.voteAccount) return { context, value: null };
     if ((options as { encoding?: unknown } | undefined)?.encoding !== 'jsonParsed') {
       throw new RpcError(-32600, 'the account is too large for base58');
@@ -269,10 +269,10 @@ export class SolanaCluster {
   }
 
   #leaderSchedule([slot, options]: unknown[]): unknown {
-    // The next epoch is not planned.
+    // The next epoch is not scheduled.
     if (typeof slot === 'number' && slot >= epochSlots) return null;
-    const asked = (options as { identity?: unknown } | undefined)?.identity;
-    if (asked !== this.identity.address || this.leaderSlots.length === 0) {
+    const requested = (options as { identity?: unknown } | undefined)?.identity;
+    if (requested !== this.identity.address || this.leaderSlots.length === 0) {
       throw new RpcError(-32022, 'the identity is not in the leader schedule');
     }
     return { [this.identity.address]: this.leaderSlots };
