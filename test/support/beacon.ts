@@ -8,7 +8,7 @@ import { chainRoot } from './ethereum.ts';
  * two committees, and the validator is the third member of the second.
  */
 
-/** test/system/ethereum/stand-ins.test.ts compares this fake with a recording of this client. */
+/** test/system/ethereum/fakes.test.ts compares this fake with a recording of this client. */
 export const recordedBeaconVersion = 'Prysm v7.1.2';
 
 export interface BeaconState {

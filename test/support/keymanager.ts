@@ -19,7 +19,7 @@ import { chainRoot } from './ethereum.ts';
  * response says `imported`.
  */
 
-/** test/system/ethereum/stand-ins.test.ts compares this fake with a recording of this client. */
+/** test/system/ethereum/fakes.test.ts compares this fake with a recording of this client. */
 export const recordedKeymanagerVersion = 'Prysm v7.1.2';
 
 export const token = 'api-token-0x12';

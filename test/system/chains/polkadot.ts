@@ -13,7 +13,7 @@ import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
-import { ChainHarness, createUnits, type Done } from './bench.ts';
+import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 

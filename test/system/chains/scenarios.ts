@@ -3,7 +3,7 @@ import type { Driver } from '../../../chains/driver.ts';
 import type { ChainConfig } from '../../../core/config/config.ts';
 import { runFault } from '../../../local/fault-run.ts';
 import { t } from '../../support/core.ts';
-import type { ChainHarness } from './bench.ts';
+import type { ChainHarness } from './harness.ts';
 import { createProber, type ChainFacts, type ReturnFacts, type SwitchFacts } from './facts.ts';
 
 /** The scenarios that every simulated chain goes through. */

@@ -6,7 +6,7 @@ import { SolanaDriver } from '../../../chains/solana/driver.ts';
 import { votesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from './fakes/solana/agave-validator.ts';
-import type { Program } from './fakes/solana/ask-admin.ts';
+import type { Program } from './fakes/solana/admin-client.ts';
 import { fdctl } from './fakes/solana/fdctl.ts';
 import {
   keypairFile,
@@ -18,7 +18,7 @@ import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
-import { ChainHarness, createUnits, type Done } from './bench.ts';
+import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
 import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { elapsedMs } from '../../../core/safety/time.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { clientTests, type ClientTest } from './meetings.ts';
+import { clientTests, type ClientTest } from './client-tests.ts';
 import { pageFile, updatePage, formatTable } from './table.ts';
 
 /**

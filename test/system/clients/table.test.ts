@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { testedClients } from '../../../chains/tested-clients.ts';
-import { clientTests } from './meetings.ts';
+import { clientTests } from './client-tests.ts';
 import { pageFile, updatePage, findResult } from './table.ts';
 
 const page = readFileSync(pageFile, 'utf8');

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { root } from '../../../adapters/os/installation.ts';
-import type { ClientTest } from './meetings.ts';
+import type { ClientTest } from './client-tests.ts';
 
 /** The table of docs/clients.md. */
 

@@ -1,6 +1,6 @@
 import { realpathSync, readFileSync } from 'node:fs';
 import { parseArgs, type ParseArgsConfig } from 'node:util';
-import { callAdmin, asProgram } from './ask-admin.ts';
+import { callAdmin, asProgram } from './admin-client.ts';
 import { readPair } from './pair.ts';
 
 /**

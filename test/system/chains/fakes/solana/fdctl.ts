@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { callAdmin, asProgram } from './ask-admin.ts';
+import { callAdmin, asProgram } from './admin-client.ts';
 import { readPair } from './pair.ts';
 
 /**

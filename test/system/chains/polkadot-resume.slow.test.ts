@@ -8,7 +8,7 @@ import { type FakePolkadotNode, sessionKeysOf } from './fakes/polkadot/server.ts
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
-import { createUnits } from './bench.ts';
+import { createUnits } from './harness.ts';
 import { PolkadotHarness } from './polkadot.ts';
 
 /**
