@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { createFailureLog, setFailureLog } from '../adapters/os/failure-log.ts';
 import { isSameSite } from '../core/config/site.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { randomHex } from '../adapters/os/clock.ts';
@@ -316,6 +317,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     ),
   });
   late.lambda = pool;
+  setFailureLog(createFailureLog(clock, pool.log.bind(pool)));
   await pool.start();
   const getFunctionName = (id: string): string | undefined =>
     deployment.functions.find(({ logicalId }) => logicalId === id)?.name;
@@ -357,6 +359,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     startSchedules: () => runSchedules(deployment, pool, clock, stop.signal),
     close: async () => {
       stop.abort();
+      setFailureLog(undefined);
       await states.stopAll();
       await api.close();
       await pool.close();

@@ -1,4 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { readBody, ServiceError, type Caller, type OnCall } from './server.ts';
 import { requireHome } from './sites.ts';
@@ -52,6 +53,7 @@ export const startDynamoFront = async (options: FrontOptions): Promise<DynamoFro
   const server = createServer((request, response) => {
     forward(request, response, options).catch((error: unknown) => {
       if (!(error instanceof ServiceError)) {
+        logFailure('Forwarding a DynamoDB request', error);
         response.destroy();
         return;
       }

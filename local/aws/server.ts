@@ -1,4 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { readRequestBytes, closeServer, listen } from '../loopback.ts';
 
 /**
@@ -234,7 +235,8 @@ export const startAwsServer = async (
     const handle = request.url === '/' ? atRoot : handleRest;
     readBody(request)
       .then((body) => handle(request, response, body))
-      .catch(() => {
+      .catch((error: unknown) => {
+        logFailure('Serving an AWS request', error);
         response.destroy();
       });
   });

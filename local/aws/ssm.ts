@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { z } from 'zod';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { type Machines, getMachineRecord } from '../machines.ts';
@@ -151,12 +152,16 @@ export class LocalSsm implements Service {
       this.#commands.end(command, 'ExecutionTimedOut');
       await clock.sleep(durationMs(lateMs));
     }
-    const result = await machine.run(script, env, limits.runMs).catch(() => undefined);
+    const result = await machine
+      .run(script, env, limits.runMs)
+      .catch(logAndReturn('Running an SSM script', undefined));
     // A machine that went away while the script ran never responds, so the command times out.
     if (result && machine.reachable()) this.#commands.finish(command, result);
     else this.#commands.end(command, 'ExecutionTimedOut');
     for (let time = 1; time < times; time += 1) {
-      await machine.run(script, env, limits.runMs).catch(() => undefined);
+      await machine
+        .run(script, env, limits.runMs)
+        .catch(logAndReturn('Running an SSM script', undefined));
     }
   }
 

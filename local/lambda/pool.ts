@@ -4,6 +4,7 @@ import { createWriteStream, type WriteStream } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { closeServer } from '../loopback.ts';
@@ -60,7 +61,10 @@ export class LambdaPool {
   #port = 0;
   #closed = false;
   readonly #server = createServer((request, response) => {
-    this.#serve(request, response).catch(() => response.destroy());
+    this.#serve(request, response).catch((error: unknown) => {
+      logFailure('Serving the Lambda Runtime API', error);
+      response.destroy();
+    });
   });
 
   constructor(options: { functions: readonly FunctionSpec[]; clock: Clock; logFile: string }) {
@@ -74,6 +78,11 @@ export class LambdaPool {
     this.#server.listen(0, '127.0.0.1');
     await once(this.#server, 'listening');
     this.#port = (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Appends a line to the functions' log file. */
+  log(line: string): void {
+    this.#log.write(`${line}\n`);
   }
 
   /** Makes `NAME:ALIAS` invocable, in separate processes. */

@@ -256,7 +256,7 @@ createServer((socket) => {
       : Promise.resolve({ code: 1, out: 'bad request' });
     pending.then(
       (result) => socket.end(JSON.stringify(result)),
-      () => socket.end('{"code":1,"out":"failed"}'),
+      (error: unknown) => socket.end(JSON.stringify({ code: 1, out: `failed: ${String(error)}` })),
     );
   });
 }).listen(join(root, 'run', 's'), () => {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { tryParseJson, readBodyText } from '../../adapters/os/reply.ts';
 import { formatErrors, view, type Block, type Button } from './blocks.ts';
@@ -96,8 +97,9 @@ export class Interactions {
       });
       if (response.status === 200) return await readBodyText(response, maxReplyBytes);
       await response.body?.cancel();
-    } catch {
+    } catch (error) {
       // On any failure the user sees one warning, and the request is not retried.
+      logFailure('Sending a Slack interaction', error);
     }
     return undefined;
   }

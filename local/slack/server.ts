@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { tryParseJson } from '../../adapters/os/reply.ts';
 import { readRequestBytes, closeServer, listen } from '../loopback.ts';
 import { renderPage } from './draw.ts';
@@ -231,7 +232,10 @@ export const startSlack = async (options: SlackServerOptions): Promise<SlackServ
       .end(reply.body);
   };
   const server = createServer((request, response) => {
-    serve(request, response).catch(() => response.destroy());
+    serve(request, response).catch((error: unknown) => {
+      logFailure('Serving a Slack request', error);
+      response.destroy();
+    });
   });
   url = await listen(server);
   return { url, workspace, interactions, close: () => closeServer(server) };

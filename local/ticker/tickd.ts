@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { createFailureLog } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
@@ -32,6 +33,9 @@ const settings = z
 const slotFile = join(settings.TICK_DIR, 'slot');
 const readyFile = join(settings.TICK_DIR, 'ready');
 const pollMs = durationMs(40);
+const logLedgerFailure = createFailureLog(systemClock, (line) => {
+  process.stderr.write(`${line}\n`);
+});
 
 if (existsSync(join(settings.TICK_DIR, 'broken'))) {
   process.stderr.write('tickd is broken\n');
@@ -74,8 +78,9 @@ for (;;) {
         body: JSON.stringify({ height, node: settings.TICK_NODE, publicKey, signature }),
       });
     }
-  } catch {
+  } catch (error) {
     // The ledger did not respond. The next poll retries.
+    logLedgerFailure('Reaching the ledger', error);
   }
   await systemClock.sleep(pollMs);
 }
