@@ -53,13 +53,13 @@ beforeEach(() => {
 });
 
 const validatorWith = (key: string | undefined, chainId = 'hub') =>
-  makeConfig((one) => {
-    one['chain'] = { kind: 'cometbft', chainId, publicKey: key };
-    one['vantages'] = [
+  makeConfig({
+    chain: { kind: 'cometbft', chainId, publicKey: key },
+    vantages: [
       { name: 'east', url: urls[0] },
       { name: 'west', url: urls[1] },
       { name: 'also-east', url: urls[0] },
-    ];
+    ],
   });
 const probeAll = async (round: RoundCache | undefined, vantage: string): Promise<string[]> => {
   const readings = await Promise.all(
@@ -124,15 +124,15 @@ test('a hanging endpoint does not delay another', async () => {
   );
   await once(hole, 'listening');
   const url = `http://127.0.0.1:${(hole.address() as { port: number }).port}`;
-  const stuck = makeConfig((one) => {
-    one['chain'] = {
+  const stuck = makeConfig({
+    chain: {
       kind: 'systemd',
       headPath: '/h',
       headPointer: '/a',
       progressPath: '/p',
       progressPointer: '/a',
-    };
-    one['vantages'] = [{ name: 'east', url }];
+    },
+    vantages: [{ name: 'east', url }],
   });
   const over = new AbortController();
   const waiting = Array.from({ length: 300 }, () => chains.probe(stuck, 'east', null, over.signal));

@@ -108,7 +108,7 @@ describe('a daemon that only publishes its progress', () => {
     headPointer: '/height',
   };
   test('must be silent for as long as Watch takes to call it failing', async () => {
-    const config = makeConfig((one) => void (one['chain'] = chain));
+    const config = makeConfig({ chain });
     const slow = [
       {},
       { head: 20 },

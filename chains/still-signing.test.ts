@@ -21,15 +21,15 @@ let config: ValidatorConfig;
 beforeAll(async () => {
   const served = await serveBeacon(world);
   close = served.close;
-  config = makeConfig((one) => {
-    one['chain'] = {
+  config = makeConfig({
+    chain: {
       kind: 'ethereum',
       mode: 'signer',
       publicKeys: [key],
       genesisValidatorsRoot: chainRoot,
       slotsPerEpoch: 8,
-    };
-    one['vantages'] = [{ name: 'east', url: served.url }];
+    },
+    vantages: [{ name: 'east', url: served.url }],
   });
 });
 afterAll(() => close());
@@ -88,8 +88,9 @@ describe('the required silence', () => {
       headPath: '/head',
       headPointer: '/height',
     };
-    expect(
-      getRequiredSilence(makeConfig((one) => void (one['chain'] = { kind: 'systemd', ...paths }))),
-    ).toEqual({ blocks: 1, ms: 15_000 });
+    expect(getRequiredSilence(makeConfig({ chain: { kind: 'systemd', ...paths } }))).toEqual({
+      blocks: 1,
+      ms: 15_000,
+    });
   });
 });

@@ -220,9 +220,7 @@ test('an unknown key of any length gives a short message', () => {
     parseValidatorsFile({ ...(yaml() as object), ['k'.repeat(50_000)]: 1 }, registry),
   );
   expect(error.message.length).toBeLessThan(1_500);
-  const deep = yaml((one) => {
-    one['policy'] = { ['p'.repeat(50_000)]: { x: 1 } };
-  });
+  const deep = yaml({ policy: { ['p'.repeat(50_000)]: { x: 1 } } });
   expect(refusal(() => parseValidatorsFile(deep, registry)).field?.length).toBeLessThan(400);
 });
 

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { runInstallerCommand, describeCheckedConfig } from './check.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 
@@ -54,12 +54,9 @@ const config = (of: Record<string, unknown> = {}): string => {
 };
 
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'check-'));
+  dir = tempDirForTest('check-');
   mkdirSync(join(dir, 'state'));
   file = config();
-});
-afterEach(() => {
-  rmSync(dir, { recursive: true, force: true });
 });
 
 describe("the installer's check", () => {

@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
@@ -8,9 +7,10 @@ import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
 import { checkClients } from '../cli/doctor/check-client.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
 import { amber, makeConfig } from '../test/support/core.ts';
+import { tempDirForFile } from '../test/support/temp-dir.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-client-'));
+const folder = tempDirForFile('baton-client-');
 const saved = (name: string, text: string): string => {
   mkdirSync(join(folder, name, '..'), { recursive: true });
   writeFileSync(join(folder, name), text);

@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { guardDynamo } from '../adapters/aws/clients.ts';
 import { durationMs } from '../core/safety/time.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import type { GuardConfig } from './config.ts';
 import { createCredentials, createRenewingProvider } from './credentials.ts';
@@ -70,10 +70,9 @@ test('without credentials a read fails within its timeout, and STS is not called
 });
 
 test('a hybrid node reads the file that its agent has replaced', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'agent-'));
+  const dir = tempDirForTest('agent-');
   onTestFinished(() => {
     vi.unstubAllEnvs();
-    rmSync(dir, { recursive: true });
   });
   vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', join(dir, 'credentials'))
     .stubEnv('AWS_CONFIG_FILE', '/dev/null')

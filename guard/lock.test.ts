@@ -1,14 +1,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { ValidatorId } from '../core/safety/ids.ts';
+import { tempDirForFile } from '../test/support/temp-dir.ts';
 import { lockGuard } from './lock.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'lock-'));
-afterAll(() => rmSync(root, { recursive: true }));
+const root = tempDirForFile('lock-');
 
 const lockOptions = (validator: string) => ({
   validator: validator as ValidatorId,

@@ -1,7 +1,6 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { unreachable } from '../adapters/aws/items.ts';
 import type { Member } from '../core/guard/member.ts';
 import type { MemberAdmission } from '../core/safety/member-table.ts';
@@ -10,6 +9,7 @@ import { monotonicMs } from '../core/safety/time.ts';
 import { timing } from '../core/safety/timing.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { never } from '../test/support/deps.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { MemberTable } from './member-table.ts';
 
 const original: TableFacts = { id: 'original', restored: null };
@@ -19,10 +19,7 @@ const replaced = { code: 'TableReplaced' };
 
 /** One disk, and DynamoDB's responses. */
 const createNode = () => {
-  const stateDir = mkdtempSync(join(tmpdir(), 'member-table-'));
-  onTestFinished(() => {
-    rmSync(stateDir, { recursive: true, force: true });
-  });
+  const stateDir = tempDirForTest('member-table-');
   const node = {
     stateDir,
     nowMs: 0,

@@ -1,7 +1,7 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { guardConfig, type GuardConfig } from './config.ts';
 import {
   findMount,
@@ -485,33 +485,29 @@ test('only a configuration whose keys are below BATON_ROOT is a drill', () => {
 });
 
 test('the checks run on the real machine', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'preflight-'));
-  try {
-    mkdirSync(join(dir, 'open'));
-    chmodSync(join(dir, 'open'), 0o777);
-    writeFileSync(join(dir, 'open', 'c.json'), '{}', { mode: 0o600 });
-    symlinkSync('open', join(dir, 'link'));
-    expect([
-      thisMachine.file(join(dir, 'link'))?.kind,
-      thisMachine.file(join(dir, 'open', 'c.json'))?.kind,
-      thisMachine.file(join(dir, 'no')),
-    ]).toEqual(['link', 'file', null]);
-    expect(thisMachine.list(join(dir, 'open'))).toEqual(['c.json']);
-    expect(thisMachine.read(join(dir, 'no'))).toBe(null);
-    const config = buildConfig({ keyDir: join(dir, 'k'), stateDir: join(dir, 's') });
-    const found = await preflight({
-      config,
-      configFile: join(dir, 'link', 'c.json'),
-      as: 'guard',
-      machine: thisMachine,
-    });
-    expect(found.map(({ message }) => message)).toContain(
-      `config: ${join(dir, 'open')} is mode 0777: ${expectedMode}`,
-    );
-    expect(found.filter(({ code }) => code === 'ClockUnsafe')).toEqual([]);
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
+  const dir = tempDirForTest('preflight-');
+  mkdirSync(join(dir, 'open'));
+  chmodSync(join(dir, 'open'), 0o777);
+  writeFileSync(join(dir, 'open', 'c.json'), '{}', { mode: 0o600 });
+  symlinkSync('open', join(dir, 'link'));
+  expect([
+    thisMachine.file(join(dir, 'link'))?.kind,
+    thisMachine.file(join(dir, 'open', 'c.json'))?.kind,
+    thisMachine.file(join(dir, 'no')),
+  ]).toEqual(['link', 'file', null]);
+  expect(thisMachine.list(join(dir, 'open'))).toEqual(['c.json']);
+  expect(thisMachine.read(join(dir, 'no'))).toBe(null);
+  const config = buildConfig({ keyDir: join(dir, 'k'), stateDir: join(dir, 's') });
+  const found = await preflight({
+    config,
+    configFile: join(dir, 'link', 'c.json'),
+    as: 'guard',
+    machine: thisMachine,
+  });
+  expect(found.map(({ message }) => message)).toContain(
+    `config: ${join(dir, 'open')} is mode 0777: ${expectedMode}`,
+  );
+  expect(found.filter(({ code }) => code === 'ClockUnsafe')).toEqual([]);
 });
 
 test.each<[string, Changes]>([

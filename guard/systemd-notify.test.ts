@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { ServiceNotify } from './systemd-notify.ts';
 
 /** A fake systemd-notify records what is sent to systemd. */
@@ -11,7 +11,7 @@ import { ServiceNotify } from './systemd-notify.ts';
 let dir = '';
 const { PATH: path = '' } = process.env;
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'notify-'));
+  dir = tempDirForTest('notify-');
   writeFileSync(join(dir, 'systemd-notify'), `#!/bin/sh\nshift\necho "$*" >>"${dir}/told"\n`, {
     mode: 0o755,
   });
@@ -20,7 +20,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 test('READY is repeated with every watchdog message between READY and STOPPING, because the first may be lost', async () => {

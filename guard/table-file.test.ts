@@ -1,18 +1,18 @@
-import { mkdtempSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { birch, makeLease, makeReport, t } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
 const original: TableFacts = { id: 'table-a', restored: null };
 const copy: TableFacts = { id: 'table-b', restored: { from: null, atMs: 0 } };
 
 describe('the table that a guard uses', () => {
-  const folder = (): string => mkdtempSync(join(tmpdir(), 'baton-home-'));
+  const folder = (): string => tempDirForTest('baton-home-');
   const identify = async (
     stateDir: string,
     facts: TableFacts | null,

@@ -1,17 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { t } from '../test/support/core.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { persistTerm } from './term-file.ts';
 
 let dir = '';
 const file = (): string => join(dir, 'term');
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'term-'));
-});
-afterEach(() => {
-  rmSync(dir, { recursive: true });
+  dir = tempDirForTest('term-');
 });
 
 test.each([null, '1 fenced\n', '2 rejoined\n', '3 held\n', 'nonsense\n'])(

@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
 import { WriterFile, getLockScope } from './writer-file.ts';
 
-const folder = (): string => mkdtempSync(join(tmpdir(), 'baton-memory-'));
+const folder = (): string => tempDirForTest('baton-memory-');
 const writer = 'a'.repeat(32);
 
 test('the saved record and its lock scope are available to the next guard on this machine', () => {

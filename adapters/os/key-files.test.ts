@@ -1,28 +1,23 @@
 import {
   linkSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { wipe, writeNew } from './key-files.ts';
 
 let dir = '';
 let keys = '';
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'keys-'));
+  dir = tempDirForTest('keys-');
   keys = join(dir, 'keys');
   mkdirSync(keys, { mode: 0o700 });
-});
-afterEach(() => {
-  rmSync(dir, { recursive: true, force: true });
 });
 
 test('a key file is readable only by its owner, and the caller’s buffer is left intact', () => {

@@ -49,11 +49,9 @@ beforeAll(async () => {
       );
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  config = makeConfig((one) => {
-    one['vantages'] = [
-      { name: 'east', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
-    ];
-    one['policy'] = { verdict: { vantages: 1 }, haltAfterMs: 30_000 };
+  config = makeConfig({
+    vantages: [{ name: 'east', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }],
+    policy: { verdict: { vantages: 1 }, haltAfterMs: 30_000 },
   });
 });
 afterAll(() => {

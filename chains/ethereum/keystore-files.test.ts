@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { pbkdf2Keystore, vector } from '../../test/support/keystore.ts';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { hashKeySet } from './key-set.ts';
 import { sealKeystore } from './keystore.ts';
 import { decryptKeystores } from './keystore-files.ts';
@@ -15,10 +15,7 @@ const standard = (overrides: Record<string, unknown> = {}): string =>
 
 let root = '';
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'keystores-'));
-});
-afterEach(() => {
-  rmSync(root, { recursive: true });
+  root = tempDirForTest('keystores-');
 });
 const put = (name: string, text: string): string => {
   const path = join(root, name);

@@ -22,19 +22,19 @@ let config: ValidatorConfig;
 beforeAll(async () => {
   const served = await serveBeacon(world);
   close = served.close;
-  config = makeConfig((one) => {
-    one['chain'] = {
+  config = makeConfig({
+    chain: {
       kind: 'ethereum',
       mode: 'signer',
       publicKeys: [...publicKeys],
       genesisValidatorsRoot: chainRoot,
       slotsPerEpoch: 8,
-    };
-    one['vantages'] = [
+    },
+    vantages: [
       { name: 'east', url: served.url },
       { name: 'west', url: `${served.url}/` },
       { name: 'gone', url: 'http://127.0.0.1:9' },
-    ];
+    ],
   });
 });
 afterAll(() => close());

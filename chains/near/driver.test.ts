@@ -1,11 +1,11 @@
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { NearDriver } from './driver.ts';
 
@@ -21,7 +21,7 @@ beforeEach(async () => {
     response.writeHead(503).end();
   }).listen(0, '127.0.0.1');
   await once(rpc, 'listening');
-  home = mkdtempSync(join(tmpdir(), 'near-'));
+  home = tempDirForTest('near-');
   mkdirSync(join(home, 'run'));
   writeFileSync(
     join(home, 'config.json'),
@@ -30,7 +30,6 @@ beforeEach(async () => {
 });
 afterEach(() => {
   rpc.close();
-  rmSync(home, { recursive: true, force: true });
 });
 
 test('a neard started without its key is not restarted by the next demotion', async () => {

@@ -1,8 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { NodeUnits } from '../../test/system/chains/fakes/units.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { PolkadotDriver } from './driver.ts';
@@ -14,10 +13,7 @@ import { PolkadotDriver } from './driver.ts';
 
 let root = '';
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'dot-'));
-});
-afterEach(() => {
-  rmSync(root, { recursive: true, force: true });
+  root = tempDirForTest('dot-');
 });
 
 const hash = `0x${'12'.repeat(32)}`;

@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
 import { towerOf } from '../../test/system/chains/fakes/solana/saved.ts';
 import { parseKeys } from './keys.ts';
@@ -19,10 +19,7 @@ const other = pairOf();
 const tower = towerOf(identity, 5);
 let ledger = '';
 beforeEach(() => {
-  ledger = mkdtempSync(join(tmpdir(), 'tower-'));
-});
-afterEach(() => {
-  rmSync(ledger, { recursive: true });
+  ledger = tempDirForTest('tower-');
 });
 const changed = (change: (bytes: Buffer) => void): Buffer => {
   const bytes = Buffer.from(tower);

@@ -193,7 +193,7 @@ test('a configuration is checked by the rules of apply', () => {
     sentence: 'Mode approve; evidence relinquished, stopped, powered-off.',
     next: null,
   });
-  const wrong = makeConfig((one) => (one['holder'] = 'zebra'));
+  const wrong = makeConfig({ holder: 'zebra' });
   expect(checkConfig(wrong, registry)).toStrictEqual({
     state: 'fail',
     sentence: 'hub-1: holder is "zebra": expected one of its nodes amber, birch',

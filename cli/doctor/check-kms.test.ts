@@ -4,13 +4,13 @@ import { makeConfig } from '../../test/support/core.ts';
 import { onlyNodesSign, checkKmsKeyUsable, checkKmsSigners } from './check-kms.ts';
 
 const roleArn = (name: string): string => `arn:aws:iam::123456789012:role/${name}`;
-const config = makeConfig((one) => {
-  one['custody'] = 'gate';
-  one['nodes'] = ['amber', 'birch', 'cedar'].map((name, index) => ({
+const config = makeConfig({
+  custody: 'gate',
+  nodes: ['amber', 'birch', 'cedar'].map((name, index) => ({
     name,
     id: `i-0000000${index}`,
     principal: roleArn(`baton-node-${name}`),
-  }));
+  })),
 });
 const amber = roleArn('baton-node-amber');
 const birch = roleArn('baton-node-birch');

@@ -253,9 +253,7 @@ describe('the machines', () => {
     expect(about('kms-key', {})).toEqual([]);
   });
   test('an unreachable SSM agent fails only if the policy accepts its proof', () => {
-    const config = makeConfig(
-      (of) => (of['policy'] = { approvers: ['role/a'], evidence: ['relinquished'] }),
-    );
+    const config = makeConfig({ policy: { approvers: ['role/a'], evidence: ['relinquished'] } });
     expect(about('agent', { agents: { value: {} } }, config)).toEqual([
       'warn: It is not registered with SSM.',
       'warn: It is not registered with SSM.',
@@ -276,9 +274,7 @@ describe('the machines', () => {
     ]);
   });
   test('Slack is reported as not checked if an approver uses it', () => {
-    const config = makeConfig(
-      (of) => (of['policy'] = { approvers: ['slack/T01/U01/robin', 'role/a'] }),
-    );
+    const config = makeConfig({ policy: { approvers: ['slack/T01/U01/robin', 'role/a'] } });
     expect(about('slack', {}, config)).toEqual([
       'unchecked: Not checked: only the functions may read the Slack token.',
     ]);

@@ -491,7 +491,7 @@ describe('a guard', () => {
     [
       'holds by policy',
       {
-        config: { value: makeConfig((one) => (one['policy'] = { onControlPlaneLoss: 'hold' })) },
+        config: { value: makeConfig({ policy: { onControlPlaneLoss: 'hold' } }) },
         reports: reportPair({ amber: { armed: false } }),
       },
       ['ok', 'By policy it keeps signing when it cannot read the lease.', null],

@@ -3,9 +3,7 @@ import { amber, birch, makeConfig } from '../../test/support/core.ts';
 import { buildNodeSteps } from './next-steps.ts';
 
 const buildGuardFile = (onControlPlaneLoss: string) => {
-  const config = makeConfig((one) => {
-    one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss };
-  });
+  const config = makeConfig({ policy: { approvers: ['role/approver'], onControlPlaneLoss } });
   const [node] = config.nodes;
   if (!node) throw new Error('no node');
   return buildNodeSteps(config, node, {}).guard;

@@ -193,10 +193,7 @@ describe('the next step', () => {
 });
 
 describe('the approval message', () => {
-  const withPolicy = (policy: Record<string, unknown>) =>
-    makeConfig((one) => {
-      one['policy'] = policy;
-    });
+  const withPolicy = (policy: Record<string, unknown>) => makeConfig({ policy });
   test('names the approvers and their command', () => {
     const of = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
     expect(describeApproval(of, robin)).toBe(

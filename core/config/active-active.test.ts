@@ -19,8 +19,7 @@ import { checkValidator } from './check.ts';
 /** The rules for an active-active validator (`custody: gate`). */
 
 type Fields = Record<string, unknown>;
-const activeActive = (of: Fields = {}) =>
-  makeConfig((one) => void Object.assign(one, { custody: 'gate', ...of }));
+const activeActive = (of: Fields = {}) => makeConfig({ custody: 'gate', ...of });
 const policy = (of: Fields) => ({ policy: { approvers: ['role/approver'], ...of } });
 const systemd = {
   kind: 'systemd',

@@ -4,9 +4,9 @@ import { makeConfig } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
 
 test('policy ask needs promises that last until the next round', () => {
-  const config = makeConfig((one) => {
-    one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'ask' };
-    one['timing'] = { promiseMs: 8_000 };
+  const config = makeConfig({
+    policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' },
+    timing: { promiseMs: 8_000 },
   });
   expect(() => checkValidator(config, registry)).toThrow(
     'unsafe timing for onControlPlaneLoss ask: poll 3000 + 2 × read timeout 2000 = 7000 ms; lease − stop − margin = 10000 ms; ' +

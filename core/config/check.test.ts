@@ -32,7 +32,7 @@ const vantage = (name: string, port: number): Fields => ({ name, url: `http://12
 const drillIn = (from: string, to: string): Fields => ({ everyDays: 30, window: { from, to } });
 
 const validate = (of: Fields): unknown => {
-  const config = makeConfig((one) => void Object.assign(one, of));
+  const config = makeConfig(of);
   try {
     return checkValidator(config, registry) === config ? 'valid' : 'another value';
   } catch (error) {

@@ -4,11 +4,7 @@ import { hubKey, yaml } from '../../test/support/core.ts';
 import { normalizeValidator, requireVisible } from './normalize.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 
-const parsed = (fields: object) =>
-  parseValidatorsFile(
-    yaml((one) => void Object.assign(one, fields)),
-    registry,
-  ).validators[0];
+const parsed = (fields: object) => parseValidatorsFile(yaml(fields), registry).validators[0];
 const chain = (fields: object) => ({
   chain: { kind: 'cometbft', chainId: 'hub', publicKey: hubKey.publicKey, ...fields },
 });

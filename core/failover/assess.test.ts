@@ -10,6 +10,7 @@ import {
   robin,
   run,
   t,
+  type Change,
 } from '../../test/support/core.ts';
 import { hashJson } from '../canonical.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -48,11 +49,7 @@ const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   request: byWatch,
   ...of,
 });
-type Change = (one: Record<string, unknown>) => void;
-const configured =
-  (of: Record<string, unknown>): Change =>
-  (one) =>
-    void Object.assign(one, of);
+const configured = (of: Record<string, unknown>): Change => of;
 const three: Change = (one) => {
   const nodes = one['nodes'] as unknown[];
   one['nodes'] = [

@@ -133,7 +133,7 @@ describe('the request', () => {
     ],
     [
       'mode',
-      { config: makeConfig((one) => (one['policy'] = { mode: 'watch' })) },
+      { config: makeConfig({ policy: { mode: 'watch' } }) },
       'watch | approve or auto, or a person who asks | closed',
     ],
     [
@@ -222,17 +222,11 @@ describe('the request', () => {
       { approvalAlways: true },
       'mode approve, and the stack has ApprovalRequired=true | 1 of role/approver | asks',
     ],
-    [
-      'approval',
-      { config: makeConfig((one) => (one['policy'] = { mode: 'auto' })) },
-      'mode auto | nobody | open',
-    ],
+    ['approval', { config: makeConfig({ policy: { mode: 'auto' } }) }, 'mode auto | nobody | open'],
     [
       'approval',
       {
-        config: makeConfig(
-          (one) => (one['policy'] = { approvers: ['role/a', 'user/b'], quorum: 2 }),
-        ),
+        config: makeConfig({ policy: { approvers: ['role/a', 'user/b'], quorum: 2 } }),
       },
       'mode approve | 2 of role/a, user/b | asks',
     ],
@@ -469,12 +463,11 @@ test("the preconditions fit the state machine's payload, however long their text
   const long: AssessInput = base({
     paused: { by: robin, reason: 'x'.repeat(1_000) },
     reports: { [birch]: makeReport({ node: birch, distress: 'y'.repeat(500) }) },
-    config: makeConfig(
-      (one) =>
-        (one['policy'] = {
-          approvers: Array.from({ length: 50 }, (_, index) => `role/${'z'.repeat(100)}${index}`),
-        }),
-    ),
+    config: makeConfig({
+      policy: {
+        approvers: Array.from({ length: 50 }, (_, index) => `role/${'z'.repeat(100)}${index}`),
+      },
+    }),
   });
   const { gates } = assessRequest(long);
   const shown = gates.map((one): Precondition => precondition.parse(one));

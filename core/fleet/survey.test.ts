@@ -267,8 +267,8 @@ describe('an unarmed guard', () => {
     expect(evaluate({ polls: [] }).guardUnarmed).toBe(false);
   });
   test('is expected under policy hold', () => {
-    const config = makeConfig((one) => {
-      one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' };
+    const config = makeConfig({
+      policy: { approvers: ['role/approver'], onControlPlaneLoss: 'hold' },
     });
     expect(unarmed({ armed: false }, { config })).toBe(false);
   });

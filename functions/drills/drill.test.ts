@@ -13,9 +13,7 @@ const allDay = { everyDays: 30, window: { from: '00:00', to: '23:59' } };
 
 const dueWorld = (policy: Record<string, unknown> = {}): FakeWorld => {
   const world = makeHealthyWorld();
-  world.config = makeConfig((one) => {
-    one['policy'] = { approvers: ['role/approver'], drill: allDay, ...policy };
-  });
+  world.config = makeConfig({ policy: { approvers: ['role/approver'], drill: allDay, ...policy } });
   world.history = [{ execution: 'one', atMs: world.clock.epochMs() - 30 * dayMs }];
   return world;
 };

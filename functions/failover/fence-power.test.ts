@@ -21,8 +21,8 @@ const remaining = (): number => 100_000;
 const createWorld = (): FakeWorld => {
   const world = new FakeWorld();
   world.lease = fencing();
-  world.config = makeConfig((one) => {
-    one['policy'] = { approvers: ['role/approver'], evidence: ['powered-off'] };
+  world.config = makeConfig({
+    policy: { approvers: ['role/approver'], evidence: ['powered-off'] },
   });
   return world;
 };

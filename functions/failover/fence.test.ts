@@ -36,9 +36,7 @@ describe('fence', () => {
     policy: Record<string, unknown> = { approvers: ['role/approver'] },
   ): FakeWorld => {
     const world = new FakeWorld();
-    world.config = makeConfig((one) => {
-      one['policy'] = policy;
-    });
+    world.config = makeConfig({ policy });
     world.lease = fencing();
     return world;
   };

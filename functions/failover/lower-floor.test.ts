@@ -51,9 +51,7 @@ const getPlan = async (world: FakeWorld): Promise<Plan> => {
 describe('Assess', () => {
   test('plans it for the current holder, states the risk, and requires approval under any policy', async () => {
     const world = stuck((one) => {
-      one.config = makeConfig((config) => {
-        config['policy'] = { mode: 'auto' };
-      });
+      one.config = makeConfig({ policy: { mode: 'auto' } });
     });
     const found = await requestLowering(world);
     expect(found).toMatchObject({

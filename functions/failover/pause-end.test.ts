@@ -44,7 +44,7 @@ describe('a pause that has not ended', () => {
   });
   test('that began after approval blocks TakeTerm until it ends', async () => {
     const world = failing();
-    world.config = makeConfig((one) => (one['policy'] = { approvers: ['role/approver'] }));
+    world.config = makeConfig({ policy: { approvers: ['role/approver'] } });
     const found = await world.clock.run(assess(request, world.deps(), never, remaining));
     if (found.decision !== 'proceed') throw new Error(found.code);
     const { planHash } = found;

@@ -7,13 +7,13 @@ import { requireStartingWatermark } from './starting-watermark.ts';
 
 /** Ethereum after a crash in epoch 100, when the chain has justified nothing since epoch 40. */
 
-const config = makeConfig((one) => {
-  one['chain'] = {
+const config = makeConfig({
+  chain: {
     kind: 'ethereum',
     mode: 'signer',
     publicKeys: [`0x${'a1'.repeat(48)}`],
     genesisValidatorsRoot: `0x${'0a'.repeat(32)}`,
-  };
+  },
 });
 const mark = (slot: number, source: number, target: number) =>
   ({ kind: 'eip3076', slot, source, target }) as const;

@@ -34,10 +34,7 @@ const setUp = async (
   kind: 'switchover' | 'failover' = 'switchover',
 ) => {
   const world = new FakeWorld();
-  world.config = makeConfig((one) => {
-    one['policy'] = { mode: 'auto' };
-    one['timing'] = { quietWaitMs: 60_000 };
-  });
+  world.config = makeConfig({ policy: { mode: 'auto' }, timing: { quietWaitMs: 60_000 } });
   change(world);
   const found = await world.clock.run(
     assess(

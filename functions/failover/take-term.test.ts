@@ -54,9 +54,7 @@ describe('assess', () => {
   test('requires approval if the stack does, even when the policy does not', async () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
-    world.config = makeConfig((one) => {
-      one['policy'] = { mode: 'auto' };
-    });
+    world.config = makeConfig({ policy: { mode: 'auto' } });
     expect(await call(world, assess, request)).toMatchObject({ approvalRequired: false });
     world.settings = { dryRun: false, approvalRequired: true };
     expect(await call(world, assess, request)).toMatchObject({
@@ -202,9 +200,7 @@ describe('take-term', () => {
     [
       'a configuration that was changed',
       (world) => {
-        world.config = makeConfig((one) => {
-          one['timing'] = { leaseMs: 20_000 };
-        });
+        world.config = makeConfig({ timing: { leaseMs: 20_000 } });
       },
       'PlanChanged',
     ],
@@ -283,9 +279,7 @@ describe('take-term', () => {
   });
   test('requires approval if the stack does, even when the policy does not', async () => {
     const world = new FakeWorld();
-    world.config = makeConfig((one) => {
-      one['policy'] = { mode: 'auto' };
-    });
+    world.config = makeConfig({ policy: { mode: 'auto' } });
     const { plan, planHash } = await planned(world);
     expect(plan.approval.required).toBe(false);
     world.settings = { dryRun: false, approvalRequired: true };

@@ -108,10 +108,7 @@ test.each<[string, (world: FakeWorld) => void]>([
   ['no vantage can tell', (world) => (world.observe = () => 'unobservable')],
   ['a term is moving', (world) => (world.lease = fencing())],
   ['it is paused', (world) => (world.paused = { by: 'x', reason: 'x', atMs: 1 })],
-  [
-    'the mode is watch',
-    (world) => (world.config = makeConfig((one) => (one['policy'] = { mode: 'watch' }))),
-  ],
+  ['the mode is watch', (world) => (world.config = makeConfig({ policy: { mode: 'watch' } }))],
   ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],
 ])('a wake-up signal and a dead holder start nothing when %s', async (name, change) => {
   const { world } = await failing((own) => {

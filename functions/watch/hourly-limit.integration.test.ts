@@ -134,7 +134,7 @@ describe('a page without a failover', () => {
     ['a chain that nobody sees', (world) => (world.observe = () => 'unobservable'), 'unobservable'],
     [
       'validators that are only watched',
-      (world) => (world.config = makeConfig((one) => (one['policy'] = { mode: 'watch' }))),
+      (world) => (world.config = makeConfig({ policy: { mode: 'watch' } })),
       'failing',
     ],
   ])('for 300 validators is one message: %s', async (_, change, state) => {

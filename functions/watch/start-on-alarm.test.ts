@@ -145,9 +145,7 @@ describe('nothing is started', () => {
 
 test('the policy is not evaluated here', async () => {
   const world = new FakeWorld();
-  world.config = makeConfig((one) => {
-    one['policy'] = { mode: 'watch' };
-  });
+  world.config = makeConfig({ policy: { mode: 'watch' } });
   world.paused = { by: 'x', reason: 'y', atMs: 1 };
   await start(world);
   expect(world.started.length).toBe(1);

@@ -91,9 +91,7 @@ describe('watch', () => {
       'policy watch starts nothing and pages',
       (world) => {
         world.observe = () => 'failing';
-        world.config = makeConfig((one) => {
-          one['policy'] = { mode: 'watch' };
-        });
+        world.config = makeConfig({ policy: { mode: 'watch' } });
       },
       1,
     ],
@@ -169,7 +167,7 @@ describe('watch', () => {
     const read = deps.records.readConfig.bind(deps.records);
     deps.records.readConfig = (validator, signal) => {
       if (world.clock.monotonicMs() >= 20_000) {
-        world.config = makeConfig((one) => (one['policy'] = { mode: 'watch' }));
+        world.config = makeConfig({ policy: { mode: 'watch' } });
       }
       return read(validator, signal);
     };

@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { tempDirForFile } from '../../test/support/temp-dir.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { LambdaPool } from './pool.ts';
 
@@ -15,7 +15,7 @@ const server = createServer((request, response) => {
   asked.push(`${request.method} ${request.url} ${String(request.headers['authorization'])}`);
   response.end('here');
 });
-const dir = mkdtempSync(join(tmpdir(), 'baton-pool-'));
+const dir = tempDirForFile('baton-pool-');
 const file = join(dir, 'asks.mjs');
 // What the handler is given it asks for, and tells what came.
 writeFileSync(
@@ -47,7 +47,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await pool.close();
   await closeServer(server);
-  rmSync(dir, { recursive: true, force: true });
 });
 
 test.each([

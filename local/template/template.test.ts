@@ -1,13 +1,10 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { tempDirForFile } from '../../test/support/temp-dir.ts';
 import { loadTemplate, resolveTemplate, type Resolved } from './index.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'baton-template-'));
-afterAll(() => {
-  rmSync(folder, { recursive: true });
-});
+const folder = tempDirForFile('baton-template-');
 
 const resolve = (
   text: string,

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ArbiterVersions } from '../../chains/arbiter-versions.ts';
 import { OwnVote } from '../../chains/cometbft/own-vote.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
@@ -18,6 +18,7 @@ import { identifyHomeTable } from '../../guard/table-file.ts';
 import { persistTerm } from '../../guard/term-file.ts';
 import { WriterFile } from '../../guard/writer-file.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
+import { tempDirForTest } from '../support/temp-dir.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { releases } from './tree.ts';
 
@@ -157,8 +158,7 @@ describe.each(releases)('%s', (release) => {
 describe('the files that 0f1f427 added', () => {
   const folders = sample<Record<string, StoredFolder>>('0f1f427', 'folders.json');
   const restore = (name: string): string => {
-    const stateDir = mkdtempSync(join(tmpdir(), 'released-'));
-    onTestFinished(() => rmSync(stateDir, { recursive: true, force: true }));
+    const stateDir = tempDirForTest('released-');
     restoreFolder(stateDir, folders[name] ?? {});
     return stateDir;
   };

@@ -1,6 +1,5 @@
 import type { CommandUnknownOpts } from 'commander';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
@@ -12,6 +11,7 @@ import { toExitCode, exitCodes } from '../../cli/shared/exit-codes.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import { loadTemplate } from '../../local/template/index.ts';
+import { tempDirForTest } from '../support/temp-dir.ts';
 import { sample, sampleFile } from './stored.ts';
 import { releases } from './tree.ts';
 import type { Shape } from './wider.ts';
@@ -152,23 +152,19 @@ describe.each(releases)('%s', (release) => {
   });
 
   test('a bundle still verifies, with the same claims', () => {
-    const dir = mkdtempSync(join(tmpdir(), 'released-'));
-    try {
-      const file = join(dir, 'bundle.jsonl');
-      writeFileSync(file, gunzipSync(readFileSync(sampleFile(release, 'bundle.jsonl.gz'))));
-      const { json, exitCode } = verifyBundle(file, {
-        expect: readFileSync(sampleFile(release, 'bundle.last'), 'utf8').trim(),
-      });
-      expect(exitCode).toBe(0);
-      expect(json).toMatchObject({
-        ok: true,
-        expected: true,
-        execution: expect.stringMatching(/^drill\.t1\./) as string,
-      });
-      expect(json.claims.filter(({ state }) => state !== 'holds')).toEqual([]);
-    } finally {
-      rmSync(dir, { recursive: true, force: true });
-    }
+    const dir = tempDirForTest('released-');
+    const file = join(dir, 'bundle.jsonl');
+    writeFileSync(file, gunzipSync(readFileSync(sampleFile(release, 'bundle.jsonl.gz'))));
+    const { json, exitCode } = verifyBundle(file, {
+      expect: readFileSync(sampleFile(release, 'bundle.last'), 'utf8').trim(),
+    });
+    expect(exitCode).toBe(0);
+    expect(json).toMatchObject({
+      ok: true,
+      expected: true,
+      execution: expect.stringMatching(/^drill\.t1\./) as string,
+    });
+    expect(json.claims.filter(({ state }) => state !== 'holds')).toEqual([]);
   });
 
   describe('the template', () => {

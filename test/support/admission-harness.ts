@@ -22,7 +22,7 @@ export const run = async (...args: string[]): Promise<string> => {
 
 export const fileFor = (id: string, key = hubKey, fields: object = {}): string => {
   const chain = { kind: 'cometbft', chainId: 'hub', publicKey: key.publicKey };
-  const content = yaml((validator) => void Object.assign(validator, { id, chain }, fields));
+  const content = yaml({ id, chain, ...fields });
   return file(`${id}.yaml`, stringify(content));
 };
 

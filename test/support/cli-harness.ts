@@ -33,7 +33,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { createDecisionClient } from './decision-client.ts';
-import { amber, makeReport, robin, yaml, makeConfig } from './core.ts';
+import { amber, makeReport, robin, yaml, makeConfig, type Change } from './core.ts';
 import { createHealthyStack } from './healthy-stack.ts';
 import { noMetrics } from './fake-metrics.ts';
 import { ParameterStore } from './parameter-store.ts';
@@ -283,7 +283,7 @@ export const set = (of: {
 };
 export const records = (): Records => createRecords({ client, table: 'baton' });
 export const statement = 'I removed every other copy of this key.';
-export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<string> => {
+export const enrolled = async (change?: Change): Promise<string> => {
   const path = file('validators.yaml', stringify(yaml(change)));
   // Most tests use public keys without a known secret. test/integration/cli/seal.test.ts seals real
   // keys.

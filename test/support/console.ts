@@ -72,9 +72,7 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
   };
   return {
     validator: id,
-    config: makeConfig((one) => {
-      one['id'] = id;
-    }),
+    config: makeConfig({ id }),
     lease: makeLease({ validator: id, evidence: proof() }),
     claimRunning: true,
     pause: undefined,

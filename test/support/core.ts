@@ -101,7 +101,10 @@ export const makeReport = (of: Partial<ReportWithTable> = {}): ReportWithTable =
   ...of,
 });
 
-export const yaml = (change: (one: Record<string, unknown>) => void = () => undefined): unknown => {
+/** Fields that replace those of the default validator, or a function that edits it. */
+export type Change = object | ((validator: Record<string, unknown>) => unknown);
+
+export const yaml = (change: Change = {}): unknown => {
   const one: Record<string, unknown> = {
     id: 'hub-1',
     chain: {
@@ -130,13 +133,12 @@ export const yaml = (change: (one: Record<string, unknown>) => void = () => unde
     ],
     policy: { approvers: ['role/approver'] },
   };
-  change(one);
+  if (typeof change === 'function') change(one);
+  else Object.assign(one, change);
   return { version: 1, validators: [one] };
 };
 
-export const makeConfig = (
-  change: (one: Record<string, unknown>) => void = () => undefined,
-): ValidatorConfig => {
+export const makeConfig = (change?: Change): ValidatorConfig => {
   const [config] = validatorsFile.parse(yaml(change)).validators;
   if (!config) throw new Error('no validator');
   return config;

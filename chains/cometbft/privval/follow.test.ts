@@ -1,8 +1,6 @@
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import {
   applyClaim,
   applyClose,
@@ -14,6 +12,7 @@ import {
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
+import { tempDirForFile } from '../../../test/support/temp-dir.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { MemberSigner } from './member-signer.ts';
@@ -24,10 +23,7 @@ import type { Vote } from './read.ts';
 const pair = generateKeyPairSync('ed25519');
 const publicKey = rawPublicKeyOf(pair.publicKey);
 const seed = Buffer.from(pair.privateKey.export({ format: 'der', type: 'pkcs8' })).subarray(-32);
-const dir = mkdtempSync(join(tmpdir(), 'baton-follow-'));
-afterAll(() => {
-  rmSync(dir, { recursive: true, force: true });
-});
+const dir = tempDirForFile('baton-follow-');
 
 const vote = (height: bigint, hash = 7, type: 1 | 2 = 1): Vote => ({
   kind: 'vote',

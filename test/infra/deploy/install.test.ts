@@ -6,14 +6,13 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /**
  * What guard/install.sh rejects before it writes anything. test/system/rig/install.rig.test.ts
@@ -87,7 +86,7 @@ const install = (
 };
 
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'install-'));
+  dir = tempDirForTest('install-');
   mkdirSync(join(dir, 'dist'));
   copyFileSync(join(guardFolder, 'install.sh'), join(dir, 'dist', 'install.sh'));
   cpSync(join(guardFolder, 'systemd'), join(dir, 'dist', 'systemd'), { recursive: true });
@@ -98,9 +97,6 @@ beforeEach(() => {
   systemctl('loaded');
   writeProgram('node', 'if [ "$1" = --version ]; then echo v24.0.0; else exec "$NODE" "$@"; fi');
   writeGuard(good);
-});
-afterEach(() => {
-  rmSync(dir, { recursive: true, force: true });
 });
 
 test('a configuration for this validator is accepted', () => {

@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { loadTemplate } from '../../../local/template/index.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 import { parseBudget, bundleFindings, loadFindings, type BuiltFunction } from './bundles.ts';
 import {
   checkovFindings,
@@ -198,17 +198,13 @@ describe('bundles', () => {
   });
   describe('each is loaded', () => {
     const load = (...texts: readonly string[]): string[] => {
-      const folder = mkdtempSync(join(tmpdir(), 'bundles-'));
-      try {
-        const made = texts.map((text, index) => {
-          const file = join(folder, `${index}.mjs`);
-          writeFileSync(file, text);
-          return { ...settle, name: `f${index}`, file };
-        });
-        return listCodes(loadFindings(made, {}));
-      } finally {
-        rmSync(folder, { recursive: true, force: true });
-      }
+      const folder = tempDirForTest('bundles-');
+      const made = texts.map((text, index) => {
+        const file = join(folder, `${index}.mjs`);
+        writeFileSync(file, text);
+        return { ...settle, name: `f${index}`, file };
+      });
+      return listCodes(loadFindings(made, {}));
     };
     test('and a missing handler is detected', () => {
       expect(

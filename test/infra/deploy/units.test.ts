@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 import { listCodes } from './finding.ts';
 import { acceptedExposure } from './unit-exposure.ts';
 import { exposureFindings, measureExposure, verifyUnits } from './units.ts';
@@ -15,17 +15,13 @@ const skipReason = 'systemd-analyze is not on this machine; .ci/run installs it'
 
 /** Copies the unit files, with one replacement in one of them. */
 const withChange = <T>(name: string, from: string, to: string, use: (copy: string) => T): T => {
-  const copy = mkdtempSync(join(tmpdir(), 'units-'));
-  try {
-    for (const one of names) {
-      const text = readFileSync(join(folder, one), 'utf8');
-      if (one === name) expect(text).toContain(from);
-      writeFileSync(join(copy, one), one === name ? text.replace(from, to) : text);
-    }
-    return use(copy);
-  } finally {
-    rmSync(copy, { recursive: true, force: true });
+  const copy = tempDirForTest('units-');
+  for (const one of names) {
+    const text = readFileSync(join(folder, one), 'utf8');
+    if (one === name) expect(text).toContain(from);
+    writeFileSync(join(copy, one), one === name ? text.replace(from, to) : text);
   }
+  return use(copy);
 };
 
 describe('the exposure is compared with the accepted findings', () => {

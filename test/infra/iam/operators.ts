@@ -272,14 +272,7 @@ const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
     for (const key of [itemKeys.lease(validator), itemKeys.fleet()]) world.table.items.delete(key);
     const context = buildContext(world, onCall, custodian);
     await seal(context, validator, file('key', makeKeyFromSeed(seed).file), { replace: true });
-    const validators = file(
-      'validators.yaml',
-      stringify(
-        yaml((one) => {
-          one['chain'] = world.config.chain;
-        }),
-      ),
-    );
+    const validators = file('validators.yaml', stringify(yaml({ chain: world.config.chain })));
     // Adopt the table first, then the validators that were enrolled after the backup, and then the
     // table again.
     await adoptTable(context, validators, { yes: true });

@@ -20,7 +20,7 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, makeConfig, robin, yaml, hubKey } from '../../support/core.ts';
+import { amber, makeConfig, robin, yaml, hubKey, type Change } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 
 useCli();
@@ -46,42 +46,17 @@ describe('apply', () => {
       changes: [{ validator: 'hub-1', kind: 'unchanged' }],
       applied: false,
     });
-    const changed = file(
-      'validators.yaml',
-      stringify(
-        yaml((one) => {
-          one['timing'] = { leaseMs: 20_000 };
-        }),
-      ),
-    );
+    const changed = file('validators.yaml', stringify(yaml({ timing: { leaseMs: 20_000 } })));
     expect(await baton('apply', changed)).toBe(4);
     expect(text).toContain('~ timing.leaseMs: 15000 → 20000');
     expect((await records().readConfig(hub))?.config.timing.leaseMs).toBe(15_000);
     expect(await baton('apply', changed, '--yes')).toBe(0);
     expect((await records().readConfig(hub))?.config.timing.leaseMs).toBe(20_000);
   });
-  test.each<[string, Parameters<typeof yaml>[0], string]>([
-    [
-      'an unknown chain',
-      (one) => {
-        one['chain'] = { kind: 'doge' };
-      },
-      'ChainUnknown',
-    ],
-    [
-      'a holder who is no node',
-      (one) => {
-        one['holder'] = 'zebra';
-      },
-      'HolderUnknown',
-    ],
-    [
-      'unsafe timing',
-      (one) => {
-        one['timing'] = { leaseMs: 1_000 };
-      },
-      'TimingUnsafe',
-    ],
+  test.each<[string, Change, string]>([
+    ['an unknown chain', { chain: { kind: 'doge' } }, 'ChainUnknown'],
+    ['a holder who is no node', { holder: 'zebra' }, 'HolderUnknown'],
+    ['unsafe timing', { timing: { leaseMs: 1_000 } }, 'TimingUnsafe'],
   ])('%s writes nothing', async (_, change, errorCode) => {
     await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
     expect(
@@ -149,9 +124,7 @@ describe('apply', () => {
       set({ safety: { state: 'safe', sentence: 'x' } });
       expect(await baton(...args)).toBe(0);
       set({ safety: { state, sentence: 'x' } });
-      const changed = yaml((one) => {
-        one['timing'] = { leaseMs: 20_000 };
-      });
+      const changed = yaml({ timing: { leaseMs: 20_000 } });
       expect(await baton('apply', file('validators.yaml', stringify(changed)), '--yes')).toBe(0);
     },
   );
@@ -344,7 +317,7 @@ describe('seal', () => {
       genesisValidatorsRoot: `0x${'04'.repeat(32)}`,
     });
     const path = (publicKey: string): string =>
-      file('validators.yaml', stringify(yaml((one) => void (one['chain'] = chain([publicKey])))));
+      file('validators.yaml', stringify(yaml({ chain: chain([publicKey]) })));
     await baton('seal', 'hub-1', '--key-file', keys, '--password-file', password);
     expect(await baton('apply', path(`0x${'ab'.repeat(48)}`), '--yes', '--attest', statement)).toBe(
       2,
@@ -364,9 +337,7 @@ describe('seal', () => {
       ),
     ).toBe(0);
 
-    await records().writeConfig(
-      makeConfig((one) => void (one['chain'] = chain([`0x${'ab'.repeat(48)}`]))),
-    );
+    await records().writeConfig(makeConfig({ chain: chain([`0x${'ab'.repeat(48)}`]) }));
     expect(
       await batonText(
         'seal',

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { buildProgram } from '../../../cli/baton.ts';
 import { listKnownNames } from '../../../cli/program/known-names.ts';
 import { listCompletions } from '../../../cli/program/completion.ts';
 import { yaml } from '../../support/core.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /** test/infra/package tests completion in real shells. */
 
@@ -63,20 +62,19 @@ test('it offers every command, and each of their options', async () => {
 
 test('names come from validators.yaml, and only plain ones reach the shell', async () => {
   const before = process.cwd();
-  const folder = mkdtempSync(join(tmpdir(), 'names-'));
+  const folder = tempDirForTest('names-');
   // If one of these were set, the names would be read from AWS.
   for (const name of ['BATON_STACK', 'BATON_KMS_KEY']) vi.stubEnv(name, undefined);
   process.chdir(folder);
   onTestFinished(() => {
     vi.unstubAllEnvs();
     process.chdir(before);
-    rmSync(folder, { recursive: true });
   });
   const options = { json: false, verbose: false };
   expect(await listKnownNames('validator', [], options)).toEqual([]);
   writeFileSync('validators.yaml', stringify(yaml()));
   expect(await listKnownNames('validator', [], options)).toEqual(['hub-1']);
   expect(await listKnownNames('node', ['hub-1'], options)).toEqual(['amber', 'birch']);
-  writeFileSync('validators.yaml', stringify(yaml((one) => void (one['id'] = '$(date)'))));
+  writeFileSync('validators.yaml', stringify(yaml({ id: '$(date)' })));
   expect(await listKnownNames('validator', [], options)).toEqual([]);
 });

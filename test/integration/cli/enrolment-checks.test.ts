@@ -19,7 +19,7 @@ import {
   typed,
   useCli,
 } from '../../support/cli-harness.ts';
-import { amber, yaml, hubKey } from '../../support/core.ts';
+import { amber, yaml, hubKey, type Change } from '../../support/core.ts';
 import {
   newNodeArgs,
   loseAmber,
@@ -39,8 +39,7 @@ const seal = (...more: string[]) =>
   baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), ...more);
 const stateFile = (height: number) =>
   file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
-const validators = (change?: Parameters<typeof yaml>[0]) =>
-  file('validators.yaml', stringify(yaml(change)));
+const validators = (change?: Change) => file('validators.yaml', stringify(yaml(change)));
 const enrolling = ['--yes', '--attest', statement];
 const expectNothingWritten = async () =>
   expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
@@ -101,13 +100,7 @@ describe('an enrolment', () => {
   test('of an active-active validator is checked the same way', async () => {
     await seal();
     advancingChain(() => 'signing');
-    expect(
-      await baton(
-        'apply',
-        validators((one) => void (one['custody'] = 'gate')),
-        ...enrolling,
-      ),
-    ).toBe(4);
+    expect(await baton('apply', validators({ custody: 'gate' }), ...enrolling)).toBe(4);
     expect(printedJson).toMatchObject({ error: { code: 'HolderSigns' } });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });

@@ -57,9 +57,7 @@ describe('explain gates', () => {
     expect(started).toEqual([]);
   });
   test('as JSON shows which requests would be refused, and why', async () => {
-    await enrolled((one) => {
-      one['policy'] = { mode: 'watch' };
-    });
+    await enrolled({ policy: { mode: 'watch' } });
     keepGuardsAlive();
     expect(await baton('explain', 'gates', 'hub-1')).toBe(0);
     expect((printedJson['requests'] as { code: string | null }[]).map(({ code }) => code)).toEqual([

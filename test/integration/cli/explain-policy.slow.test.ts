@@ -54,13 +54,13 @@ describe('explain policy', () => {
     expect(started).toEqual([]);
   });
   test('shows an automatic policy with its assumptions', async () => {
-    await enrolled((one) => {
-      one['policy'] = {
+    await enrolled({
+      policy: {
         mode: 'auto',
         approvers: ['role/approver'],
         evidence: ['stopped', 'lapsed', 'attested'],
         assumptions: { lapsed: 'Clocks are true enough.', attested: 'People tell the truth here.' },
-      };
+      },
     });
     alive([amber, birch]);
     expect(await batonText('explain', 'policy', 'hub-1')).toBe(0);

@@ -150,7 +150,7 @@ test('an exported key comes back under another id only with --reclaim', async ()
 test('a closed arbiter does not export a key that another validator has taken over', async () => {
   const next = await stackWith(keyArn('2'));
   const first = await stackWith(keyArn('1'), [next.kms]);
-  await enrolled((validator) => (validator['custody'] = 'gate'));
+  await enrolled({ custody: 'gate' });
   await run('gate', 'close', 'hub-1', '--yes');
   expect(await enrolKey('hub-2')).toBe('ok');
   await run('retire', 'hub-1', '--yes');

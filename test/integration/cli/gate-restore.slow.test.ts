@@ -166,10 +166,7 @@ const startFixture = async (label: string) => {
   };
 
   const operator = operatorOn('baton');
-  const validators = file(
-    'validators.yaml',
-    stringify(yaml((validator) => (validator['custody'] = 'gate'))),
-  );
+  const validators = file('validators.yaml', stringify(yaml({ custody: 'gate' })));
   const vault = await keys.seal({ validator: hub, plaintext: Buffer.from(hubKey.seed) });
   await operator.records.writeVault(hub, { ...vault, publicKey: hubKey.publicKey });
   await apply(operator, validators, { yes: true, attest: statement });

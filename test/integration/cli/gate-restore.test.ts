@@ -45,7 +45,7 @@ const report = async (node: NodeId, change: Partial<NodeReport> = {}, tableId?: 
 };
 
 const withMembers = async (): Promise<string> => {
-  const path = await enrolled((validator) => (validator['custody'] = 'gate'));
+  const path = await enrolled({ custody: 'gate' });
   for (const node of ['amber', 'birch']) expect(await baton('gate', 'add', 'hub-1', node)).toBe(0);
   for (const node of [amber, birch]) await report(node);
   return path;
@@ -117,9 +117,9 @@ describe('adopt-table', () => {
   test('raises the blocks and votes of every Ethereum key', async () => {
     const publicKeys = [`0x${'a'.repeat(96)}`, `0x${'b'.repeat(96)}`];
     const genesisValidatorsRoot = `0x${'0'.repeat(64)}`;
-    const path = await enrolled((validator) => {
-      validator['custody'] = 'gate';
-      validator['chain'] = { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot };
+    const path = await enrolled({
+      custody: 'gate',
+      chain: { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot },
     });
     await restore();
     for (const node of [amber, birch]) await report(node);

@@ -34,7 +34,7 @@ const withGroup = (members: string[], approvers = ['group/on-call', 'user/kim'])
   file(
     'groups.yaml',
     stringify({
-      ...(yaml((one) => (one['policy'] = { approvers })) as object),
+      ...(yaml({ policy: { approvers } }) as object),
       groups: { 'on-call': members },
     }),
   );
@@ -115,7 +115,7 @@ test('nothing is removed during a failover, even one that begins in the meantime
 });
 
 test('an active-active member cannot be removed, and the arbiter must be closed first', async () => {
-  const path = await enrolled((one) => (one['custody'] = 'gate'));
+  const path = await enrolled({ custody: 'gate' });
   await baton('gate', 'add', 'hub-1', 'amber');
   alive([amber, birch]);
   expect(await findHealthProblem(context(), hub)).toBe('fewer than two members sign');

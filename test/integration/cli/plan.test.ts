@@ -16,11 +16,18 @@ import {
   printedJson,
   useCli,
 } from '../../support/cli-harness.ts';
-import { attempt, birch, makeConfig, run, yaml, makeKeyFromSeed } from '../../support/core.ts';
+import {
+  attempt,
+  birch,
+  makeConfig,
+  run,
+  yaml,
+  makeKeyFromSeed,
+  type Change,
+} from '../../support/core.ts';
 
 useCli();
 
-type Change = Parameters<typeof yaml>[0];
 const writeFile = (change?: Change): string => file('validators.yaml', stringify(yaml(change)));
 const fields = (): { op: string; path: string; risky: boolean; consequence: string | null }[] =>
   (
@@ -78,15 +85,15 @@ describe('plan', () => {
   });
   test('prints a change in this format', async () => {
     await enrolled();
-    const path = writeFile((one) => {
-      one['policy'] = {
+    const path = writeFile({
+      policy: {
         approvers: ['role/other'],
         mode: 'auto',
         evidence: ['relinquished', 'stopped', 'lapsed'],
         assumptions: { lapsed: 'Our clocks are disciplined by two sources.' },
-      };
-      one['timing'] = { leaseMs: 20_000 };
-      one['holder'] = 'birch';
+      },
+      timing: { leaseMs: 20_000 },
+      holder: 'birch',
     });
     const before = await everything();
     expect(await batonText('plan', path, '--detailed-exitcode')).toBe(9);
@@ -147,7 +154,7 @@ describe('plan', () => {
     ],
     [
       'fewer who must agree',
-      (one) => (one['policy'] = { approvers: ['role/approver'], maxPerDay: 9 }),
+      { policy: { approvers: ['role/approver'], maxPerDay: 9 } },
       ['~! policy.maxPerDay'],
     ],
     [
@@ -158,7 +165,7 @@ describe('plan', () => {
     ['the order of the nodes', (one) => (one['nodes'] as unknown[]).reverse(), []],
     [
       'hold',
-      (one) => (one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' }),
+      { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'hold' } },
       ['~! policy.onControlPlaneLoss'],
     ],
   ])('rates the risk of %s', async (_, change, expected) => {
@@ -169,9 +176,9 @@ describe('plan', () => {
   test('says that a stored validator missing from the file stays', async () => {
     await enrolled();
     const otherKey = makeKeyFromSeed(Buffer.alloc(32, 9));
-    const other = yaml((one) => {
-      one['id'] = 'hub-2';
-      one['chain'] = { kind: 'cometbft', chainId: 'hub', publicKey: otherKey.publicKey };
+    const other = yaml({
+      id: 'hub-2',
+      chain: { kind: 'cometbft', chainId: 'hub', publicKey: otherKey.publicKey },
     });
     const path = file('validators.yaml', stringify(other));
     expect(await baton('plan', path)).toBe(0);
@@ -187,8 +194,8 @@ describe('plan', () => {
     expect(await records().readConfig(hub)).toBeDefined();
   });
   test.each<[string, Change, string]>([
-    ['a chain that nobody knows', (one) => (one['chain'] = { kind: 'doge' }), 'ChainUnknown'],
-    ['unsafe timing', (one) => (one['timing'] = { leaseMs: 1_000 }), 'TimingUnsafe'],
+    ['a chain that nobody knows', { chain: { kind: 'doge' } }, 'ChainUnknown'],
+    ['unsafe timing', { timing: { leaseMs: 1_000 } }, 'TimingUnsafe'],
   ])('reports the problem with %s', async (_, change, code) => {
     expect(await baton('plan', writeFile(change))).toBe(2);
     expect(printedJson).toMatchObject({ error: { code } });
@@ -210,14 +217,14 @@ describe('apply --plan', () => {
     expect((await records().readConfig(hub))?.config.timing.leaseMs).toBe(20_000);
   });
   test.each<[string, () => Promise<unknown>]>([
-    ['the file', async () => writeFile((one) => (one['timing'] = { leaseMs: 30_000 }))],
+    ['the file', async () => writeFile({ timing: { leaseMs: 30_000 } })],
     [
       'only a comment of the file',
       async () => file('validators.yaml', `${stringify(yaml(longer))}# for audit\n`),
     ],
     [
       'what is stored',
-      () => records().writeConfig(makeConfig((one) => (one['policy'] = { approvers: ['role/x'] }))),
+      () => records().writeConfig(makeConfig({ policy: { approvers: ['role/x'] } })),
     ],
     [
       'who holds the lease',
@@ -262,9 +269,7 @@ describe('apply --plan', () => {
     const path = writeFile(longer);
     set({
       onConfirm: async () => (
-        await records().writeConfig(
-          makeConfig((one) => (one['policy'] = { approvers: ['role/x'] })),
-        ),
+        await records().writeConfig(makeConfig({ policy: { approvers: ['role/x'] } })),
         true
       ),
     });

@@ -41,8 +41,7 @@ const slashingExport = (network: string, keys: string[]) =>
   });
 const cometbftState = '{"height":"90","round":0,"step":3}';
 
-const fleet = (fields: object) =>
-  file('v.yaml', stringify(yaml((validator) => void Object.assign(validator, fields))));
+const fleet = (fields: object) => file('v.yaml', stringify(yaml(fields)));
 const seal = (key: string, ...more: string[]) =>
   baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
 const state = (content: string) => ['--state', file('state.json', content)];
@@ -96,7 +95,7 @@ describe('a sign state', () => {
   });
 
   test('needs only the added keys of an enrolled validator', async () => {
-    await enrolled((validator) => void Object.assign(validator, ethereum([first])));
+    await enrolled({ ...ethereum([first]) });
     expect(await seal(twoKeys, '--replace', ...state(slashingExport(mainnet, [first])))).toBe(2);
     expect(await seal(twoKeys, '--replace', ...state(slashingExport(mainnet, [second])))).toBe(0);
   });

@@ -31,8 +31,7 @@ const publicAddress = (key: typeof other): string => base58(Buffer.from(key.publ
 const keyPairBytes = (key: typeof other): Buffer =>
   Buffer.concat([key.seed, Buffer.from(key.publicKey, 'base64')]);
 const root = `0x${'04'.repeat(32)}`;
-const fleet = (fields: object = {}): string =>
-  file('v.yaml', stringify(yaml((one) => void Object.assign(one, fields))));
+const fleet = (fields: object = {}): string => file('v.yaml', stringify(yaml(fields)));
 const seal = (key: string | Buffer, ...more: string[]): Promise<number> =>
   baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
 /** The fake KMS of these tests encrypts nothing. */

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
@@ -8,10 +7,11 @@ import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { savedForms } from '../../support/saved-forms.ts';
+import { tempDirForFile } from '../../support/temp-dir.ts';
 
 const deployment = loadLocalDeployment();
 const aws = await startAwsServer([localCloudFormation(deployment, () => 'http://127.0.0.1:1')]);
-const dir = mkdtempSync(join(tmpdir(), 'settings-'));
+const dir = tempDirForFile('settings-');
 const { env } = process;
 const before = { ...env };
 const clear = (): void => {
@@ -39,7 +39,6 @@ afterEach(() => {
 });
 afterAll(async () => {
   await aws.close();
-  rmSync(dir, { recursive: true });
 });
 
 test('all missing settings are reported together', async () => {

@@ -37,7 +37,7 @@ const check = async (chain: object, urls: string[], advance = (): void => undefi
     { out: write, err: write, setExitCode: () => undefined, terminal: false },
   );
   const vantages = urls.map((url, index) => ({ name: `v${index}`, url }));
-  const config = { ...makeConfig((validator) => void (validator['chain'] = chain)), vantages };
+  const config = { ...makeConfig({ chain }), vantages };
   const result = await requireSilence({ chains, clock: new SteppingClock(), output }, [
     config,
   ]).then(

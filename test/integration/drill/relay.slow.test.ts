@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cloudContext } from '../../../cli/local/context.ts';
@@ -11,6 +10,7 @@ import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { deploymentOf } from '../../../local/deployment.ts';
 import { templateFile } from '../../../infra/build/built.ts';
 import { bundleFunctions } from '../../../infra/build/bundle.ts';
+import { tempDirForFile } from '../../support/temp-dir.ts';
 
 /**
  * An alert's deployed path through the local cloud: topic, subscription, bundled function,
@@ -18,7 +18,7 @@ import { bundleFunctions } from '../../../infra/build/bundle.ts';
  */
 
 const receivers = new Receivers();
-const dir = mkdtempSync(join(tmpdir(), 'baton-relay-'));
+const dir = tempDirForFile('baton-relay-');
 let cloud: Cloud;
 
 beforeAll(async () => {
@@ -58,7 +58,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await cloud.close();
   await receivers.close();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 const streams = {

@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
@@ -7,6 +6,7 @@ import { scriptOf } from '../../../local/aws/ssm.ts';
 import { factsOf } from '../../../local/node/facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 import {
   loadSsmDocument,
   makeEnvironment,
@@ -32,7 +32,7 @@ const run = async (document: string): Promise<ScriptResult> => {
 };
 
 beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), 'nd-'));
+  root = tempDirForTest('nd-');
   node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
   await node.prepare();
   // Both units ignore SIGTERM.
@@ -50,7 +50,6 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await node.close();
-  rmSync(root, { recursive: true, force: true });
 });
 
 test('a fence proves its stop, twice, and the node rejoins', async () => {

@@ -1,14 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../../core/safety/time.ts';
 import { Link } from '../../../local/node/link.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /**
  * The sandbox node must behave like systemd on a real machine, or a drill on it would prove
@@ -48,7 +48,7 @@ const pids = (): number[] =>
   JSON.parse(readFileSync(join(root, 'run', 'pids.json'), 'utf8')) as number[];
 
 beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), 'nd-'));
+  root = tempDirForTest('nd-');
   node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
   await node.prepare();
   node.unit('a.service', { argv: ['sleep', '1000'], restart: 'always', stopMs: 300 });
@@ -61,7 +61,6 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await node.close();
-  rmSync(root, { recursive: true, force: true });
 });
 
 describe('units', () => {

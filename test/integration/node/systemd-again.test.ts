@@ -1,13 +1,13 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import type { Activation } from '../../../chains/driver.ts';
 import { node } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/driver.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { timing } from '../../../core/safety/timing.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 import { NodeUnits } from '../../system/chains/fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
@@ -18,10 +18,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 
 let root = '';
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'sd-'));
-});
-afterEach(() => {
-  rmSync(root, { recursive: true, force: true });
+  root = tempDirForTest('sd-');
 });
 
 const never = new AbortController().signal;

@@ -1,13 +1,4 @@
-import {
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseNode } from '../../../chains/systemd/config.ts';
@@ -18,6 +9,7 @@ import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';
 import { amber } from '../../support/core.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /** The generic driver against units of a sandbox node. */
 
@@ -57,7 +49,7 @@ const key = (): Buffer => Buffer.from('the key');
 const keyDir = (): string => join(root, 'run/baton/hub-1');
 
 beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), 'sd-'));
+  root = tempDirForTest('sd-');
   node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
   await node.prepare();
   node.unit('v.service', { argv: ['sleep', '1000'], stopMs: 300 });
@@ -70,7 +62,6 @@ afterEach(async () => {
   process.env['PATH'] = before.path;
   if (before.root === undefined) delete process.env['BATON_ROOT'];
   await node.close();
-  rmSync(root, { recursive: true, force: true });
 });
 
 describe('activation', () => {

@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { installStages } from '../../../.ci/install.ts';
 import { defaultParts, fullParts } from '../../../.ci/parts.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { controls, scopes } from '../../safety/model/scopes.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 const allParts = [...defaultParts, ...fullParts];
 const findPart = (name: string) => allParts.find((part) => part.name === name);
@@ -16,8 +16,7 @@ const node = (file: string, args: string[], options = {}) =>
 
 /** Runs CI with an npm that records its arguments, and fails for those that match `failing`. */
 const ci = (args: string[], failing = 'nothing') => {
-  const cwd = mkdtempSync(join(tmpdir(), 'ci-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  const cwd = tempDirForTest('ci-');
   writeFileSync(join(cwd, 'calls'), '');
   writeFileSync(
     join(cwd, 'npm'),

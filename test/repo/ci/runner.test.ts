@@ -1,13 +1,12 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import type { CiJob } from '../../../.ci/job.ts';
 import { runParts, summarize, type RunnerOptions } from '../../../.ci/runner.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 let folder: string;
-beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'ci-'))));
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+beforeEach(() => void (folder = tempDirForTest('ci-')));
 
 const run = async (parts: Record<string, CiJob[]>, options: Partial<RunnerOptions> = {}) => {
   const finished = await runParts(

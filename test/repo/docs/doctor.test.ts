@@ -81,7 +81,7 @@ const machines: ValidatorFacts = {
 };
 
 test('names every check, in order', () => {
-  const config = makeConfig((one) => (one['policy'] = { approvers: ['slack/T01/U01/robin'] }));
+  const config = makeConfig({ policy: { approvers: ['slack/T01/U01/robin'] } });
   const checks = [
     ...stack,
     ...checkDeployment(deployed, epochMs(1)),

@@ -1,12 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
 import { bindDestination, publicHosts, type Destination } from '../../../adapters/alerts/index.ts';
 import { hookSecret, oldHookSecret } from '../../support/relay.ts';
 import { makeSnsMessage } from '../../support/sns.ts';
+import { tempDirForFile } from '../../support/temp-dir.ts';
 import { read } from './extract-commands.ts';
 
 /** Runs the example receiver from docs/alerts.md, unchanged, against requests from the relay. */
@@ -18,7 +18,7 @@ type IsFromBaton = (
   seconds: number,
 ) => boolean;
 
-const dir = mkdtempSync(join(tmpdir(), 'baton-webhook-'));
+const dir = tempDirForFile('baton-webhook-');
 const text = read('docs/alerts.md');
 let isFromBaton: IsFromBaton;
 
@@ -27,9 +27,6 @@ beforeAll(async () => {
   const file = join(dir, 'receiver.mjs');
   writeFileSync(file, code);
   ({ isFromBaton } = (await import(pathToFileURL(file).href)) as { isFromBaton: IsFromBaton });
-});
-afterAll(() => {
-  rmSync(dir, { recursive: true, force: true });
 });
 
 const nowSeconds = 1_764_302_400;

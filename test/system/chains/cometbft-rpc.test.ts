@@ -63,9 +63,7 @@ const chainOf = async (
   };
   const urls = await Promise.all(endpoints.map(serve));
   const world = new FakeWorld();
-  const config = makeConfig(
-    (one) => (one['vantages'] = urls.map((url, index) => ({ name: `v${index}`, url }))),
-  );
+  const config = makeConfig({ vantages: urls.map((url, index) => ({ name: `v${index}`, url })) });
   world.config = config;
   const deps = { ...world.deps(), chains, clock };
   /** When the watch starts a failover within three minutes, or null. */

@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { registry } from '../../../chains/registry.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 
 /** The worked example for lnd: its scripts with stand-ins for what they ask, and its page. */
 
@@ -86,7 +86,7 @@ const without = (start: string): string[] => lines.filter((line) => !line.trim()
 const etcd = (): string[] => [...without('db.postgres'), 'db.backend=etcd'];
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'ln-'));
+  root = tempDirForTest('ln-');
   mkdirSync(join(root, 'bin'));
   mkdirSync(join(root, 'lnd', 'data'), { recursive: true });
   conf(lines);
@@ -94,9 +94,6 @@ beforeEach(() => {
   unit('/usr/local/bin/lnd');
   bin('psql', psql(sql));
   bin('etcdctl', '[ "$*" = "--endpoints=127.0.0.1:2379 endpoint health" ] || exit 128');
-});
-afterEach(() => {
-  rmSync(root, { recursive: true, force: true });
 });
 
 describe('the state check', () => {

@@ -67,7 +67,7 @@ export const sceneAt = async (
       () => response.destroy(),
     );
   });
-  const config = makeConfig((one) => (one['chain'] = { kind: 'cometbft', chainId, publicKey }));
+  const config = makeConfig({ chain: { kind: 'cometbft', chainId, publicKey } });
   try {
     return (await scenes[scene](config, await listen(server))) ? exchanges : null;
   } finally {

@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { callRpc, RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import { packVotes } from '../../../chains/solana/packed-votes.ts';
 import { isValidVotesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
 import { SolanaCluster } from '../chains/fakes/solana/server.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { agave } from './solana-build.ts';
@@ -64,11 +64,10 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
   });
 
   test('the stand-in answers with the same fields and types', async () => {
-    const ledger = mkdtempSync(join(tmpdir(), 'sol-'));
+    const ledger = tempDirForTest('sol-');
     const cluster = Object.assign(new SolanaCluster(), { consensus, leaderSlots: [0] });
     onTestFinished(async () => {
       await cluster.close();
-      rmSync(ledger, { recursive: true });
     });
     const node = cluster.node({ name: 'amber', ledger });
     await node.start();

@@ -21,15 +21,15 @@ const source = `${ethereumClients}: npm run chains:ethereum -- --record`;
 const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
   const { genesisValidatorsRoot, slotsPerEpoch } = net;
   const publicKeys = await publicKeysOf(indices);
-  return makeConfig((one) => {
-    one['chain'] = {
+  return makeConfig({
+    chain: {
       kind: 'ethereum',
       mode: 'signer',
       publicKeys,
       genesisValidatorsRoot,
       slotsPerEpoch,
-    };
-    one['vantages'] = ['east', 'west'].map((name) => ({ name, url }));
+    },
+    vantages: ['east', 'west'].map((name) => ({ name, url })),
   });
 };
 

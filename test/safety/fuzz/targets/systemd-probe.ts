@@ -19,14 +19,14 @@ interface Input {
 
 const pointers = ['/a~1b/0', '/deep/x', '/', '/__proto__/x', '/length', '/a/~01'];
 const configs = pointers.map((pointer) =>
-  makeConfig((one) => {
-    one['chain'] = {
+  makeConfig({
+    chain: {
       kind: 'systemd',
       progressPath: '/p',
       progressPointer: pointer,
       headPath: '/h',
       headPointer: '/height',
-    };
+    },
   }),
 );
 const never = new AbortController().signal;
