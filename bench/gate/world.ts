@@ -20,7 +20,7 @@ import type { Deployment } from '../../local/deployment.ts';
 import { drillTiming, createSilentOutput } from '../../cli/drill/enrol.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { bundleGuard } from '../../infra/build/bundle-guard.ts';
-import { factsOf } from '../../local/node/facts.ts';
+import { formatFacts } from '../../local/node/facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';
@@ -146,7 +146,7 @@ const setUpNode = async (options: {
   );
   sandbox.write(
     `etc/baton/${id}.env`,
-    factsOf({ validator: id, unit: nodeUnit, standbyRuns: true }),
+    formatFacts({ validator: id, unit: nodeUnit, standbyRuns: true }),
   );
   sandbox.unit(guardUnit, {
     argv: wrapped('broken-guard', '', [process.execPath, guard, '--config', config]),

@@ -2,7 +2,7 @@ import { brotliCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { readHandover } from '../../guard/options.ts';
 import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
-import { towerOf, buildVoteHistory } from '../../test/system/chains/fakes/solana/saved.ts';
+import { buildTower, buildVoteHistory } from '../../test/system/chains/fakes/solana/saved.ts';
 import { t } from '../../test/support/core.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { isValidVotesFile } from './saved-votes.ts';
@@ -27,7 +27,7 @@ test('a history of 400 slots does not fit, and is not handed over', async () => 
 });
 
 test('an older guard reads votes that fit uncompressed, and rejects compressed ones', () => {
-  expect(packVotes(towerOf(identity, 5))).toEqual(towerOf(identity, 5));
+  expect(packVotes(buildTower(identity, 5))).toEqual(buildTower(identity, 5));
   expect(isValidVotesFile(packVotes(createHistory(89)), identity.address, 'alpenglow')).toBe(true);
   expect(isValidVotesFile(packVotes(createHistory(90)), identity.address, 'alpenglow')).toBe(false);
 });
@@ -35,7 +35,7 @@ test('an older guard reads votes that fit uncompressed, and rejects compressed o
 test.each<[string, () => Buffer]>([
   ['is cut off', () => packVotes(createHistory(200)).subarray(0, -1)],
   ['is of another identity', () => packVotes(buildVoteHistory(pairOf(), 5_000, 200))],
-  ['is a tower', () => brotliCompressSync(towerOf(identity, 5))],
+  ['is a tower', () => brotliCompressSync(buildTower(identity, 5))],
   ['is empty', () => Buffer.alloc(0)],
 ])('data that %s is rejected', (_, packed) => {
   expect(unpackVotes(packed(), identity.address, 'alpenglow')).toBeNull();

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
-import { towerOf } from '../../test/system/chains/fakes/solana/saved.ts';
+import { buildTower } from '../../test/system/chains/fakes/solana/saved.ts';
 import { parseKeys } from './keys.ts';
 import {
   hasVotes,
@@ -16,7 +16,7 @@ import {
 
 const identity = pairOf();
 const other = pairOf();
-const tower = towerOf(identity, 5);
+const tower = buildTower(identity, 5);
 let ledger = '';
 beforeEach(() => {
   ledger = tempDirForTest('tower-');
@@ -31,10 +31,10 @@ test('a tower that the identity signed is valid', () => {
   expect(isValidVotesFile(tower, identity.address, 'tower')).toBe(true);
 });
 test.each<[string, Buffer]>([
-  ['of another identity', towerOf(other, 5)],
+  ['of another identity', buildTower(other, 5)],
   [
     'with the signature of another',
-    Buffer.concat([towerOf(other, 5).subarray(0, 68), tower.subarray(68)]),
+    Buffer.concat([buildTower(other, 5).subarray(0, 68), tower.subarray(68)]),
   ],
   ['with another slot', changed((bytes) => bytes.writeUInt8(6, 108))],
   ['of another version', changed((bytes) => bytes.writeUInt32LE(0, 0))],

@@ -11,7 +11,7 @@ import { buildArtifacts, loadSamBuild } from '../../infra/build/artifacts.ts';
 import type { OnCall } from '../../local/aws/server.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
 import type { Deployment } from '../../local/deployment.ts';
-import { factsOf } from '../../local/node/facts.ts';
+import { formatFacts } from '../../local/node/facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import type { DrillChain, DrillNode } from './chain.ts';
 import { createCometbftChain } from './chain-cometbft.ts';
@@ -125,7 +125,7 @@ export const setUpNode = async (
   );
   sandbox.write(
     `etc/baton/${validator}.env`,
-    factsOf({ validator, unit: chain.unitName, standbyRuns: alwaysRuns }),
+    formatFacts({ validator, unit: chain.unitName, standbyRuns: alwaysRuns }),
   );
   sandbox.unit(guardUnit, {
     argv: [process.execPath, main, '--config', config],

@@ -51,7 +51,7 @@ export const readDocument = (file: string): SsmDocument =>
   parseDocumentYaml(readFileSync(file, 'utf8'));
 
 /** The script that the document runs on the node. */
-export const scriptOf = (document: SsmDocument): string =>
+export const getScript = (document: SsmDocument): string =>
   document.mainSteps[0].inputs.runCommand.join('\n');
 
 /**
@@ -190,7 +190,7 @@ export class LocalSsm implements Service {
     return this.#commands.send(
       id,
       input,
-      (command) => void this.#run(command, scriptOf(document), env, limits),
+      (command) => void this.#run(command, getScript(document), env, limits),
     );
   }
 

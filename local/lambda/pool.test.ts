@@ -7,17 +7,17 @@ import { tempDirForFile } from '../../test/support/temp-dir.ts';
 import { closeServer, listen } from '../loopback.ts';
 import { LambdaPool } from './pool.ts';
 
-/** Where a function that runs here reaches when it calls Slack. */
+/** Where a locally run function's calls to Slack go. */
 
 const root = join(import.meta.dirname, '..', '..');
-const asked: string[] = [];
+const requests: string[] = [];
 const server = createServer((request, response) => {
-  asked.push(`${request.method} ${request.url} ${String(request.headers['authorization'])}`);
+  requests.push(`${request.method} ${request.url} ${String(request.headers['authorization'])}`);
   response.end('here');
 });
 const dir = tempDirForFile('baton-pool-');
 const file = join(dir, 'asks.mjs');
-// What the handler is given it asks for, and tells what came.
+// The handler fetches the URL that it is given, and returns the response.
 writeFileSync(
   file,
   `export const handler = async ({ url }) => {
@@ -52,34 +52,34 @@ afterAll(async () => {
 test.each([
   ['https://slack.com/api/chat.postMessage', 'POST /api/chat.postMessage Bearer x'],
   ['https://hooks.slack.com/actions/T0BATON/1/abc?x=1', 'POST /actions/T0BATON/1/abc?x=1 Bearer x'],
-])('%s is the Slack of the drill', async (wanted, seen) => {
-  asked.length = 0;
-  expect(await pool.invoke('with', { url: wanted })).toEqual({ ok: true, payload: 'here' });
-  expect(asked).toEqual([seen]);
+])('%s goes to the drill’s Slack', async (requested, expected) => {
+  requests.length = 0;
+  expect(await pool.invoke('with', { url: requested })).toEqual({ ok: true, payload: 'here' });
+  expect(requests).toEqual([expected]);
 });
 
-describe('nothing else is', () => {
+describe('other hosts are not redirected', () => {
   test.each([
     'http://slack.com.localhost:1/',
     'http://127.0.0.1:1/api/auth.test',
     'https://slack.com.invalid/api/auth.test',
     'http://slack.com.invalid/',
-  ])('%s', async (wanted) => {
-    asked.length = 0;
-    expect(await pool.invoke('with', { url: wanted })).toEqual({
+  ])('%s', async (requested) => {
+    requests.length = 0;
+    expect(await pool.invoke('with', { url: requested })).toEqual({
       ok: true,
       payload: 'failed: fetch failed',
     });
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
-  test('what is on loopback is reached as it is', async () => {
-    asked.length = 0;
+  test('a loopback URL is fetched unchanged', async () => {
+    requests.length = 0;
     for (const name of ['with', 'without']) await pool.invoke(name, { url: `${url}/${name}` });
-    expect(asked).toEqual(['POST /with Bearer x', 'POST /without Bearer x']);
+    expect(requests).toEqual(['POST /with Bearer x', 'POST /without Bearer x']);
   });
 });
 
-test('no code that is deployed knows the variable', () => {
+test('no deployed code uses the variable', () => {
   const deployed = ['core', 'adapters', 'chains', 'functions']
     .filter((folder) => existsSync(join(root, folder)))
     .flatMap((folder) =>

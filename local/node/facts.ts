@@ -1,5 +1,5 @@
 /** The facts about one validator that guard/install.sh leaves on a node, for the SSM documents. */
-export const factsOf = (options: {
+export const formatFacts = (options: {
   validator: string;
   unit: string;
   standbyRuns: boolean;

@@ -23,8 +23,8 @@ const resolve = (
   });
 };
 
-/** The properties of one topic, whose DisplayName is this. */
-const shown = (value: string, more = ''): unknown =>
+/** Resolves a topic with this DisplayName. */
+const resolveDisplayName = (value: string, more = ''): unknown =>
   resolve(
     `${more}\nResources:\n  Topic:\n    Type: AWS::SNS::Topic\n    Properties:\n      DisplayName: ${value}\n`,
   ).resources['Topic']?.Properties['DisplayName'];
@@ -62,7 +62,7 @@ Conditions:
   Always: !Equals [!Ref AWS::Region, us-east-1]
   Never: !Not [!Condition Always]
 `;
-    expect(shown(value, more)).toEqual(expected);
+    expect(resolveDisplayName(value, more)).toEqual(expected);
   });
 
   test.each([
@@ -92,25 +92,29 @@ Conditions:
       'there is no such file',
     ],
   ])('%s is refused', (value, reason) => {
-    expect(() => shown(value)).toThrow(reason);
+    expect(() => resolveDisplayName(value)).toThrow(reason);
   });
 
-  test('an included file comes in as it is, beside other keys', () => {
+  test('an included file is merged unchanged with its sibling keys', () => {
     writeFileSync(join(folder, 'part.yaml'), 'a: 1\nb: [two]\n');
     expect(
-      shown('{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: part.yaml}}, c: 3}'),
+      resolveDisplayName(
+        '{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: part.yaml}}, c: 3}',
+      ),
     ).toEqual({ a: 1, b: ['two'], c: 3 });
   });
   test('an included file may hold no short forms', () => {
     writeFileSync(join(folder, 'short.yaml'), 'a: !Ref B\n');
     expect(() =>
-      shown('{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: short.yaml}}}'),
+      resolveDisplayName(
+        '{"Fn::Transform": {Name: AWS::Include, Parameters: {Location: short.yaml}}}',
+      ),
     ).toThrow('!Ref: an included file may hold no short forms');
   });
 });
 
 describe('parameters', () => {
-  test('defaults and given values, as Ref gives them', () => {
+  test('defaults and given values resolve as with Ref', () => {
     expect(resolve(parameters + nothingElse, { Needed: 'x', Days: '7' }).parameters).toEqual({
       Mode: 'home',
       Days: '7',
@@ -163,7 +167,7 @@ Rules:
         AssertDescription: Another Region is needed.
 Resources: {}
 `;
-  test('conditions are judged', () => {
+  test('conditions are evaluated', () => {
     expect(resolve(rules).conditions).toEqual({ Given: false, Both: false, Any: false });
     expect(resolve(rules, { Key: 'k' }).conditions).toEqual({
       Given: false,
@@ -176,7 +180,7 @@ Resources: {}
       Any: true,
     });
   });
-  test('an assertion that does not hold is told in its own words', () => {
+  test('a failing assertion reports its own description', () => {
     expect(() => resolve(rules, { Region: 'us-west-2' })).toThrow('A Region needs a key.');
     expect(() => resolve(rules, { Region: 'eu-west-1', Key: 'k' })).toThrow(
       'Another Region is needed.',
@@ -225,7 +229,7 @@ Outputs:
   Table: { Condition: Home, Value: !GetAtt Table.Arn, Description: The lease. }
   Key: { Value: !Ref Key }
 `;
-  test('names and ARNs are as they would be, the same each time', () => {
+  test('names and ARNs are realistic and deterministic', () => {
     const found = resolve(text);
     expect(found.attribute('Role', 'Arn')).toBe('arn:aws:iam::123456789012:role/baton-fence');
     expect(found.ref('Table')).toBe('baton-Table-E202052DB404');
@@ -257,7 +261,7 @@ Outputs:
       Role: 'arn:aws:iam::123456789012:role/baton-fence',
     });
   });
-  test('what a condition excludes is not there', () => {
+  test('a resource whose condition is false is omitted', () => {
     const found = resolve(text, { Mode: 'vantage' });
     expect(Object.keys(found.resources)).toEqual(['Key', 'Role', 'Fence']);
     expect(found.resources['Fence']?.DependsOn).toEqual(['Role']);
@@ -317,7 +321,7 @@ Outputs:
   ])('%s is refused', (bad, reason) => {
     expect(() => resolve(bad)).toThrow(reason);
   });
-  test('a file that is not there is refused', () => {
+  test('a missing file is refused', () => {
     expect(() => loadTemplate(join(folder, 'absent.yaml'))).toThrow('there is no such file');
   });
 });

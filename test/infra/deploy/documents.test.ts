@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import {
   parseDocumentYaml,
   readDocument,
-  scriptOf,
+  getScript,
   type SsmDocument,
 } from '../../../local/aws/ssm.ts';
 import { countExamples, documentFindings, headerFindings } from './documents.ts';
@@ -20,7 +20,7 @@ const withScript = (change: (script: string) => string): SsmDocument => {
   const [step] = fence.mainSteps;
   return {
     ...fence,
-    mainSteps: [{ ...step, inputs: { ...step.inputs, runCommand: [change(scriptOf(fence))] } }],
+    mainSteps: [{ ...step, inputs: { ...step.inputs, runCommand: [change(getScript(fence))] } }],
   };
 };
 const withPattern = (parameter: 'Validator' | 'Term', allowedPattern: string): SsmDocument => {

@@ -1,4 +1,4 @@
-import { checkParameters, scriptOf, type SsmDocument } from '../../../local/aws/ssm.ts';
+import { checkParameters, getScript, type SsmDocument } from '../../../local/aws/ssm.ts';
 import { documentExamples } from './document-examples.ts';
 import { finding, type Finding } from './finding.ts';
 
@@ -73,7 +73,7 @@ const listCommands = (script: string): string[] =>
     .filter((line) => line !== '' && !line.startsWith('#'));
 
 const scriptFindings = (name: string, document: SsmDocument): Finding[] => {
-  const script = scriptOf(document);
+  const script = getScript(document);
   const parameters = Object.keys(document.parameters);
   const commands = listCommands(script);
   const read = new Set([...script.matchAll(/\$\{?SSM_(\w+)/g)].map(([, one]) => one ?? ''));

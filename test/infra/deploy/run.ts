@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { loadDefinition } from '../../../local/asl/definition.ts';
-import { readDocument, scriptOf } from '../../../local/aws/ssm.ts';
+import { readDocument, getScript } from '../../../local/aws/ssm.ts';
 import { loadTemplate, type Template } from '../../../local/template/index.ts';
 import { releasedTree, releases } from '../../released/tree.ts';
 import { aslFindings, substitutionFindings } from './asl.ts';
@@ -102,7 +102,7 @@ const documents =
         ...documentFindings(name, document),
         ...headerFindings(name, readFileSync(path, 'utf8')),
       );
-      const script = scriptOf(document);
+      const script = getScript(document);
       const { code, output } = await tools.runWith(script, 'shellcheck', '-s', 'sh', '-');
       if (code !== 0) found.push(finding('Shellcheck', name, output));
     }

@@ -4,7 +4,7 @@ import { createOutput } from '../../../cli/shared/output.ts';
 import { requireSilence } from '../../../cli/shared/admission/silence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
-import { PolkadotStandIn, sessionKeysOf } from '../../system/chains/fakes/polkadot/server.ts';
+import { FakePolkadot, createSessionKeys } from '../../system/chains/fakes/polkadot/server.ts';
 import { serveRpc, type RpcMethod } from '../../system/chains/fakes/rpc-server.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
 import {
@@ -176,7 +176,7 @@ test.each([
   ['no block of its own among the newest', 'unconfirmed', false],
   ['one block of its own, and then no duty', 'HolderSigns', true],
 ])('Polkadot, %s: %s', async (_, expected, hasAuthored) => {
-  const network = new PolkadotStandIn(sessionKeysOf('own'));
+  const network = new FakePolkadot(createSessionKeys('own'));
   while (network.height < 30) network.tick();
   if (hasAuthored) network.blocks[27] = 0;
   const urls = await serve((method, params) =>

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
-import { checkParameters, scriptOf } from '../../../local/aws/ssm.ts';
+import { checkParameters, getScript } from '../../../local/aws/ssm.ts';
 import { documentExamples } from '../../infra/deploy/document-examples.ts';
 import { loadSsmDocument, type ScriptResult } from './document.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
@@ -44,13 +44,13 @@ describe.each(names)('%s', (name) => {
     for (const { allowedPattern } of Object.values(document.parameters)) {
       expect(allowedPattern).toMatch(/^\^.*\$$/);
     }
-    expect(scriptOf(document)).not.toContain('{{');
+    expect(getScript(document)).not.toContain('{{');
   });
   test('passes shellcheck, if it is installed', ({ skip }) => {
     if (spawnSync('shellcheck', ['--version']).status !== 0) {
       skip('shellcheck is not on this machine; .ci/run installs it');
     }
-    const script = scriptOf(document);
+    const script = getScript(document);
     expect(
       spawnSync('shellcheck', ['-s', 'sh', '-'], { input: script, encoding: 'utf8' }).stdout,
     ).toBe('');

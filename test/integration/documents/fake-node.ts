@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { scriptOf } from '../../../local/aws/ssm.ts';
-import { factsOf } from '../../../local/node/facts.ts';
+import { getScript } from '../../../local/aws/ssm.ts';
+import { formatFacts } from '../../../local/node/facts.ts';
 import { loadSsmDocument, makeEnvironment, toScriptResult, type ScriptResult } from './document.ts';
 
 /**
@@ -120,7 +120,7 @@ export class FakeNode {
     chmodSync(join(root, 'bin', 'systemctl'), 0o755);
     writeFileSync(
       join(root, 'etc/baton/hub-1.env'),
-      factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+      formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
     );
     writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret', { mode: 0o400 });
     this.state(
@@ -193,7 +193,7 @@ export class FakeNode {
       BATON_ROOT: this.root,
       ...makeEnvironment('hub-1', of),
     };
-    const done = spawnSync('/bin/sh', ['-c', scriptOf(loadSsmDocument(name))], {
+    const done = spawnSync('/bin/sh', ['-c', getScript(loadSsmDocument(name))], {
       env,
       encoding: 'utf8',
       timeout: 20_000,

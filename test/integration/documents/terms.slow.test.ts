@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { factsOf } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../local/node/facts.ts';
 import type { ScriptResult } from './document.ts';
 import { FakeNode } from './fake-node.ts';
 
@@ -189,7 +189,7 @@ describe('the watermark of a rejoining node', () => {
     expect(run('rejoin', 4, { SSM_Most: 'slot-99' })).toMatchObject({ code: 0 });
     writeFileSync(
       nodePath('etc/baton/hub-1.env'),
-      factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: true }),
+      formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: true }),
     );
     expect(run('rejoin', 4, { SSM_Most: 'slot-99' })).toMatchObject({
       code: 1,

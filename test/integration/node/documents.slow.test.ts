@@ -2,8 +2,8 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
-import { scriptOf } from '../../../local/aws/ssm.ts';
-import { factsOf } from '../../../local/node/facts.ts';
+import { getScript } from '../../../local/aws/ssm.ts';
+import { formatFacts } from '../../../local/node/facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
@@ -24,7 +24,7 @@ let node: NodeSandbox;
 const guard = 'baton-guard@hub-1.service';
 const run = async (document: string): Promise<ScriptResult> => {
   const { exitCode, stdout } = await node.run(
-    scriptOf(loadSsmDocument(document)),
+    getScript(loadSsmDocument(document)),
     makeEnvironment('hub-1'),
     30_000,
   );
@@ -41,7 +41,7 @@ beforeEach(async () => {
   node.unit(guard, { argv, restart: 'always', stopMs: 300 });
   node.write(
     'etc/baton/hub-1.env',
-    factsOf({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
+    formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: false }),
   );
   mkdirSync(join(root, 'run/baton/hub-1'), { recursive: true });
   writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret');

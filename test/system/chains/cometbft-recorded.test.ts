@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import {
-  driftOf,
+  findDrift,
   readRecording,
-  recordedAt,
-  sceneAt,
+  findRecorded,
+  recordScene,
   sceneNames,
   type Scene,
 } from '../clients/cometbft-recording.ts';
@@ -24,7 +24,7 @@ describe.each(fullNodeVersions)('CometBFT %s', (version) => {
 
   test('the recorded node reported this release line', () => {
     expect(recording.version).toBe(version);
-    expect(recordedAt(recording, '/status')).toMatchObject({
+    expect(findRecorded(recording, '/status')).toMatchObject({
       result: {
         node_info: { version: expect.stringContaining(version.replace(/^v|\d+$/g, '')) as string },
       },
@@ -32,7 +32,7 @@ describe.each(fullNodeVersions)('CometBFT %s', (version) => {
   });
 
   test.each(sceneNames)('Baton reads the scene %s', async (scene) => {
-    expect(await sceneAt(scene, recording, replayed(scene))).not.toBeNull();
+    expect(await recordScene(scene, recording, replayed(scene))).not.toBeNull();
   });
 
   test.each([
@@ -40,7 +40,7 @@ describe.each(fullNodeVersions)('CometBFT %s', (version) => {
     ['failing', 'signing'],
     ['slashed', 'signing'],
   ] as const)('Baton does not read %s if the node shows %s', async (scene, shown) => {
-    expect(await sceneAt(scene, recording, replayed(shown))).toBeNull();
+    expect(await recordScene(scene, recording, replayed(shown))).toBeNull();
   });
 
   test.each([
@@ -49,8 +49,8 @@ describe.each(fullNodeVersions)('CometBFT %s', (version) => {
     [',"catching_up":false', '', 'catching_up is in one only'],
   ])('a live reply with %s changed to %j is reported', (from, to, expected) => {
     const text = JSON.stringify(recording.exchanges);
-    expect(driftOf(recording.exchanges, recording)).toEqual([]);
-    expect(driftOf(JSON.parse(text.replace(from, to)) as [], recording)).toContain(
+    expect(findDrift(recording.exchanges, recording)).toEqual([]);
+    expect(findDrift(JSON.parse(text.replace(from, to)) as [], recording)).toContain(
       `/status .result.sync_info.${expected}`,
     );
   });
@@ -63,12 +63,12 @@ test.each([
   ['/validators', rpc.makeValidators(['AB'])],
   ['/block', rpc.makeBlock({ vote_a: { validator_address: 'AB' } })],
 ])('the fake of %s has no field that the real node lacks', (route, result) => {
-  const real = recordedAt(readRecording(rpc.recordedClient.version), route);
+  const real = findRecorded(readRecording(rpc.recordedClient.version), route);
   expect(findUnexpected({ result }, real)).toEqual([]);
 });
 
 test('the fake of /consensus_state has the real fields, and formats votes as the node does', () => {
-  const real = recordedAt(readRecording(round.recordedClient.version), '/consensus_state');
+  const real = findRecorded(readRecording(round.recordedClient.version), '/consensus_state');
   const shown = round.consensusState({ height: 9, step: 4, prevotes: round.voterAddresses });
   expect(findUnexpected(shown, real)).toEqual([]);
   for (const reply of [real, shown].map((one) => JSON.stringify(one))) {

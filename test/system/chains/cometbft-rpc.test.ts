@@ -15,21 +15,21 @@ import { never, FakeWorld } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /**
- * The watch and Assess against public endpoints as they are: balancers, late vantages, slow chains,
- * other envelopes.
+ * Watch and Assess against realistic public endpoints: load balancers, lagging vantages, slow
+ * chains, and other envelopes.
  */
 
 const own = toAddress(String(makeConfig().chain['publicKey']));
 
 interface Endpoint {
-  /** How many blocks each node behind the balancer lags. They answer in turn. */
+  /** How many blocks each node behind the balancer lags. They respond in turn. */
   readonly lags?: readonly number[];
   readonly lateMs?: number;
   readonly bare?: boolean;
   readonly evidence?: object;
 }
 
-const chainOf = async (
+const startChain = async (
   blockMs: number,
   endpoints: Endpoint[],
   signs: (height: number) => boolean,
@@ -66,8 +66,8 @@ const chainOf = async (
   const config = makeConfig({ vantages: urls.map((url, index) => ({ name: `v${index}`, url })) });
   world.config = config;
   const deps = { ...world.deps(), chains, clock };
-  /** When the watch starts a failover within three minutes, or null. */
-  const foundAtMs = async () => {
+  /** When Watch starts a failover, if within three minutes, or else null. */
+  const detectAtMs = async () => {
     for (let before = initialWatchState; nowMs < 180_000; nowMs += 5_000) {
       const { after, started } = await watchValidator(
         deps,
@@ -79,7 +79,7 @@ const chainOf = async (
     }
     return null;
   };
-  return { config, deps, urls, foundAtMs };
+  return { config, deps, urls, foundAtMs: detectAtMs };
 };
 
 const cases: [string, number, Endpoint[]][] = [
@@ -91,14 +91,14 @@ const cases: [string, number, Endpoint[]][] = [
 ];
 
 test.each(cases)(
-  '%s: the watch finds a dead validator, and Assess agrees',
+  '%s: Watch detects a dead validator, and Assess agrees',
   async (_, blockMs, endpoints) => {
-    const { config, deps, foundAtMs } = await chainOf(
-      blockMs,
-      endpoints,
-      (height) => height <= 100,
-    );
-    const atMs = await foundAtMs();
+    const {
+      config,
+      deps,
+      foundAtMs: detectAtMs,
+    } = await startChain(blockMs, endpoints, (height) => height <= 100);
+    const atMs = await detectAtMs();
     // Not before three blocks without its signature are final.
     expect(atMs).toBeGreaterThanOrEqual(4 * blockMs);
     expect(atMs).toBeLessThanOrEqual(75_000);
@@ -109,18 +109,24 @@ test.each(cases)(
 );
 
 test.each(cases)('%s: two missed blocks in ten start nothing', async (_, blockMs, endpoints) => {
-  const { foundAtMs } = await chainOf(blockMs, endpoints, (height) => height % 10 < 8);
-  expect(await foundAtMs()).toBeNull();
+  const { foundAtMs: detectAtMs } = await startChain(
+    blockMs,
+    endpoints,
+    (height) => height % 10 < 8,
+  );
+  expect(await detectAtMs()).toBeNull();
 });
 
-test('one vantage alone finds nothing while the other is blind', async () => {
-  expect(await (await chainOf(12_000, [{}, { lags: [200] }], () => false)).foundAtMs()).toBeNull();
+test('one vantage detects nothing while the other is unobservable', async () => {
+  expect(
+    await (await startChain(12_000, [{}, { lags: [200] }], () => false)).foundAtMs(),
+  ).toBeNull();
 });
 
 test.each(['ByzantineValidators', 'byzantine_validators'])(
   'an attack on a light client is read from %s',
   async (field) => {
-    const { config } = await chainOf(
+    const { config } = await startChain(
       6_000,
       [{ evidence: { [field]: [{ address: own }] } }, {}],
       () => true,
@@ -131,14 +137,14 @@ test.each(['ByzantineValidators', 'byzantine_validators'])(
   },
 );
 
-test('the guard reads a node without the envelope, and does not call a strange answer none', async () => {
+test('the guard reads a node without the envelope, and distinguishes an invalid response from none', async () => {
   const {
     urls: [rpc = ''],
     deps: { clock },
-  } = await chainOf(6_000, [{ bare: true }, {}], () => true);
-  const look = (ask: typeof getJson) =>
-    new NodeHealth({ clock, rpc, fetchJson: ask, signed: () => null }).check(true, never);
-  expect(await look(getJson)).toEqual({ synced: true, height: 100, distress: null });
+  } = await startChain(6_000, [{ bare: true }, {}], () => true);
+  const checkHealth = (fetchJson: typeof getJson) =>
+    new NodeHealth({ clock, rpc, fetchJson, signed: () => null }).check(true, never);
+  expect(await checkHealth(getJson)).toEqual({ synced: true, height: 100, distress: null });
   const time = new VirtualClock();
   const strange = new NodeHealth({
     clock: time,
@@ -151,10 +157,10 @@ test('the guard reads a node without the envelope, and does not call a strange a
   expect((await strange.check(false, never)).distress?.code).toBe('NodeUnreadable');
 });
 
-test('a wrong port and a wrong scheme are told apart', async () => {
+test('a wrong port and a wrong scheme give different errors', async () => {
   const {
     urls: [url = ''],
-  } = await chainOf(6_000, [{}, {}], () => true);
+  } = await startChain(6_000, [{}, {}], () => true);
   await expect(getJson(`http://127.0.0.1:${await freePort()}`, '/status', never)).rejects.toThrow(
     'nothing listens on its port',
   );

@@ -7,7 +7,10 @@ import { registry } from '../../../chains/registry.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
-/** The worked example for lnd: its scripts with stand-ins for what they ask, and its page. */
+/**
+ * The lnd example: its scripts, run against fakes of the programs that they call, and its docs
+ * page.
+ */
 
 const examples = join(import.meta.dirname, '..', '..', '..', 'chains', 'systemd', 'examples');
 const page = readFileSync(
@@ -21,10 +24,7 @@ const bin = (name: string, body: string): void => {
   chmodSync(join(root, 'bin', name), 0o755);
 };
 
-/**
- * What each stand-in answers; it refuses every other way of being asked with the exit code of the
- * real one.
- */
+/** The response of each fake. It rejects any other invocation with the real program's exit code. */
 const sql = { recovery: 'f', commit: 'on', late: '0', others: '0' };
 const connected =
   "select count(*) from pg_stat_activity where datname = current_database() and backend_type = 'client backend' " +
@@ -97,7 +97,7 @@ beforeEach(() => {
 });
 
 describe('the state check', () => {
-  test('passes a shared and fenced store, postgres or etcd', () => {
+  test('accepts a shared and fenced store, postgres or etcd', () => {
     expect(check()).toEqual({ status: 0, stdout: '', said: '' });
     conf(etcd());
     expect(check()).toEqual({ status: 0, stdout: '', said: '' });
@@ -193,12 +193,12 @@ describe('the state check', () => {
     ],
   ])('refuses %s', (_, change, message) => {
     change();
-    const { status, said } = check();
-    expect(said).toContain(message);
-    expect(said.startsWith('LndUnsafe: ')).toBe(true);
+    const { status, said: output } = check();
+    expect(output).toContain(message);
+    expect(output.startsWith('LndUnsafe: ')).toBe(true);
     expect(status).toBe(1);
   });
-  test('refuses an etcd of another cluster, to the last digit, and one that does not tell', () => {
+  test('refuses an etcd whose cluster id differs in any digit, or is not reported', () => {
     const pinned = (id: string) =>
       run('lnd-state-check.sh', [join(root, 'ln-1.json'), join(root, 'lnd', 'lnd.conf'), '', id]);
     expect(pinned('7').said).toContain('is cluster unknown: expected 7');
@@ -215,13 +215,13 @@ echo '"MemberID" : 10276657743932975437'`,
       said: expect.stringContaining('a copy may hold an old channel state') as string,
     });
   });
-  test('refuses to be asked in another way', () => {
+  test('refuses wrong arguments', () => {
     expect(run('lnd-state-check.sh').status).toBe(1);
     expect(run('lnd-state-check.sh', ['a', 'b', 'c', 'd', 'e']).said).toContain('usage:');
   });
 });
 
-test('health is the one of bitcoind; ready is lnd that serves', () => {
+test('health reports bitcoind, and ready requires a serving lnd', () => {
   bin(
     'bitcoin-cli',
     '[ "$*" = getblockchaininfo ] || exit 1\necho \'{"chain":"main","blocks":880001,"headers":880001,"initialblockdownload":false}\'',
@@ -238,7 +238,7 @@ test('health is the one of bitcoind; ready is lnd that serves', () => {
   expect(run('lnd-ready.sh').status).not.toBe(0);
 });
 
-test.each(scripts)('%s is clean by shellcheck, where that is installed', (script) => {
+test.each(scripts)('%s passes shellcheck, if that is installed', (script) => {
   const { status, stdout, error } = spawnSync('shellcheck', ['-s', 'sh', join(examples, script)], {
     encoding: 'utf8',
   });
@@ -251,7 +251,7 @@ describe('the page', () => {
       /^ {3}/gm,
       '',
     );
-  test('has a validators.yaml that is accepted', () => {
+  test('has a valid validators.yaml', () => {
     const [one] = parseValidatorsFile(parse(block('yaml')), registry).validators;
     expect(one).toMatchObject({
       id: 'ln-1',
@@ -259,7 +259,7 @@ describe('the page', () => {
       policy: { evidence: ['stopped', 'powered-off'] },
     });
   });
-  test('has a chain for the guard that is accepted, with the scripts that are there', () => {
+  test('has a valid guard configuration, whose scripts exist', () => {
     const chain = registry['systemd']?.node.parse(JSON.parse(block('json'))) as unknown as {
       stateCheckCommand: string[];
     };

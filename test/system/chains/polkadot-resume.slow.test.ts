@@ -4,7 +4,7 @@ import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
 import { durationMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
-import { type FakePolkadotNode, sessionKeysOf } from './fakes/polkadot/server.ts';
+import { type FakePolkadotNode, createSessionKeys } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
@@ -65,7 +65,7 @@ const boot = (
   const { name = 'amber' } = of;
   const keyDir = join(harness.root, name, 'run');
   const keystore = mode === 'insert-key' ? keyDir : join(harness.root, name, 'keystore');
-  const keys = mode === 'insert-key' ? harness.keys : sessionKeysOf(name);
+  const keys = mode === 'insert-key' ? harness.keys : createSessionKeys(name);
   const stand = of.stand ?? harness.chain.node({ name, keystore });
   if (mode === 'distinct-keys') {
     stand.keep('gran', keys.grandpa);

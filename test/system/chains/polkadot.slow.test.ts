@@ -5,7 +5,7 @@ import type { Driver } from '../../../chains/driver.ts';
 import { rules } from '../../../chains/polkadot/rules.ts';
 import { callRpc } from '../../../chains/rpc.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { sessionKeysOf } from './fakes/polkadot/server.ts';
+import { createSessionKeys } from './fakes/polkadot/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 import { PolkadotHarness, polkadotFacts } from './polkadot.ts';
@@ -218,7 +218,7 @@ describe('insert-key', () => {
   test('the holder reactivates with its old keys after the stash has set new ones', async () => {
     const side = await harness.side('amber', { mode });
     await side.driver.activate({ key: harness.key(), floor: low }, harness.never);
-    harness.chain.setKeys(sessionKeysOf('next'));
+    harness.chain.setKeys(createSessionKeys('next'));
     const restarted = side.boot();
     await restarted.demote(harness.never);
     await restarted.activate({ key: harness.key(), floor: low, isResumed: true }, harness.never);

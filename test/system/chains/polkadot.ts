@@ -3,8 +3,8 @@ import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import {
-  PolkadotStandIn,
-  sessionKeysOf,
+  FakePolkadot,
+  createSessionKeys,
   fakedClient,
   type FakePolkadotNode,
   type SessionKeys,
@@ -34,8 +34,8 @@ export interface PolkadotSide {
 
 export class PolkadotHarness extends ChainHarness {
   /** The shared keys with insert-key, or else amber's. */
-  readonly keys = sessionKeysOf('amber');
-  readonly chain = new PolkadotStandIn(this.keys);
+  readonly keys = createSessionKeys('amber');
+  readonly chain = new FakePolkadot(this.keys);
 
   constructor() {
     super('dot-');
@@ -67,7 +67,7 @@ export class PolkadotHarness extends ChainHarness {
     const keystore =
       of.keystore ?? (mode === 'insert-key' ? keyDir : join(this.root, name, 'keystore'));
     const stand = this.chain.node({ name, keystore });
-    const keys = of.keys ?? (mode === 'insert-key' ? this.keys : sessionKeysOf(name));
+    const keys = of.keys ?? (mode === 'insert-key' ? this.keys : createSessionKeys(name));
     if (mode === 'distinct-keys') {
       stand.keep('gran', keys.grandpa);
       stand.keep('babe', keys.babe);

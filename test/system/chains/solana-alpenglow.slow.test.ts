@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { votesFile } from '../../../chains/solana/saved-votes.ts';
-import { towerOf, buildVoteHistory } from './fakes/solana/saved.ts';
+import { buildTower, buildVoteHistory } from './fakes/solana/saved.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';
 import { SolanaHarness, slotMs, type SolanaSide } from './solana.ts';
@@ -61,7 +61,7 @@ test('after a crash, the starting watermark counts, not a tower or an old histor
   await amber.stand.stop();
   writeFileSync(historyFile(birch), buildVoteHistory(harness.cluster.identity, 7));
   const floor = harness.floor(60);
-  await open(birch, 2, floor, { handover: towerOf(harness.cluster.identity, 7) });
+  await open(birch, 2, floor, { handover: buildTower(harness.cluster.identity, 7) });
   expect(await firstOfBirch()).toBeGreaterThan(floor.slot);
   expect([conflicts(), existsSync(`${historyFile(birch)}.old`)]).toEqual([0, true]);
 });

@@ -6,7 +6,7 @@ import { invalidateTermRecord } from '../../../chains/term-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { pairOf } from './fakes/solana/pair.ts';
-import { towerOf } from './fakes/solana/saved.ts';
+import { buildTower } from './fakes/solana/saved.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
@@ -96,7 +96,7 @@ describe('activation', () => {
     const { driver, node } = await harness.side('birch');
     const floor = harness.floor(50);
     await driver.activate(
-      { key: harness.key(), floor, handover: towerOf(pairOf(), 1_000_000), term: t(2) },
+      { key: harness.key(), floor, handover: buildTower(pairOf(), 1_000_000), term: t(2) },
       harness.never,
     );
     await harness.more('birch', 1);
@@ -105,7 +105,7 @@ describe('activation', () => {
   });
   test('this node’s tower from an earlier term is archived', async () => {
     const { driver, node } = await harness.side('amber');
-    const old = towerOf(harness.cluster.identity, 7);
+    const old = buildTower(harness.cluster.identity, 7);
     writeFileSync(votesFile(node.ledger, node.identity, 'tower'), old);
     const floor = harness.floor(40);
     await driver.activate({ key: harness.key(), floor, term: t(3) }, harness.never);
@@ -263,7 +263,7 @@ describe('the tower of this node', () => {
     votesFile(side.node.ledger, side.node.identity, 'tower');
   test('is handed over with the term in which it voted, and only then', async () => {
     const amber = await harness.side('amber');
-    writeFileSync(tower(amber), towerOf(harness.cluster.identity, 7));
+    writeFileSync(tower(amber), buildTower(harness.cluster.identity, 7));
     await amber.driver.demote(harness.never);
     expect(await amber.driver.handover()).toBe(null);
     // Released in term 3 but never activated, so the tower predates the votes of others.

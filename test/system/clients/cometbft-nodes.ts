@@ -16,10 +16,10 @@ import { active, editToml, standby, Testnet } from '../../../local/testnet/testn
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { CometbftHome } from './cometbft-home.ts';
 import {
-  answersOf,
-  driftOf,
+  proxyTo,
+  findDrift,
   readRecording,
-  sceneAt,
+  recordScene,
   writeRecording,
   type Exchange,
   type Scene,
@@ -62,7 +62,9 @@ class Validator {
 
   /** Waits until Baton's readers find the scene at a node, and records that node's responses. */
   async shows(scene: Scene, rpc = this.net.rpcOf(1)): Promise<void> {
-    const found = await soon(`${scene} at ${rpc}`, () => sceneAt(scene, this.net, answersOf(rpc)));
+    const found = await soon(`${scene} at ${rpc}`, () =>
+      recordScene(scene, this.net, proxyTo(rpc)),
+    );
     if (!this.exchanges.some((one) => one.scene === scene)) this.exchanges.push(...(found ?? []));
   }
 
@@ -114,7 +116,7 @@ class Validator {
     while (!signal.aborted) {
       for (const { place } of [this.amber, this.birch]) {
         const path = `/broadcast_tx_async?tx="k=${randomUUID().slice(0, 8)}"`;
-        await answersOf(place.rpc)(path).catch(() => undefined);
+        await proxyTo(place.rpc)(path).catch(() => undefined);
       }
       await clock.sleep(durationMs(400));
     }
@@ -229,7 +231,7 @@ export const nodeChecks = async (of: {
   if (of.record) {
     writeRecording({ version, chainId: net.chainId, publicKey: net.publicKey, exchanges });
   }
-  const drift = driftOf(exchanges, readRecording(version));
+  const drift = findDrift(exchanges, readRecording(version));
   const next = 'Next: npm run clients -- --only cometbft --record';
   return [...checks, ...drift.map((one) => `failed: unlike the recording, ${one}. ${next}`)];
 };

@@ -12,7 +12,9 @@ import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 import { shapeDifferences } from './shape.ts';
 
-/** What Baton asks a real CometBFT node, and what that answers. A file has one JSON value a line. */
+/**
+ * Baton's requests to a real CometBFT node, and its responses. A file has one JSON value per line.
+ */
 
 export interface Exchange {
   readonly scene: Scene;
@@ -29,14 +31,14 @@ export interface Recording {
 }
 
 const limit = (): AbortSignal => clock.timeout(durationMs(5_000));
-const looked = async (config: ValidatorConfig, url: string) =>
+const probe = async (config: ValidatorConfig, url: string) =>
   (await cometbftProbe.observe(config, createEndpoint(url, limit()), null)).result;
 
 /** Whether Baton's own readers find each situation at an RPC. */
 const scenes = {
-  signing: async (config, url) => (await looked(config, url)).observation === 'signing',
-  failing: async (config, url) => (await looked(config, url)).observation === 'failing',
-  slashed: async (config, url) => /signed twice/.test((await looked(config, url)).slashed ?? ''),
+  signing: async (config, url) => (await probe(config, url)).observation === 'signing',
+  failing: async (config, url) => (await probe(config, url)).observation === 'failing',
+  slashed: async (config, url) => /signed twice/.test((await probe(config, url)).slashed ?? ''),
   awaited: async (config, url) =>
     Boolean(await cometbftProbe.findAwaitedDuty?.(config, url, limit())),
   synced: async (_, rpc) => {
@@ -44,22 +46,24 @@ const scenes = {
     const { synced, height } = await node.check(true, limit());
     return synced && Number(height) > 0;
   },
-  // Behind a balancer the probe asks again after this very status.
+  // Behind a load balancer, the probe retries after exactly this status.
   lagging: async (_, url) =>
     (await fetch(`${url}/commit?height=1000000`, { signal: limit() })).status === 500,
 } satisfies Record<string, (config: ValidatorConfig, url: string) => Promise<boolean>>;
 export type Scene = keyof typeof scenes;
 export const sceneNames = Object.keys(scenes) as Scene[];
 
-/** Lets the readers ask `answer`. @returns the exchanges when they found the scene, else null. */
-export const sceneAt = async (
+/**
+ * Runs the readers against `respond`. @returns the exchanges if they found the scene, or else null.
+ */
+export const recordScene = async (
   scene: Scene,
   { chainId, publicKey }: Pick<Recording, 'chainId' | 'publicKey'>,
-  answer: (path: string) => Promise<Pick<Exchange, 'status' | 'body'>>,
+  respond: (path: string) => Promise<Pick<Exchange, 'status' | 'body'>>,
 ): Promise<Exchange[] | null> => {
   const exchanges: Exchange[] = [];
   const server = createServer(({ url: path = '' }, response) => {
-    answer(path).then(
+    respond(path).then(
       ({ status, body }) => {
         exchanges.push({ scene, path, status, body });
         response.writeHead(status).end(JSON.stringify(body));
@@ -75,40 +79,40 @@ export const sceneAt = async (
   }
 };
 
-export const answersOf = (rpc: string) => async (path: string) => {
+export const proxyTo = (rpc: string) => async (path: string) => {
   const reply = await fetch(`${rpc}${path}`, { signal: limit() });
   return { status: reply.status, body: await reply.json() };
 };
 
-const fileOf = (version: string): string =>
+const recordingFile = (version: string): string =>
   join(import.meta.dirname, 'recordings', `cometbft-${version}.jsonl`);
 
 export const writeRecording = ({ exchanges, ...head }: Recording): void => {
-  const file = fileOf(head.version);
+  const file = recordingFile(head.version);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, [head, ...exchanges].map((line) => `${JSON.stringify(line)}\n`).join(''));
 };
 
 export const readRecording = (version: string): Recording => {
-  const [head, ...exchanges] = readFileSync(fileOf(version), 'utf8')
+  const [head, ...exchanges] = readFileSync(recordingFile(version), 'utf8')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as unknown);
   return { ...(head as Recording), exchanges: exchanges as Exchange[] };
 };
 
-const routeOf = (path: string): string => path.replace(/\?.*/, '');
+const toRoute = (path: string): string => path.replace(/\?.*/, '');
 
 /** A recorded reply of this route, such as `/commit`. */
-export const recordedAt = ({ exchanges }: Recording, route: string, status = 200): unknown =>
-  exchanges.find((one) => routeOf(one.path) === route && one.status === status)?.body;
+export const findRecorded = ({ exchanges }: Recording, route: string, status = 200): unknown =>
+  exchanges.find((one) => toRoute(one.path) === route && one.status === status)?.body;
 
-/** Where live replies have another shape than the recorded ones. */
-export const driftOf = (live: readonly Exchange[], recording: Recording): string[] => [
+/** The differences in shape between live and recorded replies. */
+export const findDrift = (live: readonly Exchange[], recording: Recording): string[] => [
   ...new Set(
     live.flatMap(({ path, status, body }) =>
-      shapeDifferences(body, recordedAt(recording, routeOf(path), status)).map(
-        (difference) => `${routeOf(path)} ${difference}`,
+      shapeDifferences(body, findRecorded(recording, toRoute(path), status)).map(
+        (difference) => `${toRoute(path)} ${difference}`,
       ),
     ),
   ),

@@ -17,7 +17,7 @@ import { makeConfig } from '../../support/core.ts';
 import { agave } from './solana-build.ts';
 import {
   noting,
-  readingsOf,
+  runQueries,
   type SolanaExchange,
   type SolanaRecording,
 } from './solana-questions.ts';
@@ -41,7 +41,7 @@ const readKey = (name: string): Buffer => readFileSync(join(ledger, `${name}-key
 
 const checkReaders = async (identity: string, voteAccount: string): Promise<SolanaExchange[]> => {
   const exchanges: SolanaExchange[] = [];
-  const read = await readingsOf(noting(callRpc, exchanges), { url, identity, voteAccount }, signal);
+  const read = await runQueries(noting(callRpc, exchanges), { url, identity, voteAccount }, signal);
   assert.partialDeepStrictEqual(read, {
     version: { 'solana-core': agave.version },
     identity,

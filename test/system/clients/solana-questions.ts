@@ -37,7 +37,7 @@ export interface SolanaRecording {
 /** Neither a validator nor a vote account. */
 const stranger = 'B97CCUW3AEZFGy6uUg6zUdnNYvnVq5VG8PUtb2HayTDD';
 
-export const readingsOf = async (
+export const runQueries = async (
   call: RpcCall,
   { url, identity, voteAccount }: { url: string; identity: string; voteAccount: string },
   signal: AbortSignal,

@@ -10,46 +10,46 @@ import { root } from '../../../adapters/os/installation.ts';
 import { agave } from './solana-build.ts';
 import {
   noting,
-  readingsOf,
+  runQueries,
   type SolanaExchange,
   type SolanaRecording,
 } from './solana-questions.ts';
 
-/** The readers and the stand-in, held to what the real solana-test-validator answered. */
+/** The readers and the fake, checked against responses from the real solana-test-validator. */
 
 const signal = new AbortController().signal;
-const recordingOf = (consensus: SolanaConsensus): SolanaRecording =>
+const readRecording = (consensus: SolanaConsensus): SolanaRecording =>
   JSON.parse(
     readFileSync(join(root, 'chains', 'solana', 'fixtures', `agave-${consensus}.json`), 'utf8'),
   ) as SolanaRecording;
 
-/** Answers only what the real one was asked, in the same order. */
+/** Accepts only the recorded requests, in the same order. */
 const replaying = (exchanges: readonly SolanaExchange[]): RpcCall => {
   const left = [...exchanges];
   return async (_, call) => {
-    const { result, error, ...asked } = left.shift() ?? {};
-    expect(call).toEqual(asked);
+    const { result, error, ...request } = left.shift() ?? {};
+    expect(call).toEqual(request);
     if (error) throw new RpcRefused(error.code, 'as recorded');
     return result;
   };
 };
 
 /** Fields and types. A list counts by its first entry, and a public key as a field has no name. */
-const shapeOf = (value: unknown): unknown => {
+const toShape = (value: unknown): unknown => {
   if (value === null) return null;
-  if (Array.isArray(value)) return value.slice(0, 1).map(shapeOf);
+  if (Array.isArray(value)) return value.slice(0, 1).map(toShape);
   if (typeof value !== 'object') return typeof value;
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => [name.length > 40 ? 'KEY' : name, shapeOf(one)]),
+    Object.entries(value).map(([name, one]) => [name.length > 40 ? 'KEY' : name, toShape(one)]),
   );
 };
 
 describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
-  const recording = recordingOf(consensus);
+  const recording = readRecording(consensus);
   const { identity, exchanges } = recording;
 
-  test('the readers ask what the real one was asked, and read its replies', async () => {
-    const read = await readingsOf(replaying(exchanges), { ...recording, url: '' }, signal);
+  test('the readers send the recorded requests, and parse the replies', async () => {
+    const read = await runQueries(replaying(exchanges), { ...recording, url: '' }, signal);
     expect(read).toMatchObject({
       version: { 'solana-core': agave.version },
       identity,
@@ -63,7 +63,7 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
     expect(Math.abs(read.confirmed - (read.account?.lastVote ?? 0))).toBeLessThan(32);
   });
 
-  test('the stand-in answers with the same fields and types', async () => {
+  test('the fake responds with the same fields and types', async () => {
     const ledger = tempDirForTest('sol-');
     const cluster = Object.assign(new SolanaCluster(), { consensus, leaderSlots: [0] });
     onTestFinished(async () => {
@@ -71,25 +71,25 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
     });
     const node = cluster.node({ name: 'amber', ledger });
     await node.start();
-    const told: SolanaExchange[] = [];
+    const faked: SolanaExchange[] = [];
     const of = {
       url: node.url,
       identity: cluster.identity.address,
       voteAccount: cluster.voteAccount,
     };
-    await readingsOf(noting(callRpc, told), of, signal);
-    // The stand-in is of 4.4, which refuses an identity without leader slots; 4.2 answers {}.
-    const as42 = told.map(({ error, ...rest }) =>
+    await runQueries(noting(callRpc, faked), of, signal);
+    // The fake follows 4.4, which refuses an identity without leader slots. 4.2 returns {}.
+    const as42 = faked.map(({ error, ...rest }) =>
       error?.code === -32022 ? { ...rest, result: {} } : rest,
     );
     const shapes = (all: readonly SolanaExchange[]): unknown[] =>
-      all.map(({ method, result }) => [method, shapeOf(result)]);
+      all.map(({ method, result }) => [method, toShape(result)]);
     expect(shapes(as42)).toEqual(shapes(exchanges));
   });
 });
 
-test('a real tower holds for its identity alone, and fits into a report as it is', () => {
-  const { tower: text = '', identity, voteAccount } = recordingOf('tower');
+test('a real tower is valid only for its identity, and fits in a report uncompressed', () => {
+  const { tower: text = '', identity, voteAccount } = readRecording('tower');
   const tower = Buffer.from(text, 'base64');
   expect(isValidVotesFile(tower, identity, 'tower')).toBe(true);
   expect(isValidVotesFile(tower, voteAccount, 'tower')).toBe(false);

@@ -10,7 +10,7 @@ import { findConflicts } from './prysm/conflicts.ts';
 import { withKeys, type PrysmNet } from './prysm/net.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { t } from '../../support/core.ts';
-import { open, publicKeysOf, signerMachine, zero, type Machine } from './team.ts';
+import { open, derivePublicKeys, signerMachine, zero, type Machine } from './team.ts';
 
 /**
  * More than a third of the validators go offline, so the chain justifies no epoch. Then two holders
@@ -66,7 +66,7 @@ const runTeam = async (
 ) => {
   const { indices, declareSource } = of;
   const { slotsPerEpoch } = net;
-  const publicKeys = await publicKeysOf(indices);
+  const publicKeys = await derivePublicKeys(indices);
   const settings = { declareSource, exitKeys: publicKeys.slice(0, 1) };
   const from = await signerMachine({ net, indices }, of.names[0], settings);
   const signerPort = await freePort();

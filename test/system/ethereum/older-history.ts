@@ -4,7 +4,14 @@ import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
 import type { PrysmNet } from './prysm/net.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { interopSecret } from './keys.ts';
-import { countBlocked, keymanagerMachine, open, publicKeysOf, relinquish, zero } from './team.ts';
+import {
+  countBlocked,
+  keymanagerMachine,
+  open,
+  derivePublicKeys,
+  relinquish,
+  zero,
+} from './team.ts';
 
 /**
  * Keys return to a client that has voted with them before, with a starting watermark that is epochs
@@ -27,7 +34,7 @@ export const runOlderHistory = async (
 
   const floor = { kind: 'eip3076', slot: 5 * slotsPerEpoch - 1, source: 3, target: 4 } as const;
   await open(guarded, { indices: sets.guarded, floor });
-  const publicKeys = await publicKeysOf(sets.control);
+  const publicKeys = await derivePublicKeys(sets.control);
   const keystores = sets.control.map((index, at) =>
     sealKeystore({
       publicKey: publicKeys[at] ?? '',

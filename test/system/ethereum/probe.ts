@@ -10,9 +10,9 @@ import type { PrysmNet } from './prysm/net.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { makeConfig } from '../../support/core.ts';
 import { keymanagerExchanges } from '../../support/keymanager-exchanges.ts';
-import { publicKeysOf } from './team.ts';
+import { derivePublicKeys } from './team.ts';
 
-/** The watch's probe at the real beacon node, and the recordings of both APIs. */
+/** Runs the probe against the real beacon node, and records both APIs. */
 
 const never = new AbortController().signal;
 
@@ -20,7 +20,7 @@ const source = `${ethereumClients}: npm run chains:ethereum -- --record`;
 
 const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
   const { genesisValidatorsRoot, slotsPerEpoch } = net;
-  const publicKeys = await publicKeysOf(indices);
+  const publicKeys = await derivePublicKeys(indices);
   return makeConfig({
     chain: {
       kind: 'ethereum',
@@ -33,7 +33,7 @@ const watched = async (net: PrysmNet, indices: readonly number[], url: string) =
   });
 };
 
-/** Looks once a slot, and counts each observation. */
+/** Probes once per slot, and counts each observation. */
 export const observedUntil = async (net: PrysmNet, indices: readonly number[], end: number) => {
   const config = await watched(net, indices, net.url);
   const counts: Record<string, number> = {};
@@ -48,10 +48,10 @@ export const observedUntil = async (net: PrysmNet, indices: readonly number[], e
 };
 
 /**
- * Keeps the replies to one look, for the quick tests and the fuzzer.
- * @param duties slots of what the keys published, by the recorders and not by the probe.
+ * Records the replies to one probe, for the quick tests and the fuzzer.
+ * @param duties the slots of what the keys published, according to the recorders and not the probe.
  */
-export const recordLook = async (
+export const recordProbe = async (
   net: PrysmNet,
   indices: readonly number[],
   duties: () => number[],
@@ -65,9 +65,9 @@ export const recordLook = async (
         body: body || null,
         headers: { accept: 'application/json', 'content-type': 'application/json' },
       });
-      const told = await reply.text();
-      replies[`${method} ${url}`] = { status: reply.status, body: told ? JSON.parse(told) : null };
-      response.writeHead(reply.status).end(told);
+      const text = await reply.text();
+      replies[`${method} ${url}`] = { status: reply.status, body: text ? JSON.parse(text) : null };
+      response.writeHead(reply.status).end(text);
     });
   });
   await chains.probe(await watched(net, indices, await listen(server)), 'east', null, never);
@@ -78,7 +78,7 @@ export const recordLook = async (
   );
 };
 
-/** Keeps what a real client answers, for the test of its stand-in. */
+/** Records a real client's responses, for the test of its fake. */
 export const recordKeymanager = async (net: PrysmNet, api: KeymanagerEndpoint): Promise<void> => {
   const exchanges = await keymanagerExchanges(api, net.genesisValidatorsRoot);
   writeFileSync(

@@ -16,7 +16,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runActiveActive } from './gate.ts';
 import { runNoFinality } from './no-finality.ts';
 import { runOlderHistory } from './older-history.ts';
-import { observedUntil, recordKeymanager, recordLook } from './probe.ts';
+import { observedUntil, recordKeymanager, recordProbe } from './probe.ts';
 import {
   countBlocked,
   graffiti,
@@ -314,7 +314,7 @@ const run = async (net: PrysmNet): Promise<unknown> => {
   await net.untilSlot(end * slotsPerEpoch + 2);
   if (values.record) {
     await recordKeymanager(net, (await keymanagerMachine({ net, indices: sets.dead }, 'gum')).api);
-    await recordLook(net, sets.signer, () =>
+    await recordProbe(net, sets.signer, () =>
       signer.machines[0].proxy.published.map(({ slot }) => slot),
     );
   }

@@ -64,7 +64,7 @@ export interface Team {
 export const buildKeyFile = (indices: readonly number[]): Buffer =>
   Buffer.from(indices.map(interopSecret).join('\n'));
 
-export const publicKeysOf = async (indices: readonly number[]): Promise<string[]> => {
+export const derivePublicKeys = async (indices: readonly number[]): Promise<string[]> => {
   const bls = await loadBls();
   return indices.map((index) => bls(Buffer.from(interopSecret(index), 'hex')).publicKey);
 };
@@ -101,7 +101,7 @@ const startProxy = async (
 const buildNode = async (of: Places, more: Record<string, unknown>): Promise<EthereumNode> =>
   nodeSchema.parse({
     kind: 'ethereum',
-    publicKeys: await publicKeysOf(of.indices),
+    publicKeys: await derivePublicKeys(of.indices),
     genesisValidatorsRoot: of.net.genesisValidatorsRoot,
     slotsPerEpoch: of.net.slotsPerEpoch,
     beacon: of.net.url,
@@ -224,7 +224,7 @@ export const openLanes = async (
   indices: readonly number[],
   floor: Watermark,
 ): Promise<void> => {
-  for (const { lane, part } of buildLanes(await publicKeysOf(indices)).all) {
+  for (const { lane, part } of buildLanes(await derivePublicKeys(indices)).all) {
     const opened = await arbiter.open({
       validator: activeActiveValidator,
       lane,

@@ -9,10 +9,10 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { itemKeys, toItem, type Table } from '../../../adapters/aws/items.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
-import { scriptOf } from '../../../local/aws/ssm.ts';
+import { getScript } from '../../../local/aws/ssm.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
-import { factsOf } from '../../../local/node/facts.ts';
+import { formatFacts } from '../../../local/node/facts.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { Launches } from '../../../adapters/os/workload.ts';
 import {
@@ -275,7 +275,7 @@ describe.each(Object.entries(scenarios))('%s', (title, scenario) => {
   test(`the fence ${outcome}`, async () => {
     const name = `f-${title}`;
     await define(name, scenario);
-    const facts = factsOf({ validator: name, unit: `${name}.service`, standbyRuns: false });
+    const facts = formatFacts({ validator: name, unit: `${name}.service`, standbyRuns: false });
     write(`etc/baton/${name}.env`, facts);
     write(
       `usr/lib/systemd/system/baton-guard@${name}.service`,
@@ -287,7 +287,7 @@ describe.each(Object.entries(scenarios))('%s', (title, scenario) => {
     await start(name, scenario);
     const run = async (document: string) => {
       const ran = await machine.run(
-        scriptOf(loadSsmDocument(document)),
+        getScript(loadSsmDocument(document)),
         makeEnvironment(name),
         60_000,
       );
@@ -332,7 +332,7 @@ test('the uninstaller leaves no container, and a later fence still knows its nam
   await expectSilent(name, scenario);
   await sh(`docker start ${name}`);
   const { stdout } = await machine.run(
-    scriptOf(loadSsmDocument('fence')),
+    getScript(loadSsmDocument('fence')),
     makeEnvironment(name),
     60_000,
   );

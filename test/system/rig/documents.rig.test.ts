@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
-import { scriptOf } from '../../../local/aws/ssm.ts';
-import { factsOf } from '../../../local/node/facts.ts';
+import { getScript } from '../../../local/aws/ssm.ts';
+import { formatFacts } from '../../../local/node/facts.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { parseCommandLines } from '../../../adapters/os/commands.ts';
 import {
@@ -32,7 +32,7 @@ const sh = async (script: string): Promise<string> =>
   (await machine.run(script, {}, limitMs)).stdout.trim();
 const run = async (document: string, validator: string): Promise<ScriptResult> => {
   const { exitCode, stdout } = await machine.run(
-    scriptOf(loadSsmDocument(document)),
+    getScript(loadSsmDocument(document)),
     makeEnvironment(validator),
     limitMs,
   );
@@ -48,7 +48,7 @@ const install = async (
   of: { unitDir?: string; service: string },
 ): Promise<void> => {
   const file = `${of.unitDir ?? '/etc/systemd/system'}/${validator}.service`;
-  const facts = factsOf({ validator, unit: `${validator}.service`, standbyRuns: false });
+  const facts = formatFacts({ validator, unit: `${validator}.service`, standbyRuns: false });
   await sh(`set -e
     mkdir -p /etc/baton /run/baton/${validator} /var/lib/baton/${validator}
     printf '%s' '${facts}' >/etc/baton/${validator}.env

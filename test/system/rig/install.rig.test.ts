@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { scriptOf } from '../../../local/aws/ssm.ts';
+import { getScript } from '../../../local/aws/ssm.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl, parseProperties } from '../../../adapters/os/commands.ts';
@@ -391,7 +391,7 @@ test('uninstalling on a possible holder stops and masks the validator, and a lat
   ).toBe('');
   expect(await neighbour()).toBe(beside);
   const { exitCode, stdout } = await machine.run(
-    scriptOf(loadSsmDocument('fence')),
+    getScript(loadSsmDocument('fence')),
     makeEnvironment('hub-1'),
     limitMs,
   );

@@ -46,7 +46,7 @@ export interface SessionKeys {
 }
 /** A real proof is a signature of the owner's account by each key. */
 const createProof = (keys: string, owner: string): string => `0x${hex(`${keys} of ${owner}`)}`;
-export const sessionKeysOf = (name: string, owner: string = stash): SessionKeys => {
+export const createSessionKeys = (name: string, owner: string = stash): SessionKeys => {
   const grandpa = hex(`${name} gran`);
   const babe = hex(`${name} babe`);
   const all = `0x${grandpa}${babe}`;
@@ -58,7 +58,7 @@ export class FakePolkadotNode {
   /** Where `author_insertKey` puts keys, and where they are read at start. */
   readonly keystore: string;
   readonly head = new NodeHead();
-  readonly #chain: PolkadotStandIn;
+  readonly #chain: FakePolkadot;
   up = false;
   syncing = false;
   authority = true;
@@ -68,7 +68,7 @@ export class FakePolkadotNode {
   #endpoint: Endpoint | null = null;
   url = '';
 
-  constructor(chain: PolkadotStandIn, of: { name: string; keystore: string }) {
+  constructor(chain: FakePolkadot, of: { name: string; keystore: string }) {
     this.#chain = chain;
     this.name = of.name;
     this.keystore = of.keystore;
@@ -107,7 +107,10 @@ export class FakePolkadotNode {
     if (typeof owner !== 'string' || !/^0x([0-9a-f]{2})*$/.test(owner)) {
       throw new RpcError(-32602, 'Invalid params');
     }
-    const { all, grandpa, babe, proof } = sessionKeysOf(`${this.name} ${this.keys.size}`, owner);
+    const { all, grandpa, babe, proof } = createSessionKeys(
+      `${this.name} ${this.keys.size}`,
+      owner,
+    );
     this.keep('gran', grandpa);
     this.keep('babe', babe);
     return { keys: all, proof };
@@ -140,12 +143,12 @@ export class FakePolkadotNode {
   }
 }
 
-export class PolkadotStandIn {
+export class FakePolkadot {
   readonly genesisHash = '0x91b171bb158e2d3848fa23a9f1c25182fb8e20313b2c1eb49219da7a70ce90c3';
   readonly stash = stash;
   readonly others = Array.from({ length: authorities - 1 }, (_, index) => ({
     stash: `0x${hex(`other ${index}`)}`,
-    keys: sessionKeysOf(`other ${index}`),
+    keys: createSessionKeys(`other ${index}`),
   }));
   readonly nodes: FakePolkadotNode[] = [];
   readonly authored: AuthoredBlock[] = [];

@@ -17,7 +17,7 @@ const framed = (identity: Pair, version: number, rest: Buffer): Buffer => {
 };
 
 /** `SavedTowerVersions::Current`, with only the last vote in place of a full tower. */
-export const towerOf = (identity: Pair, slot: number): Buffer => framed(identity, 1, u64(slot));
+export const buildTower = (identity: Pair, slot: number): Buffer => framed(identity, 1, u64(slot));
 
 const list = (entries: readonly Buffer[]): Buffer =>
   Buffer.concat([u64(entries.length), ...entries]);

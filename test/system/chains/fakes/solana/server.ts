@@ -9,7 +9,7 @@ import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
 import { pairOf, type Pair } from './pair.ts';
-import { readLastVote, towerOf, buildVoteHistory } from './saved.ts';
+import { readLastVote, buildTower, buildVoteHistory } from './saved.ts';
 
 /**
  * A fake Solana cluster that follows the protocol wherever a driver can observe it: slots, one vote
@@ -129,7 +129,7 @@ export class FakeSolanaNode {
     this.lastVote = slot;
     writeFileSync(
       votesFile(this.ledger, identity.address, consensus),
-      (consensus === 'tower' ? towerOf : buildVoteHistory)(identity, slot),
+      (consensus === 'tower' ? buildTower : buildVoteHistory)(identity, slot),
     );
     this.#cluster.take({ slot, node: this.name });
   }
