@@ -15,12 +15,7 @@ import { stopSupervised, startSupervised } from '../../support/supervised-proces
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 import { agave } from './solana-build.ts';
-import {
-  noting,
-  runQueries,
-  type SolanaExchange,
-  type SolanaRecording,
-} from './solana-questions.ts';
+import { noting, runQueries, type SolanaExchange, type SolanaRecording } from './solana-queries.ts';
 
 /**
  * `solana-inside.ts FOLDER CONSENSUS COMMAND…`: what solana.ts runs inside the validator's network

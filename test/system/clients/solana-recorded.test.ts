@@ -8,12 +8,7 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 import { SolanaCluster } from '../chains/fakes/solana/server.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { agave } from './solana-build.ts';
-import {
-  noting,
-  runQueries,
-  type SolanaExchange,
-  type SolanaRecording,
-} from './solana-questions.ts';
+import { noting, runQueries, type SolanaExchange, type SolanaRecording } from './solana-queries.ts';
 
 /** The readers and the fake, checked against responses from the real solana-test-validator. */
 
