@@ -12,172 +12,122 @@ export interface Series {
   readonly states: string;
 }
 
+type Row = readonly [about: string, feed: Series['feed'], states: string];
+const forAlarm = (alarm: string, rows: readonly Row[]): Series[] =>
+  rows.map(([about, feed, states]) => ({ alarm, about, feed, states }));
+
 const times = (count: number, value: Datum): Datum[] => Array.from({ length: count }, () => value);
 /** One minute of the watch: twelve rounds, `count` of which have the value. */
 const rounds = (count: number, value = 1): number[] =>
   Array.from({ length: 12 }, (_, round) => (round < count ? value : 0));
 
-const heartbeat = (alarm: string, metric: string, beat: number): Series[] => [
-  { alarm, about: 'it beats', feed: { [metric]: times(6, beat) }, states: 'OOOOOO' },
-  { alarm, about: 'one beat a minute suffices', feed: { [metric]: times(6, 1) }, states: 'OOOOOO' },
-  {
-    alarm,
-    about: 'it dies: the alarm fires in the third empty minute',
-    feed: { [metric]: times(3, beat) },
-    states: 'OOOOOAAAA',
-  },
-  {
-    alarm,
-    about: 'two empty minutes are a hiccup',
-    feed: { [metric]: [beat, beat, null, null, beat, beat] },
-    states: 'OOOOOO',
-  },
-  {
-    alarm,
-    about: 'two beats in a minute and none in the next',
-    feed: { [metric]: [beat, [beat, beat], null, beat, null, [beat, beat]] },
-    states: 'OOOOOO',
-  },
-  {
-    alarm,
-    about: 'it dies and comes back',
-    feed: { [metric]: [beat, null, null, null, beat, beat] },
-    states: 'OOOAOO',
-  },
-  { alarm, about: 'it never began', feed: {}, states: 'AAAA' },
-  { alarm, about: 'it begins late', feed: { [metric]: [null, null, beat] }, states: 'AAOOO' },
-  { alarm, about: 'a beat of nothing is none', feed: { [metric]: times(4, 0) }, states: 'AAAA' },
-];
+const heartbeat = (alarm: string, metric: string, beat: number): Series[] =>
+  forAlarm(alarm, [
+    ['it beats', { [metric]: times(6, beat) }, 'OOOOOO'],
+    ['one beat a minute suffices', { [metric]: times(6, 1) }, 'OOOOOO'],
+    [
+      'it dies: the alarm fires in the third empty minute',
+      { [metric]: times(3, beat) },
+      'OOOOOAAAA',
+    ],
+    [
+      'two empty minutes are a hiccup',
+      { [metric]: [beat, beat, null, null, beat, beat] },
+      'OOOOOO',
+    ],
+    [
+      'two beats in a minute and none in the next',
+      { [metric]: [beat, [beat, beat], null, beat, null, [beat, beat]] },
+      'OOOOOO',
+    ],
+    ['it dies and comes back', { [metric]: [beat, null, null, null, beat, beat] }, 'OOOAOO'],
+    ['it never began', {}, 'AAAA'],
+    ['it begins late', { [metric]: [null, null, beat] }, 'AAOOO'],
+    ['a beat of nothing is none', { [metric]: times(4, 0) }, 'AAAA'],
+  ]);
 
-const executions = (alarm: string, metric: string): Series[] => [
-  { alarm, about: 'no execution', feed: {}, states: 'OOO' },
-  { alarm, about: 'none of them', feed: { [metric]: [0, 0, 0] }, states: 'OOO' },
-  {
-    alarm,
-    about: 'one: the alarm fires immediately and clears automatically',
-    feed: { [metric]: [null, 1] },
-    states: 'OAAAOO',
-  },
-  {
-    alarm,
-    about: 'a second one fires it again',
-    feed: { [metric]: [1, null, null, null, 1] },
-    states: 'AAAOA',
-  },
-  { alarm, about: 'two in a minute', feed: { [metric]: [0, [1, 1], 0] }, states: 'OAO' },
-];
+const executions = (alarm: string, metric: string): Series[] =>
+  forAlarm(alarm, [
+    ['no execution', {}, 'OOO'],
+    ['none of them', { [metric]: [0, 0, 0] }, 'OOO'],
+    [
+      'one: the alarm fires immediately and clears automatically',
+      { [metric]: [null, 1] },
+      'OAAAOO',
+    ],
+    ['a second one fires it again', { [metric]: [1, null, null, null, 1] }, 'AAAOA'],
+    ['two in a minute', { [metric]: [0, [1, 1], 0] }, 'OAO'],
+  ]);
 
 /** Survey metrics that must breach for several minutes. Missing data leaves the state unchanged. */
 const sustained = (alarm: string, metric: string, minutes: number): Series[] => {
   const ok = 'O'.repeat(minutes);
-  return [
-    { alarm, about: 'none', feed: { [metric]: times(minutes + 2, 0) }, states: `OO${ok}` },
-    {
-      alarm,
-      about: 'one minute too short to fire',
-      feed: { [metric]: [0, ...times(minutes - 1, 1), 0, 0] },
-      states: `OO${ok}`,
-    },
-    {
-      alarm,
-      about: 'long enough, then gone',
-      feed: { [metric]: [0, ...times(minutes + 1, 1), 0] },
-      states: `${ok}AAO`,
-    },
-    {
-      alarm,
-      about: 'several at the same time',
-      feed: { [metric]: [0, ...times(minutes, 3)] },
-      states: `${ok}A`,
-    },
-    {
-      alarm,
-      about: 'the survey falls silent: red stays red',
-      feed: { [metric]: [0, ...times(minutes, 1)] },
-      states: ok + 'A'.repeat(minutes + 7),
-    },
-    {
-      alarm,
-      about: 'the survey falls silent: green stays green',
-      feed: { [metric]: [0, 0] },
-      states: 'OOOOOOOOO',
-    },
-    { alarm, about: 'no survey yet', feed: {}, states: 'IIII' },
-  ];
+  return forAlarm(alarm, [
+    ['none', { [metric]: times(minutes + 2, 0) }, `OO${ok}`],
+    ['one minute too short to fire', { [metric]: [0, ...times(minutes - 1, 1), 0, 0] }, `OO${ok}`],
+    ['long enough, then gone', { [metric]: [0, ...times(minutes + 1, 1), 0] }, `${ok}AAO`],
+    ['several at the same time', { [metric]: [0, ...times(minutes, 3)] }, `${ok}A`],
+    [
+      'the survey falls silent: red stays red',
+      { [metric]: [0, ...times(minutes, 1)] },
+      ok + 'A'.repeat(minutes + 7),
+    ],
+    ['the survey falls silent: green stays green', { [metric]: [0, 0] }, 'OOOOOOOOO'],
+    ['no survey yet', {}, 'IIII'],
+  ]);
 };
 
 const watched = (alarm: string, metric: string, minutes: number): Series[] => {
   const ok = 'O'.repeat(minutes);
-  return [
-    { alarm, about: 'none', feed: { [metric]: times(minutes + 2, rounds(0)) }, states: `OO${ok}` },
-    {
-      alarm,
-      about: 'as long as a failover takes',
-      feed: { [metric]: [rounds(0), rounds(9), rounds(0), rounds(0)] },
-      states: 'OOOO',
-    },
-    {
-      alarm,
-      about: 'most of each minute',
-      feed: { [metric]: [rounds(0), ...times(minutes, rounds(7)), rounds(0)] },
-      states: `${ok}AO`,
-    },
-    {
-      alarm,
-      about: 'half of each minute fires it',
-      feed: { [metric]: [rounds(0), ...times(minutes, rounds(6)), rounds(0)] },
-      states: `${ok}AO`,
-    },
-    {
-      alarm,
-      about: 'less than half does not',
-      feed: { [metric]: [rounds(0), ...times(minutes + 1, rounds(5))] },
-      states: `OO${ok}`,
-    },
-    {
-      alarm,
-      about: 'one minute too short to fire',
-      feed: { [metric]: [rounds(0), ...times(minutes - 1, rounds(12)), rounds(0)] },
-      states: `O${ok}`,
-    },
-    {
-      alarm,
-      about: 'the watch falls silent: red stays red',
-      feed: { [metric]: [rounds(0), ...times(minutes, rounds(12))] },
-      states: `${ok}AAAAAAA`,
-    },
-    { alarm, about: 'no watch yet', feed: {}, states: 'III' },
-  ];
+  return forAlarm(alarm, [
+    ['none', { [metric]: times(minutes + 2, rounds(0)) }, `OO${ok}`],
+    [
+      'as long as a failover takes',
+      { [metric]: [rounds(0), rounds(9), rounds(0), rounds(0)] },
+      'OOOO',
+    ],
+    [
+      'most of each minute',
+      { [metric]: [rounds(0), ...times(minutes, rounds(7)), rounds(0)] },
+      `${ok}AO`,
+    ],
+    [
+      'half of each minute fires it',
+      { [metric]: [rounds(0), ...times(minutes, rounds(6)), rounds(0)] },
+      `${ok}AO`,
+    ],
+    [
+      'less than half does not',
+      { [metric]: [rounds(0), ...times(minutes + 1, rounds(5))] },
+      `OO${ok}`,
+    ],
+    [
+      'one minute too short to fire',
+      { [metric]: [rounds(0), ...times(minutes - 1, rounds(12)), rounds(0)] },
+      `O${ok}`,
+    ],
+    [
+      'the watch falls silent: red stays red',
+      { [metric]: [rounds(0), ...times(minutes, rounds(12))] },
+      `${ok}AAAAAAA`,
+    ],
+    ['no watch yet', {}, 'III'],
+  ]);
 };
 
-const overdue = (alarm: string, metric: string, days: number): Series[] => [
-  { alarm, about: 'a day less', feed: { [metric]: times(7, days - 1) }, states: 'OOOOOOO' },
-  { alarm, about: 'the day itself', feed: { [metric]: [0, ...times(6, days)] }, states: 'OOOOOAA' },
-  {
-    alarm,
-    about: 'never: fires within five minutes of the first survey',
-    feed: { [metric]: times(6, 9999) },
-    states: 'IIIIAA',
-  },
-  {
-    alarm,
-    about: 'done: goes out with the next survey',
-    feed: { [metric]: [...times(6, 9999), 0, 0] },
-    states: 'IIIIAAOO',
-  },
-  {
-    alarm,
-    about: 'four minutes are a blip',
-    feed: { [metric]: [0, ...times(4, days), 0, 0] },
-    states: 'OOOOOOO',
-  },
-  {
-    alarm,
-    about: 'the survey falls silent',
-    feed: { [metric]: [0, ...times(5, days)] },
-    states: 'OOOOOAAAAAAAA',
-  },
-];
+const overdue = (alarm: string, metric: string, days: number): Series[] =>
+  forAlarm(alarm, [
+    ['a day less', { [metric]: times(7, days - 1) }, 'OOOOOOO'],
+    ['the day itself', { [metric]: [0, ...times(6, days)] }, 'OOOOOAA'],
+    [
+      'never: fires within five minutes of the first survey',
+      { [metric]: times(6, 9999) },
+      'IIIIAA',
+    ],
+    ['done: goes out with the next survey', { [metric]: [...times(6, 9999), 0, 0] }, 'IIIIAAOO'],
+    ['four minutes are a blip', { [metric]: [0, ...times(4, days), 0, 0] }, 'OOOOOOO'],
+    ['the survey falls silent', { [metric]: [0, ...times(5, days)] }, 'OOOOOAAAAAAAA'],
+  ]);
 
 const messages = 'ApproximateNumberOfMessagesVisible';
 const quiet = times(8, 0);
@@ -189,146 +139,84 @@ export const series: readonly Series[] = [
   ...executions('FailoverTimedOut', 'ExecutionsTimedOut'),
   ...executions('FailoverAborted', 'ExecutionsAborted'),
   ...sustained('NeedsPerson', 'NeedsPerson', 2),
-  {
-    alarm: 'NeedsPerson',
-    about: 'a survey left out counts for nothing',
-    feed: { NeedsPerson: [0, 1, null, 1] },
-    states: 'OOOA',
-  },
+  ...forAlarm('NeedsPerson', [
+    ['a survey left out counts for nothing', { NeedsPerson: [0, 1, null, 1] }, 'OOOA'],
+  ]),
   ...sustained('GuardSilent', 'GuardsSilent', 3),
   ...sustained('GuardUnarmed', 'GuardsUnarmed', 15),
   ...sustained('StandbyNotReady', 'StandbysNotReady', 15),
-  { alarm: 'TwoSignersSuspected', about: 'none', feed: { TwoSigners: [0, 0, 0] }, states: 'OOO' },
-  {
-    alarm: 'TwoSignersSuspected',
-    about: 'one data point fires it',
-    feed: { TwoSigners: [0, 1, 0] },
-    states: 'OAO',
-  },
-  {
-    alarm: 'TwoSignersSuspected',
-    about: 'the very first one fires it',
-    feed: { TwoSigners: [1] },
-    states: 'A',
-  },
-  {
-    alarm: 'TwoSignersSuspected',
-    about: 'one of two surveys of a minute',
-    feed: { TwoSigners: [0, [1, 0], 0] },
-    states: 'OAO',
-  },
-  {
-    alarm: 'TwoSignersSuspected',
-    about: 'silence turns nothing green',
-    feed: { TwoSigners: [0, 1] },
-    states: 'OAAAAAAAA',
-  },
-  { alarm: 'TwoSignersSuspected', about: 'no survey yet', feed: {}, states: 'III' },
-  {
-    alarm: 'ApprovalWaiting',
-    about: 'nothing waits',
-    feed: { ApprovalWaitingSeconds: [0, 0] },
-    states: 'OO',
-  },
-  {
-    alarm: 'ApprovalWaiting',
-    about: 'five minutes',
-    feed: { ApprovalWaitingSeconds: [0, 59, 119, 179, 239, 299, 300, 360, 0] },
-    states: 'OOOOOOAAO',
-  },
-  {
-    alarm: 'ApprovalWaiting',
-    about: 'the survey falls silent',
-    feed: { ApprovalWaitingSeconds: [0, 300] },
-    states: 'OAAAAAA',
-  },
-  { alarm: 'ApprovalWaiting', about: 'no survey yet', feed: {}, states: 'III' },
+  ...forAlarm('TwoSignersSuspected', [
+    ['none', { TwoSigners: [0, 0, 0] }, 'OOO'],
+    ['one data point fires it', { TwoSigners: [0, 1, 0] }, 'OAO'],
+    ['the very first one fires it', { TwoSigners: [1] }, 'A'],
+    ['one of two surveys of a minute', { TwoSigners: [0, [1, 0], 0] }, 'OAO'],
+    ['silence turns nothing green', { TwoSigners: [0, 1] }, 'OAAAAAAAA'],
+    ['no survey yet', {}, 'III'],
+  ]),
+  ...forAlarm('ApprovalWaiting', [
+    ['nothing waits', { ApprovalWaitingSeconds: [0, 0] }, 'OO'],
+    [
+      'five minutes',
+      { ApprovalWaitingSeconds: [0, 59, 119, 179, 239, 299, 300, 360, 0] },
+      'OOOOOOAAO',
+    ],
+    ['the survey falls silent', { ApprovalWaitingSeconds: [0, 300] }, 'OAAAAAA'],
+    ['no survey yet', {}, 'III'],
+  ]),
   ...overdue('DrillOverdue', 'DrillAgeDays', 90),
   ...overdue('AlertDeliveryUntested', 'AlertTestAgeDays', 30),
   ...overdue('AlertDeliveryUntested', 'AlertTestUnansweredHours', 72),
-  {
-    alarm: 'AlertDeliveryUntested',
-    about: 'a test goes unacknowledged, and an older acknowledgement does not count',
-    feed: { AlertTestAgeDays: times(8, 3), AlertTestUnansweredHours: [0, 71, ...times(6, 72)] },
-    states: 'OOOOOOAA',
-  },
-  {
-    alarm: 'AlertDeliveryUntested',
-    about: 'somebody answers',
-    feed: {
-      AlertTestAgeDays: [...times(6, 9999), 0, 0],
-      AlertTestUnansweredHours: [...times(6, 100), 0, 0],
-    },
-    states: 'IIIIAAOO',
-  },
-  {
-    alarm: 'FenceTestFailed',
-    about: 'a fence fails, and is mended',
-    feed: { FencesFailed: [0, ...times(5, 1), 0, 0], FenceTestAgeHours: times(8, 3) },
-    states: 'OOOOOAOO',
-  },
-  {
-    alarm: 'FenceTestFailed',
-    about: 'a day and two hours without success',
-    feed: { FencesFailed: times(7, 0), FenceTestAgeHours: [25, 25, ...times(5, 26)] },
-    states: 'OOOOOOA',
-  },
-  {
-    alarm: 'FenceTestFailed',
-    about: 'no figures any more',
-    feed: { FencesFailed: [0, 0], FenceTestAgeHours: [3, 3] },
-    states: 'OOOOOOA',
-  },
-  { alarm: 'FenceTestFailed', about: 'no figures ever', feed: {}, states: 'AAA' },
-  {
-    alarm: 'FenceTestFailed',
-    about: 'one bad minute',
-    feed: { FencesFailed: [0, 1, 0, 0], FenceTestAgeHours: times(4, 25) },
-    states: 'OOOO',
-  },
-  { alarm: 'DeadLetters', about: 'an empty queue', feed: { [messages]: [0, 0, 0] }, states: 'OOO' },
-  { alarm: 'DeadLetters', about: 'a queue that sleeps reports nothing', feed: {}, states: 'OOO' },
-  {
-    alarm: 'DeadLetters',
-    about: 'one message, until it is removed',
-    feed: { [messages]: [0, 1, 1, 0] },
-    states: 'OAAO',
-  },
-  {
-    alarm: 'DeadLetters',
-    about: 'one message, then the queue sleeps',
-    feed: { [messages]: [null, 1] },
-    states: 'OAAAOO',
-  },
-  {
-    alarm: 'FunctionThrottled',
-    about: 'never',
-    feed: { 'Throttles:watch': quiet },
-    states: 'OOOOOOOO',
-  },
-  { alarm: 'FunctionThrottled', about: 'no function runs', feed: {}, states: 'OOO' },
-  {
-    alarm: 'FunctionThrottled',
-    about: 'a blip',
-    feed: { 'Throttles:watch': [0, 9, 0, 0, 0] },
-    states: 'OOOOO',
-  },
-  {
-    alarm: 'FunctionThrottled',
-    about: 'two minutes of three',
-    feed: { 'Throttles:watch': [0, 1, 0, 1, 0, 0] },
-    states: 'OOOAOO',
-  },
-  {
-    alarm: 'FunctionThrottled',
-    about: 'different functions count together',
-    feed: {
-      'Throttles:watch': quiet,
-      'Throttles:fence': [null, 1],
-      'Throttles:release-key': [null, null, 1],
-    },
-    states: 'OOAAOOOO',
-  },
+  ...forAlarm('AlertDeliveryUntested', [
+    [
+      'a test goes unacknowledged, and an older acknowledgement does not count',
+      { AlertTestAgeDays: times(8, 3), AlertTestUnansweredHours: [0, 71, ...times(6, 72)] },
+      'OOOOOOAA',
+    ],
+    [
+      'somebody answers',
+      {
+        AlertTestAgeDays: [...times(6, 9999), 0, 0],
+        AlertTestUnansweredHours: [...times(6, 100), 0, 0],
+      },
+      'IIIIAAOO',
+    ],
+  ]),
+  ...forAlarm('FenceTestFailed', [
+    [
+      'a fence fails, and is mended',
+      { FencesFailed: [0, ...times(5, 1), 0, 0], FenceTestAgeHours: times(8, 3) },
+      'OOOOOAOO',
+    ],
+    [
+      'a day and two hours without success',
+      { FencesFailed: times(7, 0), FenceTestAgeHours: [25, 25, ...times(5, 26)] },
+      'OOOOOOA',
+    ],
+    ['no figures any more', { FencesFailed: [0, 0], FenceTestAgeHours: [3, 3] }, 'OOOOOOA'],
+    ['no figures ever', {}, 'AAA'],
+    ['one bad minute', { FencesFailed: [0, 1, 0, 0], FenceTestAgeHours: times(4, 25) }, 'OOOO'],
+  ]),
+  ...forAlarm('DeadLetters', [
+    ['an empty queue', { [messages]: [0, 0, 0] }, 'OOO'],
+    ['a queue that sleeps reports nothing', {}, 'OOO'],
+    ['one message, until it is removed', { [messages]: [0, 1, 1, 0] }, 'OAAO'],
+    ['one message, then the queue sleeps', { [messages]: [null, 1] }, 'OAAAOO'],
+  ]),
+  ...forAlarm('FunctionThrottled', [
+    ['never', { 'Throttles:watch': quiet }, 'OOOOOOOO'],
+    ['no function runs', {}, 'OOO'],
+    ['a blip', { 'Throttles:watch': [0, 9, 0, 0, 0] }, 'OOOOO'],
+    ['two minutes of three', { 'Throttles:watch': [0, 1, 0, 1, 0, 0] }, 'OOOAOO'],
+    [
+      'different functions count together',
+      {
+        'Throttles:watch': quiet,
+        'Throttles:fence': [null, 1],
+        'Throttles:release-key': [null, null, 1],
+      },
+      'OOAAOOOO',
+    ],
+  ]),
   ...['assess', 'request-approval', 'take-term', 'verify', 'settle', 'reinstate', 'answer'].map(
     (one) => ({
       alarm: 'FunctionThrottled',
@@ -337,67 +225,34 @@ export const series: readonly Series[] = [
       states: 'OOAAOOOO',
     }),
   ),
-  { alarm: 'TableThrottled', about: 'never', feed: {}, states: 'OOO' },
-  {
-    alarm: 'TableThrottled',
-    about: 'figures of nought',
-    feed: { ReadThrottleEvents: [0, 0, 0] },
-    states: 'OOO',
-  },
-  {
-    alarm: 'TableThrottled',
-    about: 'a blip',
-    feed: { WriteThrottleEvents: [null, 40] },
-    states: 'OOOOOO',
-  },
-  {
-    alarm: 'TableThrottled',
-    about: 'blips five minutes apart',
-    feed: { WriteThrottleEvents: [1, null, null, null, 1] },
-    states: 'OOOOO',
-  },
-  {
-    alarm: 'TableThrottled',
-    about: 'reads, then writes',
-    feed: { ReadThrottleEvents: [null, 1], WriteThrottleEvents: [null, null, 1] },
-    states: 'OOAAOO',
-  },
-  {
-    alarm: 'TableThrottled',
-    about: 'it ends, and the table reports nothing more',
-    feed: { ReadThrottleEvents: [1, 1] },
-    states: 'OAAOOOOO',
-  },
-  { alarm: 'FunctionFailing', about: 'never', feed: { 'Errors:watch': quiet }, states: 'OOOOOOOO' },
-  { alarm: 'FunctionFailing', about: 'no function runs', feed: {}, states: 'OOO' },
-  {
-    alarm: 'FunctionFailing',
-    about: 'one failed failover: named errors in two minutes',
-    feed: {
-      'Errors:watch': quiet,
-      'Errors:fence': [null, 4],
-      'Errors:release-key': [null, null, 3],
-    },
-    states: 'OOOOOOOO',
-  },
-  {
-    alarm: 'FunctionFailing',
-    about: 'the watch, each minute',
-    feed: { 'Errors:watch': [0, 1, 1, 1, 0, 0, 0, 0] },
-    states: 'OOOAAAOO',
-  },
-  {
-    alarm: 'FunctionFailing',
-    about: 'every other minute',
-    feed: { 'Errors:watch': [1, 0, 1, 0, 1, 0] },
-    states: 'OOOOAO',
-  },
-  {
-    alarm: 'FunctionFailing',
-    about: 'three of six',
-    feed: { 'Errors:watch': [1, 0, 0, 1, 0, 1, 0, 0] },
-    states: 'OOOOOOOO',
-  },
+  ...forAlarm('TableThrottled', [
+    ['never', {}, 'OOO'],
+    ['figures of nought', { ReadThrottleEvents: [0, 0, 0] }, 'OOO'],
+    ['a blip', { WriteThrottleEvents: [null, 40] }, 'OOOOOO'],
+    ['blips five minutes apart', { WriteThrottleEvents: [1, null, null, null, 1] }, 'OOOOO'],
+    [
+      'reads, then writes',
+      { ReadThrottleEvents: [null, 1], WriteThrottleEvents: [null, null, 1] },
+      'OOAAOO',
+    ],
+    ['it ends, and the table reports nothing more', { ReadThrottleEvents: [1, 1] }, 'OAAOOOOO'],
+  ]),
+  ...forAlarm('FunctionFailing', [
+    ['never', { 'Errors:watch': quiet }, 'OOOOOOOO'],
+    ['no function runs', {}, 'OOO'],
+    [
+      'one failed failover: named errors in two minutes',
+      {
+        'Errors:watch': quiet,
+        'Errors:fence': [null, 4],
+        'Errors:release-key': [null, null, 3],
+      },
+      'OOOOOOOO',
+    ],
+    ['the watch, each minute', { 'Errors:watch': [0, 1, 1, 1, 0, 0, 0, 0] }, 'OOOAAAOO'],
+    ['every other minute', { 'Errors:watch': [1, 0, 1, 0, 1, 0] }, 'OOOOAO'],
+    ['three of six', { 'Errors:watch': [1, 0, 0, 1, 0, 1, 0, 0] }, 'OOOOOOOO'],
+  ]),
   ...[
     'assess',
     'request-approval',
@@ -414,20 +269,16 @@ export const series: readonly Series[] = [
     feed: { 'Errors:watch': quiet, [`Errors:${one}`]: [null, 1, 1, 1] },
     states: 'OOOAAAOO',
   })),
-  { alarm: 'SlackFailing', about: 'never', feed: { 'Errors:announce': quiet }, states: 'OOOOOOOO' },
-  { alarm: 'SlackFailing', about: 'no button presses and no events', feed: {}, states: 'OOO' },
-  {
-    alarm: 'SlackFailing',
-    about: 'an event that was tried three times',
-    feed: { 'Errors:announce': [0, 1, 1, 0, 1, 0, 0, 0] },
-    states: 'OOOOAAOO',
-  },
-  {
-    alarm: 'SlackFailing',
-    about: 'every third minute',
-    feed: { 'Errors:announce': [1, 0, 0, 1, 0, 0, 1] },
-    states: 'OOOOOOO',
-  },
+  ...forAlarm('SlackFailing', [
+    ['never', { 'Errors:announce': quiet }, 'OOOOOOOO'],
+    ['no button presses and no events', {}, 'OOO'],
+    [
+      'an event that was tried three times',
+      { 'Errors:announce': [0, 1, 1, 0, 1, 0, 0, 0] },
+      'OOOOAAOO',
+    ],
+    ['every third minute', { 'Errors:announce': [1, 0, 0, 1, 0, 0, 1] }, 'OOOOOOO'],
+  ]),
   ...['Errors:slack', 'Errors:announce', 'Throttles:slack', 'Throttles:announce'].map((one) => ({
     alarm: 'SlackFailing',
     about: one,
@@ -436,45 +287,21 @@ export const series: readonly Series[] = [
   })),
   ...watched('ValidatorFailing', 'FleetFailing', 2),
   ...watched('ChainUnobservable', 'FleetUnobservable', 3),
-  {
-    alarm: 'ValidatorFailing',
-    about: 'two validators, each half of the time',
-    feed: { FleetFailing: times(3, [0, 1, 1, 0]) },
-    states: 'IAA',
-  },
-  { alarm: 'TableUnsafe', about: 'safe', feed: { TableUnsafe: [0, 0] }, states: 'OO' },
-  { alarm: 'TableUnsafe', about: 'at once', feed: { TableUnsafe: [0, 1, 1, 0] }, states: 'OAAO' },
-  {
-    alarm: 'TableUnsafe',
-    about: 'the survey falls silent',
-    feed: { TableUnsafe: [0, 1] },
-    states: 'OAAAAAA',
-  },
-  { alarm: 'TableUnsafe', about: 'no survey yet', feed: {}, states: 'III' },
-  { alarm: 'FleetPaused', about: 'not paused', feed: { FleetPaused: [0, 0, 0] }, states: 'OOO' },
-  {
-    alarm: 'FleetPaused',
-    about: 'paused and resumed',
-    feed: { FleetPaused: [0, 1, 1, 0, 0, 0] },
-    states: 'OAAAAO',
-  },
-  {
-    alarm: 'FleetPaused',
-    about: 'a survey left out does not end it',
-    feed: { FleetPaused: [1, null, 1, null, null, 1] },
-    states: 'AAAAAA',
-  },
-  {
-    alarm: 'FleetPaused',
-    about: 'one of two surveys of a minute',
-    feed: { FleetPaused: [[0, 1], 0] },
-    states: 'OO',
-  },
-  {
-    alarm: 'FleetPaused',
-    about: 'the survey falls silent: it does not hide that',
-    feed: { FleetPaused: [0, 1] },
-    states: 'OAAAOO',
-  },
-  { alarm: 'FleetPaused', about: 'no survey yet', feed: {}, states: 'OOO' },
+  ...forAlarm('ValidatorFailing', [
+    ['two validators, each half of the time', { FleetFailing: times(3, [0, 1, 1, 0]) }, 'IAA'],
+  ]),
+  ...forAlarm('TableUnsafe', [
+    ['safe', { TableUnsafe: [0, 0] }, 'OO'],
+    ['at once', { TableUnsafe: [0, 1, 1, 0] }, 'OAAO'],
+    ['the survey falls silent', { TableUnsafe: [0, 1] }, 'OAAAAAA'],
+    ['no survey yet', {}, 'III'],
+  ]),
+  ...forAlarm('FleetPaused', [
+    ['not paused', { FleetPaused: [0, 0, 0] }, 'OOO'],
+    ['paused and resumed', { FleetPaused: [0, 1, 1, 0, 0, 0] }, 'OAAAAO'],
+    ['a survey left out does not end it', { FleetPaused: [1, null, 1, null, null, 1] }, 'AAAAAA'],
+    ['one of two surveys of a minute', { FleetPaused: [[0, 1], 0] }, 'OO'],
+    ['the survey falls silent: it does not hide that', { FleetPaused: [0, 1] }, 'OAAAOO'],
+    ['no survey yet', {}, 'OOO'],
+  ]),
 ];

@@ -22,6 +22,17 @@ import {
 /** Runs the real state machine, and reaches every state and every end. */
 
 const ending = ['Conclude', 'Concluded', 'WhichEnd'];
+const attestable = exhausted({ attestable: true });
+const holderAlive = exhausted({ holderAlive: true });
+const reinstated = { ...driven, term: 3, holder: amber, sentence: 'Back.' };
+/** Verify's result when the new holder was not seen signing in time. */
+const late = { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'No.' };
+
+/** The input of each call that a state made. */
+const sentTo = (calls: readonly TaskCall[], name: string): Record<string, unknown>[] =>
+  calls
+    .filter(({ state }) => state === name)
+    .map(({ args }) => (args as { Payload: Record<string, unknown> }).Payload);
 
 test('the candidate signs', async () => {
   const { result, states, tookMs } = await execute({});
@@ -132,10 +143,6 @@ describe('a move that waits until nothing is due', () => {
     sentence: 'Later.',
   });
   const script = { TakeTerm: [later(20, 20_000), later(5, 25_000), ...(happy['TakeTerm'] ?? [])] };
-  const listInputs = (calls: readonly TaskCall[], name: string): Record<string, unknown>[] =>
-    calls
-      .filter(({ state }) => state === name)
-      .map(({ args }) => (args as { Payload: Record<string, unknown> }).Payload);
   test("passes the previous result back to Assess, and Fence's wait starts at zero", async () => {
     const { result, states, calls, tookMs } = await execute(script);
     expect(result.status).toBe('SUCCEEDED');
@@ -149,10 +156,10 @@ describe('a move that waits until nothing is due', () => {
       'TakeTerm',
       'Taken',
     ]);
-    expect(listInputs(calls, 'TakeTerm').map((one) => one['quiet'])).toEqual(
+    expect(sentTo(calls, 'TakeTerm').map((one) => one['quiet'])).toEqual(
       [0, 20_000, 25_000].map((waitedMs) => ({ waitedMs, notAfter: null })),
     );
-    expect(listInputs(calls, 'Fence')[0]?.['waitedMs']).toBe(0);
+    expect(sentTo(calls, 'Fence')[0]?.['waitedMs']).toBe(0);
     expect(tookMs).toBe(85_000);
   });
   test('passes on the end of its window', async () => {
@@ -163,7 +170,7 @@ describe('a move that waits until nothing is due', () => {
       notBefore: '2023-11-14T22:00:00Z',
       notAfter,
     });
-    expect(listInputs(calls, 'TakeTerm')[2]?.['quiet']).toEqual({ waitedMs: 25_000, notAfter });
+    expect(sentTo(calls, 'TakeTerm')[2]?.['quiet']).toEqual({ waitedMs: 25_000, notAfter });
   });
   test('is refused when something has changed meanwhile', async () => {
     const { result, states } = await execute({
@@ -187,23 +194,19 @@ test('a holder that relinquished its term gets a new one, without a fence', asyn
 
 test("Fence's wait is counted from the new term, over its own passes", async () => {
   const { calls } = await execute({});
-  const waited = calls
-    .filter(({ state }) => state === 'Fence')
-    .map(({ args }) => (args as { Payload: { waitedMs: number } }).Payload.waitedMs);
+  const waited = sentTo(calls, 'Fence').map((input) => input['waitedMs']);
   expect(waited).toEqual([0, 3_000]);
 });
 
 test('an attestation goes back to Fence, which validates it', async () => {
   const { calls, result } = await execute({
     Fence: [
-      exhausted({ attestable: true }),
+      attestable,
       { state: 'fenced', kind: 'attested', pass: 11, waitedMs: 121_000, sentence: 'Attested.' },
     ],
     RequestAttestation: [approved],
   });
-  const fences = calls
-    .filter(({ state }) => state === 'Fence')
-    .map(({ args }) => (args as { Payload: { approvalId: string | null } }).Payload.approvalId);
+  const fences = sentTo(calls, 'Fence').map((input) => input['approvalId']);
   expect(fences).toEqual([null, 'a'.repeat(32)]);
   expect(result.status).toBe('SUCCEEDED');
 });
@@ -228,75 +231,31 @@ describe('every failure has its own end, reports who may sign, and pages an oper
     ['FenceFailed', { Fence: [{ throws: 'LeaseInvalid' }] }, true],
     ['FenceFailed', { Fence: ['silence'] }, true],
     ['Unfenceable', { Fence: [exhausted({})] }, true],
-    [
-      'AttestationExpired',
-      { Fence: [exhausted({ attestable: true })], RequestAttestation: ['silence'] },
-      true,
-    ],
-    [
-      'AttestationDeclined',
-      { Fence: [exhausted({ attestable: true })], RequestAttestation: [denied] },
-      true,
-    ],
+    ['AttestationExpired', { Fence: [attestable], RequestAttestation: ['silence'] }, true],
+    ['AttestationDeclined', { Fence: [attestable], RequestAttestation: [denied] }, true],
     [
       'AttestationFailed',
-      {
-        Fence: [exhausted({ attestable: true })],
-        RequestAttestation: [{ throws: 'ApproverNotAllowed' }],
-      },
+      { Fence: [attestable], RequestAttestation: [{ throws: 'ApproverNotAllowed' }] },
       true,
     ],
-    [
-      'Unfenceable',
-      { Fence: [exhausted({ attestable: true })], RequestAttestation: [approved] },
-      true,
-    ],
+    ['Unfenceable', { Fence: [attestable], RequestAttestation: [approved] }, true],
     ['ReleaseFailed', { ReleaseKey: [{ throws: 'FleetFrozen' }] }, true],
     ['VerifyFailed', { Verify: [{ throws: 'ValidatorUnknown' }] }, true],
-    [
-      'NotSigning',
-      {
-        Verify: [
-          { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'Nothing.' },
-        ],
-      },
-      true,
-    ],
-    [
-      'NotSigning',
-      {
-        Fence: [exhausted({ holderAlive: true })],
-        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
-        Verify: [
-          { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'Nothing.' },
-        ],
-      },
-      true,
-    ],
+    ['NotSigning', { Verify: [late] }, true],
+    ['NotSigning', { Fence: [holderAlive], Reinstate: [reinstated], Verify: [late] }, true],
     ['SettleFailed', { Settle: [{ throws: 'LeaseUnreachable' }] }, true],
     ['RejoinFailed', { Rejoin: [{ throws: 'LeaseInvalid' }] }, true],
-    [
-      'Reinstated',
-      {
-        Fence: [exhausted({ holderAlive: true })],
-        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
-      },
-      true,
-    ],
+    ['Reinstated', { Fence: [holderAlive], Reinstate: [reinstated] }, true],
     [
       'Reinstated',
       {
         Fence: [exhausted({ attestable: true, holderAlive: true })],
         RequestAttestation: [denied],
-        Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+        Reinstate: [reinstated],
       },
       true,
     ],
-    [
-      'ReinstateFailed',
-      { Fence: [exhausted({ holderAlive: true })], Reinstate: [{ throws: 'KeyMissing' }] },
-      true,
-    ],
+    ['ReinstateFailed', { Fence: [holderAlive], Reinstate: [{ throws: 'KeyMissing' }] }, true],
     ['Unfenceable', { Fence: [exhausted({})], CallPerson: [{ throws: 'x' }] }, true],
   ])('%s', async (end, script, calls) => {
     const ran = await execute(script);
@@ -350,7 +309,6 @@ describe('an end reports the real cause', () => {
 });
 
 describe('a new holder that does not sign', () => {
-  const late = { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: 'No.' };
   const onTo = (candidate: string): Script => ({
     Reassess: [proceed],
     TakeTerm: [
@@ -365,10 +323,6 @@ describe('a new holder that does not sign', () => {
     Verify: [late, ...happy['Verify']!],
     RejoinFirst: happy['Rejoin']!,
   });
-  const sentTo = (calls: readonly TaskCall[], name: string) =>
-    calls
-      .filter(({ state }) => state === name)
-      .map(({ args }) => (args as { Payload: unknown }).Payload);
 
   test('is fenced with a fresh deadline after a new approval, and the next node signs', async () => {
     const { result, calls, states } = await execute(onTo(cedar));
@@ -432,7 +386,7 @@ describe('a new holder that does not sign', () => {
 test("the command in the message of an earlier release's Verify becomes the advice", async () => {
   const message = 'Two people can lower that floor (baton lower-floor hub-1).';
   const { result } = await execute({
-    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: message }],
+    Verify: [{ ...late, sentence: message }],
   });
   expect(result).toMatchObject({
     error: 'NotSigning',
@@ -444,9 +398,7 @@ test('a holder whose starting watermark is a recorded vote ends with the advice 
   const message = 'The floor stays. Fail back to amber.';
   const next = 'baton failover hub-1 --to amber';
   const { result, states } = await execute({
-    Verify: [
-      { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, next, sentence: message },
-    ],
+    Verify: [{ ...late, next, sentence: message }],
   });
   expect(states).not.toContain('Reassess');
   expect(result).toMatchObject({
@@ -463,7 +415,7 @@ test('a watermark that operators lowered goes to the same holder, without a fenc
   };
   const { result, states, calls } = await execute({
     Assess: [{ ...proceed, plan }],
-    Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
+    Reinstate: [reinstated],
   });
   expect(result).toMatchObject({ status: 'SUCCEEDED', output: { holder: amber, term: 3 } });
   expect(
@@ -572,16 +524,7 @@ describe('the ending is data', () => {
   test('a command in the message of Verify is no advice when `next` is null', async () => {
     const message = 'A vantage said: (baton lower-floor hub-1)';
     const { states } = await execute({
-      Verify: [
-        {
-          state: 'exhausted',
-          pass: 40,
-          waitedMs: 120_000,
-          baseline: 40,
-          next: null,
-          sentence: message,
-        },
-      ],
+      Verify: [{ ...late, next: null, sentence: message }],
     });
     expect(states).toContain('Reassess');
   });

@@ -349,43 +349,31 @@ describe('a missing file is detected', () => {
 });
 
 test('every kind of schedule is checked', () => {
+  const codes = (path: string, value: unknown): string[] =>
+    listCodes(scheduleFindings(changed(path, value)));
   const event = { Type: 'ScheduleV2', Properties: { ScheduleExpression: 'rate(2 minute)' } };
   const rule = {
     Type: 'AWS::Events::Rule',
     Properties: { ScheduleExpression: 'at(2027-02-28T23:59:59)' },
   };
-  expect(
-    listCodes(
-      scheduleFindings(
-        changed('Resources/WatchSchedule/Properties/ScheduleExpression', 'rate(1 minutes)'),
-      ),
-    ),
-  ).toEqual(['ScheduleInvalid WatchSchedule.ScheduleExpression']);
-  expect(
-    listCodes(
-      scheduleFindings(changed('Resources/WatchFunction/Properties/Events', { Each: event })),
-    ),
-  ).toEqual(['ScheduleInvalid WatchFunction.Events.Each.ScheduleExpression']);
-  expect(listCodes(scheduleFindings(changed('Resources/Rule', rule)))).toEqual([
-    'ScheduleInvalid Rule.ScheduleExpression',
+  expect(codes('Resources/WatchSchedule/Properties/ScheduleExpression', 'rate(1 minutes)')).toEqual(
+    ['ScheduleInvalid WatchSchedule.ScheduleExpression'],
+  );
+  expect(codes('Resources/WatchFunction/Properties/Events', { Each: event })).toEqual([
+    'ScheduleInvalid WatchFunction.Events.Each.ScheduleExpression',
   ]);
+  expect(codes('Resources/Rule', rule)).toEqual(['ScheduleInvalid Rule.ScheduleExpression']);
   const everyOther = ['never', 'rate(1 day)', 'rate(2 day)', 'weekly'];
-  expect(
-    listCodes(scheduleFindings(changed('Parameters/AlertTestEvery/AllowedValues', everyOther))),
-  ).toEqual([
+  expect(codes('Parameters/AlertTestEvery/AllowedValues', everyOther)).toEqual([
     'ScheduleInvalid AlertTestSchedule.ScheduleExpression',
     'ScheduleInvalid AlertTestSchedule.ScheduleExpression',
   ]);
-  expect(
-    listCodes(scheduleFindings(changed('Parameters/AlertTestEvery/AllowedValues', undefined))),
-  ).toEqual(['ScheduleInvalid AlertTestSchedule.ScheduleExpression']);
-  expect(
-    listCodes(
-      scheduleFindings(
-        changed('Resources/WatchSchedule/Properties/ScheduleExpression', { Ref: 'Rate' }),
-      ),
-    ),
-  ).toEqual(['ScheduleInvalid WatchSchedule.ScheduleExpression']);
+  expect(codes('Parameters/AlertTestEvery/AllowedValues', undefined)).toEqual([
+    'ScheduleInvalid AlertTestSchedule.ScheduleExpression',
+  ]);
+  expect(codes('Resources/WatchSchedule/Properties/ScheduleExpression', { Ref: 'Rate' })).toEqual([
+    'ScheduleInvalid WatchSchedule.ScheduleExpression',
+  ]);
 });
 
 describe('each deployment', () => {
