@@ -281,16 +281,36 @@ export const set = (of: {
   if (of.unreachable !== undefined) unreachable = of.unreachable;
   if (of.safety !== undefined) safety = of.safety;
 };
-export const records = (): Records => createRecords({ client, table: 'baton' });
+export const batonTable = (): { client: DynamoDBClient; table: string } => ({
+  client,
+  table: 'baton',
+});
+export const records = (): Records => createRecords(batonTable());
+export const leases = (): LeaseStore => new LeaseStore(batonTable());
+export const arbiter = (): ArbiterStore => new ArbiterStore(batonTable());
+export const members = (): MemberStore => new MemberStore(batonTable());
 export const statement = 'I removed every other copy of this key.';
+export const writeValidators = (change?: Change, name = 'validators.yaml'): string =>
+  file(name, stringify(yaml(change)));
+/** Runs `baton seal hub-1` on a key file with this content. */
+export const seal = (key: string | Buffer, ...options: string[]): Promise<number> =>
+  baton('seal', 'hub-1', '--key-file', file('key', key), ...options);
+/** Runs `baton apply` with the statement that an enrolment requires. */
+export const applyAttested = (path: string): Promise<number> =>
+  baton('apply', path, '--yes', '--attest', statement);
+/** Checks fields of the error that the last command printed as JSON. */
+export const expectError = (fields: object): void => {
+  expect(printedJson).toMatchObject({ error: fields });
+};
+
 export const enrolled = async (change?: Change): Promise<string> => {
-  const path = file('validators.yaml', stringify(yaml(change)));
+  const path = writeValidators(change);
   // Most tests use public keys without a known secret. test/integration/cli/seal.test.ts seals real
   // keys.
   const config = makeConfig(change);
   const publicKey = getChain(config).getPublicKey(config.chain) ?? undefined;
   await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5', publicKey });
-  expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
+  expect(await applyAttested(path)).toBe(0);
   return path;
 };
 

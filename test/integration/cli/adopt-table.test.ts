@@ -16,6 +16,7 @@ import {
   printedJson,
   typed,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch, makeReport, t } from '../../support/core.ts';
 
@@ -96,9 +97,7 @@ describe('a restored table', () => {
       readFileSync(path, 'utf8').replace('name: birch', 'name: beech'),
     );
     expect(await baton('adopt-table', other, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: { code: 'TableReplaced', fix: `baton apply ${other}` },
-    });
+    expectError({ code: 'TableReplaced', fix: `baton apply ${other}` });
     expect(await new TableCheck({ client, table: 'baton' }).adoption()).toBe(undefined);
   });
 });
@@ -111,9 +110,7 @@ describe('a machine that is permanently gone', () => {
     await writeReports({ node: amber });
     typed.word = 'birch';
     expect(await without(path, 'birch')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { field: '--without', message: `${birch} was not typed: nothing was written` },
-    });
+    expectError({ field: '--without', message: `${birch} was not typed: nothing was written` });
     typed.word = birch;
     expect(await without(path, 'birch')).toBe(0);
     const found = await new TableCheck({ client, table: 'baton' }).adoption();
@@ -125,7 +122,7 @@ describe('a machine that is permanently gone', () => {
       const path = await restoreTable();
       typed.word = birch;
       expect(await without(path, 'birch', text)).toBe(2);
-      expect(printedJson).toMatchObject({ error: { field: '--statement' } });
+      expectError({ field: '--statement' });
     },
   );
   test('cannot be one that reports to this table, or one that is not in the file', async () => {

@@ -9,6 +9,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { alex, robin } from '../../support/core.ts';
 
@@ -56,7 +57,7 @@ describe('alert-test', () => {
     await send();
     await send();
     expect(await baton('alert-test', '--ack', readCode(0))).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'AlertTestUnknown', field: '--ack' } });
+    expectError({ code: 'AlertTestUnknown', field: '--ack' });
     expect((await stored())?.acknowledged).toBeUndefined();
     expect(await baton('alert-test', '--ack', readCode(1))).toBe(0);
   });
@@ -65,27 +66,25 @@ describe('alert-test', () => {
     async (code) => {
       await send();
       expect(await baton('alert-test', '--ack', code)).toBe(2);
-      expect(printedJson).toMatchObject({
-        error: { code: 'InputInvalid', fix: 'Type the code as the message shows it.' },
-      });
+      expectError({ code: 'InputInvalid', fix: 'Type the code as the message shows it.' });
     },
   );
   test('refuses a code if no test was sent', async () => {
     expect(await baton('alert-test', '--ack', 'ffffffff')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'AlertTestUnknown' } });
+    expectError({ code: 'AlertTestUnknown' });
   });
   test('reports a message that could not be sent, and keeps the last acknowledgement', async () => {
     await send();
     await baton('alert-test', '--ack', readCode());
     set({ unreachable: true });
     expect(await baton('alert-test')).toBe(5);
-    expect(printedJson).toMatchObject({ error: { code: 'AlertFailed', field: 'BATON_TOPIC' } });
+    expectError({ code: 'AlertFailed', field: 'BATON_TOPIC' });
     expect((await stored())?.acknowledged).toMatchObject({ code: readCode() });
   });
   test('without the table nothing is sent', async () => {
     await stopTable();
     expect(await baton('alert-test')).toBe(5);
-    expect(printedJson).toMatchObject({ error: { code: 'LeaseUnreachable' } });
+    expectError({ code: 'LeaseUnreachable' });
     expect(notices).toEqual([]);
   });
 });

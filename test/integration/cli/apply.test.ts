@@ -1,13 +1,11 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import {
   baton,
-  client,
   dir,
   enrolled,
   file,
@@ -19,12 +17,17 @@ import {
   text,
   printedJson,
   useCli,
+  leases,
+  writeValidators,
+  seal,
+  applyAttested,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, makeConfig, robin, yaml, hubKey, type Change } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 
 useCli();
-const lease = () => new LeaseStore({ client, table: 'baton' }).read(hub);
+const lease = () => leases().read(hub);
 
 describe('apply', () => {
   test('enrols with the key sealed for the holder and a starting watermark above the head', async () => {
@@ -46,7 +49,7 @@ describe('apply', () => {
       changes: [{ validator: 'hub-1', kind: 'unchanged' }],
       applied: false,
     });
-    const changed = file('validators.yaml', stringify(yaml({ timing: { leaseMs: 20_000 } })));
+    const changed = writeValidators({ timing: { leaseMs: 20_000 } });
     expect(await baton('apply', changed)).toBe(4);
     expect(text).toContain('~ timing.leaseMs: 15000 → 20000');
     expect((await records().readConfig(hub))?.config.timing.leaseMs).toBe(15_000);
@@ -58,19 +61,9 @@ describe('apply', () => {
     ['a holder who is no node', { holder: 'zebra' }, 'HolderUnknown'],
     ['unsafe timing', { timing: { leaseMs: 1_000 } }, 'TimingUnsafe'],
   ])('%s writes nothing', async (_, change, errorCode) => {
-    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
-    expect(
-      await baton(
-        'apply',
-        file('bad.yaml', stringify(yaml(change))),
-        '--yes',
-        '--attest',
-        statement,
-      ),
-    ).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code: errorCode, fix: expect.any(String) as string },
-    });
+    await seal(hubKey.file);
+    expect(await applyAttested(writeValidators(change, 'bad.yaml'))).toBe(2);
+    expectError({ code: errorCode, fix: expect.any(String) as string });
     expect([await lease(), await records().readConfig(hub), await records().readFleet()]).toEqual([
       undefined,
       undefined,
@@ -89,10 +82,10 @@ describe('apply', () => {
       'WatermarkUnknown',
     ],
   ])('%s does not enrol', async (_, change, args, errorCode) => {
-    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
+    await seal(hubKey.file);
     change();
-    await baton('apply', file('validators.yaml', stringify(yaml())), ...args);
-    expect(printedJson).toMatchObject({ error: { code: errorCode } });
+    await baton('apply', writeValidators(), ...args);
+    expectError({ code: errorCode });
     expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
   });
   test.each([
@@ -101,28 +94,19 @@ describe('apply', () => {
   ] as const)(
     'a table that is %s as a lock enrols no validator, but allows changes to enrolled ones',
     async (state, errorCode, exitCode) => {
-      await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
+      await seal(hubKey.file);
       set({ safety: { state, sentence: 'The table is what it is.' } });
-      const args = [
-        'apply',
-        file('validators.yaml', stringify(yaml())),
-        '--yes',
-        '--attest',
-        statement,
-      ];
-      expect(await baton(...args)).toBe(exitCode);
-      expect(printedJson).toMatchObject({
-        error: {
-          code: errorCode,
-          message: 'The table is what it is.',
-          fix: expect.any(String) as string,
-        },
+      expect(await applyAttested(writeValidators())).toBe(exitCode);
+      expectError({
+        code: errorCode,
+        message: 'The table is what it is.',
+        fix: expect.any(String) as string,
       });
       expect([await lease(), await records().readConfig(hub), await records().readFleet()]).toEqual(
         [undefined, undefined, []],
       );
       set({ safety: { state: 'safe', sentence: 'x' } });
-      expect(await baton(...args)).toBe(0);
+      expect(await applyAttested(writeValidators())).toBe(0);
       set({ safety: { state, sentence: 'x' } });
       const changed = yaml({ timing: { leaseMs: 20_000 } });
       expect(await baton('apply', file('validators.yaml', stringify(changed)), '--yes')).toBe(0);
@@ -130,16 +114,8 @@ describe('apply', () => {
   );
   test('the starting watermark is the old signer’s last duty if that is above the head', async () => {
     const state = file('state.json', '{"height":"500","round":1,"step":2}');
-    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), '--state', state);
-    expect(
-      await baton(
-        'apply',
-        file('validators.yaml', stringify(yaml())),
-        '--yes',
-        '--attest',
-        statement,
-      ),
-    ).toBe(0);
+    await seal(hubKey.file, '--state', state);
+    expect(await applyAttested(writeValidators())).toBe(0);
     expect((await lease())?.watermark).toEqual({
       kind: 'consensus',
       height: 500,
@@ -148,16 +124,7 @@ describe('apply', () => {
     });
   });
   test('an invalid sign state seals nothing', async () => {
-    expect(
-      await baton(
-        'seal',
-        'hub-1',
-        '--key-file',
-        file('key', hubKey.file),
-        '--state',
-        file('state.json', '{}'),
-      ),
-    ).toBe(2);
+    expect(await seal(hubKey.file, '--state', file('state.json', '{}'))).toBe(2);
     expect(await records().readVault(hub)).toBe(undefined);
   });
   test('a key that is not the validator’s own does not enrol', async () => {
@@ -166,45 +133,22 @@ describe('apply', () => {
       dataKey: 'a2V5',
       publicKey: Buffer.alloc(32).toString('base64'),
     });
-    expect(
-      await baton(
-        'apply',
-        file('validators.yaml', stringify(yaml())),
-        '--yes',
-        '--attest',
-        statement,
-      ),
-    ).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(await applyAttested(writeValidators())).toBe(2);
+    expectError({ code: 'KeyInvalid' });
     expect(await records().readConfig(hub)).toBe(undefined);
   });
   test('a statement too long for the lease writes nothing, because that lease could not be read again', async () => {
-    await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
-    expect(
-      await baton(
-        'apply',
-        file('validators.yaml', stringify(yaml())),
-        '--yes',
-        '--attest',
-        'x'.repeat(1_001),
-      ),
-    ).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
+    await seal(hubKey.file);
+    expect(await baton('apply', writeValidators(), '--yes', '--attest', 'x'.repeat(1_001))).toBe(2);
+    expectError({ code: 'InputInvalid', field: '--attest' });
     expect(await records().readConfig(hub)).toBe(undefined);
     expect(await lease()).toBe(undefined);
   });
   test('without a sealed key nothing is written', async () => {
-    expect(
-      await baton(
-        'apply',
-        file('validators.yaml', stringify(yaml())),
-        '--yes',
-        '--attest',
-        statement,
-      ),
-    ).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code: 'KeyMissing', fix: 'baton seal hub-1 --key-file FILE, then run this again' },
+    expect(await applyAttested(writeValidators())).toBe(2);
+    expectError({
+      code: 'KeyMissing',
+      fix: 'baton seal hub-1 --key-file FILE, then run this again',
     });
     expect(await records().readConfig(hub)).toBe(undefined);
   });
@@ -217,13 +161,14 @@ describe('apply', () => {
       }),
     );
     await baton('apply', file('validators.yaml', without), '--yes');
-    expect(printedJson).toMatchObject({ error: { code: 'HolderUnknown' } });
+    expectError({ code: 'HolderUnknown' });
   });
   test('a missing file and invalid YAML are reported', async () => {
     expect(await baton('apply', join(dir, 'nothing.yaml'))).toBe(2);
     expect(await baton('apply', file('bad.yaml', 'a: [1'))).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code: 'ConfigInvalid', message: expect.stringContaining('is not YAML') as string },
+    expectError({
+      code: 'ConfigInvalid',
+      message: expect.stringContaining('is not YAML') as string,
     });
   });
 });
@@ -256,103 +201,55 @@ describe('seal', () => {
     }
   });
   test('a second key needs --replace', async () => {
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file))).toBe(0);
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file))).toBe(4);
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), '--replace')).toBe(
-      0,
-    );
+    expect(await seal(hubKey.file)).toBe(0);
+    expect(await seal(hubKey.file)).toBe(4);
+    expect(await seal(hubKey.file, '--replace')).toBe(0);
   });
   test.each([
     ['empty', '', 'KeyInvalid'],
     ['over the limit', 'x'.repeat(65_537), 'KeyTooLarge'],
   ])('a file that is %s is refused', async (_, content, errorCode) => {
-    expect(await baton('seal', 'hub-1', '--key-file', file('key', content))).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: errorCode } });
+    expect(await seal(content)).toBe(2);
+    expectError({ code: errorCode });
     expect(await records().readVault(hub)).toBe(undefined);
   });
+  const sealKeystore = (password: string = vector.password): string[] => {
+    const keys = file('keystore.json', JSON.stringify(pbkdf2Keystore));
+    return ['seal', 'hub-1', '--key-file', keys, '--password-file', file('password.txt', password)];
+  };
   test('keystores are opened with their password, and identified as a set', async () => {
-    const [keys, password] = [
-      file('keystore.json', JSON.stringify(pbkdf2Keystore)),
-      file('password.txt', vector.password),
-    ];
-    expect(
-      await baton(
-        'seal',
-        'hub-1',
-        '--key-file',
-        keys,
-        '--password-file',
-        file('wrong.txt', 'hunter2'),
-      ),
-    ).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(await baton(...sealKeystore('hunter2'))).toBe(2);
+    expectError({ code: 'KeyInvalid' });
     expect(await records().readVault(hub)).toBe(undefined);
-    expect(await baton('seal', 'hub-1', '--key-file', keys, '--password-file', password)).toBe(0);
+    expect(await baton(...sealKeystore())).toBe(0);
     const publicKey = hashKeySet([vector.publicKey]);
     expect(printedJson).toMatchObject({ sealed: true, publicKey });
-    expect(
-      await batonText(
-        'seal',
-        'hub-1',
-        '--key-file',
-        keys,
-        '--password-file',
-        password,
-        '--replace',
-      ),
-    ).toBe(0);
+    expect(await batonText(...sealKeystore(), '--replace')).toBe(0);
     expect(text).toContain(`hub-1: the key is sealed: ${vector.publicKey}.`);
     expect(text).not.toMatch(new RegExp(`${vector.secret}|${vector.password}`));
     expect(await records().readVault(hub)).toMatchObject({ publicKey });
   });
   test('keys that are not those of validators.yaml are not enrolled, and sealing them warns', async () => {
-    const [keys, password] = [
-      file('keystore.json', JSON.stringify(pbkdf2Keystore)),
-      file('password.txt', vector.password),
-    ];
     const chain = (publicKeys: string[]) => ({
       kind: 'ethereum',
       mode: 'signer',
       publicKeys,
       genesisValidatorsRoot: `0x${'04'.repeat(32)}`,
     });
-    const path = (publicKey: string): string =>
-      file('validators.yaml', stringify(yaml({ chain: chain([publicKey]) })));
-    await baton('seal', 'hub-1', '--key-file', keys, '--password-file', password);
-    expect(await baton('apply', path(`0x${'ab'.repeat(48)}`), '--yes', '--attest', statement)).toBe(
-      2,
-    );
-    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
+    const path = (publicKey: string): string => writeValidators({ chain: chain([publicKey]) });
+    await baton(...sealKeystore());
+    expect(await applyAttested(path(`0x${'ab'.repeat(48)}`))).toBe(2);
+    expectError({ code: 'KeyInvalid' });
     expect(await lease()).toBe(undefined);
-    expect(await baton('apply', path(vector.publicKey), '--yes', '--attest', statement)).toBe(0);
-    expect(
-      await batonText(
-        'seal',
-        'hub-1',
-        '--key-file',
-        keys,
-        '--password-file',
-        password,
-        '--replace',
-      ),
-    ).toBe(0);
+    expect(await applyAttested(path(vector.publicKey))).toBe(0);
+    expect(await batonText(...sealKeystore(), '--replace')).toBe(0);
 
     await records().writeConfig(makeConfig({ chain: chain([`0x${'ab'.repeat(48)}`]) }));
-    expect(
-      await batonText(
-        'seal',
-        'hub-1',
-        '--key-file',
-        keys,
-        '--password-file',
-        password,
-        '--replace',
-      ),
-    ).toBe(0);
+    expect(await batonText(...sealKeystore(), '--replace')).toBe(0);
     expect(text).toContain('the key of the chain is sha256:');
   });
   test('a bad validator id is refused', async () => {
     expect(await baton('seal', '../etc', '--key-file', file('key', 'x'))).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid' } });
+    expectError({ code: 'InputInvalid' });
   });
 });

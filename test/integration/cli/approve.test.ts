@@ -19,6 +19,7 @@ import {
   typed,
   useCli,
   executions,
+  expectError,
 } from '../../support/cli-harness.ts';
 import {
   alex,
@@ -118,7 +119,7 @@ describe('approve and deny', () => {
     await waiting({ approvers: ['role/approver', 'role/requester'] });
     set({ caller });
     expect(await baton('approve', 'hub-1', ...args)).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: errorCode } });
+    expectError({ code: errorCode });
     expect(answers).toEqual([]);
   });
   test('an empty or overlong text writes nothing', async () => {
@@ -137,16 +138,14 @@ describe('approve and deny', () => {
     await waiting();
     const approvals = new Approvals({ client, table: 'baton' });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'ApprovalUnknown' } });
+    expectError({ code: 'ApprovalUnknown' });
     await putPendingApproval(approvals, attestation());
     set({ onProbe: silent });
     await approvals.saveBaselines('b'.repeat(32), makeBaselines());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'ApprovalInvalid',
-        message: expect.stringContaining('does not name the node') as string,
-      },
+    expectError({
+      code: 'ApprovalInvalid',
+      message: expect.stringContaining('does not name the node') as string,
     });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug of amber pulled.')).toBe(0);
     expect((await approvals.read('b'.repeat(32)))?.decisions).toMatchObject([
@@ -174,7 +173,7 @@ describe('attest', () => {
     set({ onProbe: silent });
     await approvals().saveBaselines(id, makeBaselines());
     expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
+    expectError({ code: 'InputInvalid', field: '--statement' });
     for (const pasted of [
       'what you did',
       '…',
@@ -230,7 +229,7 @@ describe('attest', () => {
     expect(
       await baton('attest', 'hub-1', '--statement', 'I cut the power of amber at the PDU'),
     ).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'HolderSigns' } });
+    expectError({ code: 'HolderSigns' });
     expect(await counted()).toEqual([]);
   });
   test('reports an unobservable chain, and counts an operator who insists, with a note in the statement', async () => {
@@ -292,7 +291,7 @@ describe('other commands', () => {
     await baton('status', 'hub-1');
     expect(printedJson).toMatchObject({ validators: [{ paused: null }] });
     expect(await baton('pause', 'hub-1', '--for', 'ever')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--for' } });
+    expectError({ code: 'InputInvalid', field: '--for' });
   });
   test('an unsuccessful failover has its own exit code', async () => {
     await enrolled();
@@ -301,11 +300,9 @@ describe('other commands', () => {
     expect(started[0]).toMatch(/^hub-1\.t1\.by-hand-[a-f0-9]{8}$/);
     expect(await baton('switchover', 'hub-1', '--to', birch, '--no-wait')).toBe(0);
     expect(await baton('failover', 'hub-1', '--to', 'zebra')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'HolderUnknown',
-        message: 'zebra is not a node of this validator, expected one of amber, birch',
-      },
+    expectError({
+      code: 'HolderUnknown',
+      message: 'zebra is not a node of this validator, expected one of amber, birch',
     });
   });
   test('explain shows how the execution ended', async () => {

@@ -12,6 +12,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { robin } from '../../support/core.ts';
 
@@ -38,7 +39,7 @@ describe('the breaker', () => {
     await baton('status');
     expect(printedJson).toMatchObject({ frozen: null });
     expect(await baton('breaker', '--clear', '1', '--reason', reason)).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'BreakerChanged', fix: 'baton breaker' } });
+    expectError({ code: 'BreakerChanged', fix: 'baton breaker' });
   });
   test('shows the reason for a freeze in status, explain and doctor', async () => {
     await enrolled();

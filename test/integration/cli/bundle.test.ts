@@ -16,6 +16,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { alex, amber, birch, proof, robin, t } from '../../support/core.ts';
 import {
@@ -131,9 +132,7 @@ describe('bundle', () => {
     const file = join(dir, 'two.jsonl');
     writeFileSync(file, 'mine', { mode: 0o644 });
     expect(await baton('bundle', name, '--out', file)).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code: 'InputInvalid', field: '--out', message: `${file} already exists` },
-    });
+    expectError({ code: 'InputInvalid', field: '--out', message: `${file} already exists` });
     expect(readFileSync(file, 'utf8')).toBe('mine');
     expect(await baton('bundle', name, '--out', file, '--force')).toBe(0);
     expect(statSync(file).mode & 0o777).toBe(0o600);

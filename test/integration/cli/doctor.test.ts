@@ -2,7 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { takeTerm } from '../../../core/safety/lease.ts';
@@ -19,6 +18,7 @@ import {
   printedJson,
   useCli,
   parameters,
+  leases,
 } from '../../support/cli-harness.ts';
 import { amber, attempt, birch, makeReport, robin, run } from '../../support/core.ts';
 
@@ -56,7 +56,7 @@ const put = (pk: string, value: Record<string, unknown>) =>
 describe('doctor', () => {
   test('succeeds for a validator that could fail over, and changes nothing', async () => {
     await enrolHealthy();
-    const before = await new LeaseStore({ client, table: 'baton' }).read(hub);
+    const before = await leases().read(hub);
     expect(await baton('doctor', 'hub-1', '--vault')).toBe(0);
     expect([
       checksInState('fail'),
@@ -65,7 +65,7 @@ describe('doctor', () => {
       checksInState('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
     expect(printedJson['counts']).toEqual({ ok: 35, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
-    expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
+    expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
     await enrolHealthy();
@@ -115,7 +115,7 @@ describe('doctor', () => {
   });
   test('reports a term whose execution has ended', async () => {
     await enrolHealthy();
-    const lease = new LeaseStore({ client, table: 'baton' });
+    const lease = leases();
     const current = await lease.read(hub);
     if (!current) throw new Error('not enrolled');
     await lease.mustWrite(

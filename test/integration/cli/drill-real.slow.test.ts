@@ -1,6 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../../core/safety/lease.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
@@ -21,6 +20,8 @@ import {
   printedJson,
   typed,
   useCli,
+  leases,
+  expectError,
 } from '../../support/cli-harness.ts';
 import {
   amber,
@@ -41,7 +42,6 @@ import {
 useCli();
 
 let sequence = 1;
-const leases = (): LeaseStore => new LeaseStore({ client, table: 'baton' });
 const writeReports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<void> => {
   sequence += 1;
   const holder = (await leases().read(hub))?.holder;
@@ -156,9 +156,7 @@ describe('the two legs', () => {
     for (const input of ['', 'y', 'hub-2']) {
       typed.word = input;
       expect(await drill()).toBe(4);
-      expect(printedJson).toMatchObject({
-        error: { code: 'DrillRefused', message: 'it was not confirmed' },
-      });
+      expectError({ code: 'DrillRefused', message: 'it was not confirmed' });
     }
     expect(started).toEqual([]);
   });
@@ -251,14 +249,12 @@ describe('nothing is started', () => {
   test.each(cases)('%s', async (_, before, options, code, message) => {
     await before();
     expect(await drill('--yes', ...options)).toBe(code);
-    expect(printedJson).toMatchObject({
-      error: { message: expect.stringContaining(message) as string },
-    });
+    expectError({ message: expect.stringContaining(message) as string });
     expect(started).toEqual([]);
   });
   test('without a validator, or if its options are used without --real', async () => {
     expect(await baton('drill', '--real')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--validator' } });
+    expectError({ code: 'InputInvalid', field: '--validator' });
     for (const [option, ...value] of [
       ['--yes'],
       ['--validator', 'hub-1'],
@@ -266,9 +262,7 @@ describe('nothing is started', () => {
       ['--window', '03:00-05:00'],
     ]) {
       expect(await baton('drill', String(option), ...value)).toBe(2);
-      expect(printedJson).toMatchObject({
-        error: { message: `${option} is of --real, which was not given` },
-      });
+      expectError({ message: `${option} is of --real, which was not given` });
     }
   });
 });

@@ -1,11 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { Observation } from '../../../core/watch/verdict.ts';
 import {
   baton,
-  client,
   enrolled,
   file,
   hub,
@@ -15,11 +12,14 @@ import {
   started,
   statement,
   text,
-  printedJson,
   typed,
   useCli,
+  leases,
+  arbiter,
+  writeValidators,
+  expectError,
 } from '../../support/cli-harness.ts';
-import { amber, yaml, hubKey, type Change } from '../../support/core.ts';
+import { amber, yaml, hubKey } from '../../support/core.ts';
 import {
   newNodeArgs,
   loseAmber,
@@ -34,12 +34,11 @@ import {
 
 useCli();
 
-const lease = () => new LeaseStore({ client, table: 'baton' }).read(hub);
+const lease = () => leases().read(hub);
 const seal = (...more: string[]) =>
   baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), ...more);
 const stateFile = (height: number) =>
   file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
-const validators = (change?: Change) => file('validators.yaml', stringify(yaml(change)));
 const enrolling = ['--yes', '--attest', statement];
 const expectNothingWritten = async () =>
   expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
@@ -64,15 +63,13 @@ describe('an enrolment', () => {
   test('is refused while something signs with the key, and nothing is written', async () => {
     await seal();
     advancingChain(() => 'signing');
-    expect(await baton('apply', validators(), ...enrolling)).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'HolderSigns',
-        message: expect.stringMatching(
-          /^somebody signs for hub-1 now; nothing was written\. The chain shows its signature at \d+, seen from east\. If it can still sign, two nodes sign/,
-        ) as string,
-        fix: 'Stop the old signer and take its key away, then run the same command again.',
-      },
+    expect(await baton('apply', writeValidators(), ...enrolling)).toBe(4);
+    expectError({
+      code: 'HolderSigns',
+      message: expect.stringMatching(
+        /^somebody signs for hub-1 now; nothing was written\. The chain shows its signature at \d+, seen from east\. If it can still sign, two nodes sign/,
+      ) as string,
+      fix: 'Stop the old signer and take its key away, then run the same command again.',
     });
     await expectNothingWritten();
   });
@@ -94,20 +91,20 @@ describe('an enrolment', () => {
         };
       },
     });
-    expect(await baton('apply', validators(), ...enrolling)).toBe(0);
+    expect(await baton('apply', writeValidators(), ...enrolling)).toBe(0);
     expect(probes / 2).toBeLessThanOrEqual(31);
   });
   test('of an active-active validator is checked the same way', async () => {
     await seal();
     advancingChain(() => 'signing');
-    expect(await baton('apply', validators({ custody: 'gate' }), ...enrolling)).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'HolderSigns' } });
-    expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
+    expect(await baton('apply', writeValidators({ custody: 'gate' }), ...enrolling)).toBe(4);
+    expectError({ code: 'HolderSigns' });
+    expect(await arbiter().read(hub)).toBe(undefined);
   });
   test('proceeds if the old signer was just stopped and the chain has advanced without it', async () => {
     await seal();
     advancingChain((head) => (head <= 102 ? 'signing' : 'failing'));
-    expect(await baton('apply', validators(), ...enrolling)).toBe(0);
+    expect(await baton('apply', writeValidators(), ...enrolling)).toBe(0);
     expect(await lease()).toMatchObject({ holder: amber, term: 1 });
   });
   test('gets a starting watermark above what the old signer signed during the check', async () => {
@@ -122,13 +119,13 @@ describe('an enrolment', () => {
         return observation;
       },
     });
-    expect(await baton('apply', validators(), ...enrolling)).toBe(0);
+    expect(await baton('apply', writeValidators(), ...enrolling)).toBe(0);
     expect(head).toBeGreaterThan(102);
     expect((await lease())?.watermark).toMatchObject({ height: head + 2 });
   });
   test('on an unobservable chain depends on the operator’s statement, after a warning', async () => {
     await seal();
-    expect(await batonText('apply', validators(), ...enrolling)).toBe(0);
+    expect(await batonText('apply', writeValidators(), ...enrolling)).toBe(0);
     const warningIndex = text.indexOf(
       '! hub-1: the chain cannot confirm that nobody signs with this key.',
     );
@@ -138,7 +135,7 @@ describe('an enrolment', () => {
   test('on a halted chain does too', async () => {
     await seal();
     advancingChain(() => 'halted');
-    expect(await batonText('apply', validators(), ...enrolling)).toBe(0);
+    expect(await batonText('apply', writeValidators(), ...enrolling)).toBe(0);
     expect(text).toContain('The chain has halted.');
   });
   test.each([
@@ -147,13 +144,13 @@ describe('an enrolment', () => {
     'your statement that no other copy of the key can sign',
   ])('with one of Baton’s example statements is refused: %s', async (example) => {
     await seal();
-    expect(await baton('apply', validators(), '--yes', '--attest', example)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
+    expect(await baton('apply', writeValidators(), '--yes', '--attest', example)).toBe(2);
+    expectError({ code: 'InputInvalid', field: '--attest' });
     await expectNothingWritten();
   });
   test('with the command that plan prints prompts for the statement', async () => {
     await seal();
-    await batonText('plan', validators());
+    await batonText('plan', writeValidators());
     const line = /next: baton (apply .*)/.exec(text)?.[1] ?? '';
     expect(line).toMatch(/^apply \S+ --plan [0-9a-f]{12}$/);
     expect(await baton(...line.split(' '), '--yes')).toBe(2);
@@ -170,42 +167,40 @@ describe('the sign state of another chain', () => {
   const height = 25_000_000;
   test('is not enrolled without a warning that shows the downtime', async () => {
     await seal('--state', stateFile(height));
-    await batonText('plan', validators());
+    await batonText('plan', writeValidators());
     expect(text).toContain(
       '! The sealed sign state is far above the head. hub-1 would sign nothing until the chain is at 25,000,000, for about 4.8 years',
     );
-    expect(await baton('apply', validators(), ...enrolling)).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'InputInvalid',
-        field: '--accept-floor',
-        message: expect.stringContaining('4.8 years') as string,
-      },
+    expect(await baton('apply', writeValidators(), ...enrolling)).toBe(2);
+    expectError({
+      code: 'InputInvalid',
+      field: '--accept-floor',
+      message: expect.stringContaining('4.8 years') as string,
     });
     await expectNothingWritten();
   });
   test('is accepted if the operator types its height', async () => {
     await seal('--state', stateFile(height));
-    expect(await baton('apply', validators(), ...enrolling, '--accept-floor', '1000')).toBe(2);
+    expect(await baton('apply', writeValidators(), ...enrolling, '--accept-floor', '1000')).toBe(2);
     await expectNothingWritten();
-    expect(await baton('apply', validators(), ...enrolling, '--accept-floor', String(height))).toBe(
-      0,
-    );
+    expect(
+      await baton('apply', writeValidators(), ...enrolling, '--accept-floor', String(height)),
+    ).toBe(0);
     expect((await lease())?.watermark).toMatchObject({ height });
   });
   test('prompts for the height at a terminal', async () => {
     await seal('--state', stateFile(height));
     set({ onConfirm: async () => true });
     typed.word = 'yes';
-    expect(await baton('apply', validators(), '--attest', statement)).toBe(2);
+    expect(await baton('apply', writeValidators(), '--attest', statement)).toBe(2);
     typed.word = String(height);
-    expect(await baton('apply', validators(), '--attest', statement)).toBe(0);
+    expect(await baton('apply', writeValidators(), '--attest', statement)).toBe(0);
   });
   test('is not sealed without a warning once the chain is known', async () => {
     await enrolled();
     const vault = await records().readVault(hub);
     expect(await seal('--replace', '--state', stateFile(height))).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--accept-floor' } });
+    expectError({ code: 'InputInvalid', field: '--accept-floor' });
     expect(await records().readVault(hub)).toEqual(vault);
     expect(
       await seal('--replace', '--state', stateFile(height), '--accept-floor', String(height)),
@@ -215,7 +210,7 @@ describe('the sign state of another chain', () => {
   test('far below the head gives a warning, and the head is used', async () => {
     await seal('--state', stateFile(7));
     set({ head: 9_000_000 });
-    expect(await batonText('apply', validators(), ...enrolling)).toBe(0);
+    expect(await batonText('apply', writeValidators(), ...enrolling)).toBe(0);
     expect(text).toContain(
       '! hub-1: the sealed sign state ends at 7, and the chain is at 9,000,000',
     );
@@ -234,47 +229,43 @@ describe('another chain for an enrolled validator', () => {
   test('is refused if its heights restart, because a watermark never falls', async () => {
     await onOld();
     set({ head: 9 });
-    const path = validators(relaunched);
+    const path = writeValidators(relaunched);
     await batonText('plan', path);
     expect(text).toContain(
       '! This is another chain, and a floor never falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
     );
     expect(await baton('apply', path, '--yes')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: {
-        field: '--accept-floor',
-        fix: expect.stringContaining('docs/new-chain.md') as string,
-      },
+    expectError({
+      field: '--accept-floor',
+      fix: expect.stringContaining('docs/new-chain.md') as string,
     });
     expect((await records().readConfig(hub))?.config.chain).toMatchObject({ chainId: 'hub' });
   });
   test('needs acceptance if it cannot be observed yet', async () => {
     await onOld();
     set({ head: null });
-    expect(await baton('apply', validators(relaunched), '--yes')).toBe(2);
-    expect(await baton('apply', validators(relaunched), '--yes', '--accept-floor', '9000002')).toBe(
-      0,
-    );
+    expect(await baton('apply', writeValidators(relaunched), '--yes')).toBe(2);
+    expect(
+      await baton('apply', writeValidators(relaunched), '--yes', '--accept-floor', '9000002'),
+    ).toBe(0);
   });
   test('is accepted if its heights continue, as in an upgrade that only changes the name', async () => {
     await onOld();
     set({ head: 9_100_000 });
-    expect(await baton('apply', validators(relaunched), '--yes')).toBe(0);
+    expect(await baton('apply', writeValidators(relaunched), '--yes')).toBe(0);
   });
   test('of another kind is refused, because its duties are numbered differently', async () => {
     await onOld();
     const near = (one: Record<string, unknown>): void => {
       one['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
     };
-    expect(await baton('apply', validators(near), '--yes')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(await baton('apply', writeValidators(near), '--yes')).toBe(2);
+    expectError({ code: 'KeyInvalid' });
     // Only the watermark check can refuse a key that the first release sealed without its public
     // key.
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
-    expect(await baton('apply', validators(near), '--yes')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { message: expect.stringContaining('a floor of another kind of chain') as string },
-    });
+    expect(await baton('apply', writeValidators(near), '--yes')).toBe(2);
+    expectError({ message: expect.stringContaining('a floor of another kind of chain') as string });
   });
   test('can use the same key under a new id with its own watermark, which leaves the old one alone', async () => {
     await onOld();
@@ -286,7 +277,7 @@ describe('another chain for an enrolled validator', () => {
     both.validators.push(second as Record<string, unknown>);
     expect(await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file))).toBe(0);
     expect(await baton('apply', file('validators.yaml', stringify(both)), ...enrolling)).toBe(0);
-    const newLease = await new LeaseStore({ client, table: 'baton' }).read('hub-2' as typeof hub);
+    const newLease = await leases().read('hub-2' as typeof hub);
     expect(newLease).toMatchObject({ term: 1, watermark: { height: 11 } });
     expect(await lease()).toEqual(before);
   });
@@ -297,14 +288,12 @@ describe('a machine that is reported lost', () => {
     await loseAmber();
     advancingChain(() => 'signing');
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'HolderSigns',
-        message: expect.stringMatching(
-          /^hub-1 signs now, so amber is not lost; nothing was started\. The chain shows its signature at \d+/,
-        ) as string,
-        fix: 'Move it while it works: baton switchover hub-1 --to birch. Or stop amber first, and type this again.',
-      },
+    expectError({
+      code: 'HolderSigns',
+      message: expect.stringMatching(
+        /^hub-1 signs now, so amber is not lost; nothing was started\. The chain shows its signature at \d+/,
+      ) as string,
+      fix: 'Move it while it works: baton switchover hub-1 --to birch. Or stop amber first, and type this again.',
     });
     await expectNothingStarted();
   });

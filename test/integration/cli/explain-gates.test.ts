@@ -12,6 +12,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch, makeReport, robin } from '../../support/core.ts';
 
@@ -78,7 +79,7 @@ describe('explain gates', () => {
   test('shows one precondition for a validator that is not enrolled', async () => {
     await enrolled();
     expect(await baton('explain', 'gates')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { message: 'explain gates needs a validator' } });
+    expectError({ message: 'explain gates needs a validator' });
     expect(await baton('explain', 'gates', 'hub-9')).toBe(2);
   });
 });

@@ -10,6 +10,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch, makeConfig, robin } from '../../support/core.ts';
 
@@ -117,13 +118,9 @@ describe('explain policy', () => {
   });
   test('needs a validator, unlike explain of an execution', async () => {
     expect(await baton('explain', 'policy')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { message: 'explain policy needs a validator', field: 'VALIDATOR' },
-    });
+    expectError({ message: 'explain policy needs a validator', field: 'VALIDATOR' });
     expect(await baton('explain', 'hub-1.t1.x', 'hub-1')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { message: 'explain takes one execution, not hub-1 too' },
-    });
+    expectError({ message: 'explain takes one execution, not hub-1 too' });
     expect(await baton('explain', 'hub-1.t1.x')).toBe(0);
   });
 });

@@ -8,6 +8,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch } from '../../support/core.ts';
 
@@ -35,12 +36,10 @@ test('is refused while the holder signs', async () => {
   await enrolled();
   alive([amber, birch]);
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
-  expect(printedJson).toMatchObject({
-    error: {
-      code: 'HolderSigns',
-      message:
-        'amber (i-0a11ce0000000001) is still signing, so the file would miss its later signatures',
-    },
+  expectError({
+    code: 'HolderSigns',
+    message:
+      'amber (i-0a11ce0000000001) is still signing, so the file would miss its later signatures',
   });
 });
 
@@ -48,18 +47,16 @@ test('prints nothing if the watermark is unknown', async () => {
   await enrolled();
   set({ head: null });
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
-  expect(printedJson).toMatchObject({ error: { code: 'WatermarkUnknown' } });
+  expectError({ code: 'WatermarkUnknown' });
 });
 
 test('refuses a format that the chain does not have', async () => {
   await enrolled();
   expect(await baton('export-state', 'hub-1', '--format', 'eip3076')).toBe(2);
-  expect(printedJson).toMatchObject({
-    error: {
-      code: 'InputInvalid',
-      message: '--format is "eip3076": expected cometbft, horcrux, tmkms',
-      field: '--format',
-    },
+  expectError({
+    code: 'InputInvalid',
+    message: '--format is "eip3076": expected cometbft, horcrux, tmkms',
+    field: '--format',
   });
   expect(await baton('export-state', 'hub-1', '--format', 'toString')).toBe(2);
 });

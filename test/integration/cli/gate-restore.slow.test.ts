@@ -7,7 +7,6 @@ import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { stringify } from 'yaml';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
@@ -35,14 +34,14 @@ import {
   createTestContext,
   dir,
   dynamo,
-  file,
   hub,
   set,
   statement,
   useCli,
+  writeValidators,
 } from '../../support/cli-harness.ts';
 import { makeStatus } from '../../support/cometbft-rpc.ts';
-import { amber, birch, hubKey, yaml } from '../../support/core.ts';
+import { amber, birch, hubKey } from '../../support/core.ts';
 
 /**
  * Runs two real guard processes of an active-active validator through a restore of the table. The
@@ -166,7 +165,7 @@ const startFixture = async (label: string) => {
   };
 
   const operator = operatorOn('baton');
-  const validators = file('validators.yaml', stringify(yaml({ custody: 'gate' })));
+  const validators = writeValidators({ custody: 'gate' });
   const vault = await keys.seal({ validator: hub, plaintext: Buffer.from(hubKey.seed) });
   await operator.records.writeVault(hub, { ...vault, publicKey: hubKey.publicKey });
   await apply(operator, validators, { yes: true, attest: statement });

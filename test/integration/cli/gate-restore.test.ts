@@ -19,6 +19,7 @@ import {
   printedJson,
   typed,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, attempt, birch, makeReport } from '../../support/core.ts';
 
@@ -144,7 +145,7 @@ describe('adopt-table', () => {
     const path = await restoredWith(amber, birch);
     set({ head: null });
     await baton('adopt-table', path, '--yes');
-    expect(printedJson).toMatchObject({ error: { code: 'WatermarkUnknown' } });
+    expectError({ code: 'WatermarkUnknown' });
     expect(await new TableCheck(table()).adoption()).toBe(undefined);
   });
   test('continues without a machine that an operator states is gone', async () => {

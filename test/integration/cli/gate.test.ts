@@ -1,23 +1,25 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
 import { buildClaim } from '../../../core/safety/arbiter.ts';
 import {
   baton,
   client,
   enrolled,
-  file,
   hub,
   batonText,
   records,
   set,
-  statement,
   stopTable,
   printedJson,
   typed,
   useCli,
+  arbiter,
+  members,
+  writeValidators,
+  applyAttested,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch, makeReport, robin, t, yaml } from '../../support/core.ts';
 
@@ -28,8 +30,6 @@ useCli();
 const activeActive = (one: Record<string, unknown>): void => {
   one['custody'] = 'gate';
 };
-const arbiter = () => new ArbiterStore({ client, table: 'baton' });
-const members = () => new MemberStore({ client, table: 'baton' });
 /** The head is 100, the margin 2. */
 const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
 const signedWatermark = { kind: 'consensus', height: 110, round: 0, step: 3 } as const;
@@ -87,9 +87,9 @@ describe('apply', () => {
       if (custody !== undefined) one['custody'] = custody;
     };
     await enrolled(of(before));
-    const path = file('other.yaml', stringify(yaml(of(after))));
-    expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'CustodyFixed', field: 'hub-1.custody' } });
+    const path = writeValidators(of(after), 'other.yaml');
+    expect(await applyAttested(path)).toBe(4);
+    expectError({ code: 'CustodyFixed', field: 'hub-1.custody' });
     expect((await records().readConfig(hub))?.config.custody).toBe(before ?? 'release');
   });
   test('custody stays fixed even if the configuration is gone and only the other custody’s item remains', async () => {
@@ -98,9 +98,9 @@ describe('apply', () => {
     await client.send(
       new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-1' } } }),
     );
-    const path = file('other.yaml', stringify(yaml(activeActive)));
-    expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'CustodyFixed' } });
+    const path = writeValidators(activeActive, 'other.yaml');
+    expect(await applyAttested(path)).toBe(4);
+    expectError({ code: 'CustodyFixed' });
     expect(await arbiter().read(hub)).toBe(undefined);
   });
 });
@@ -155,22 +155,17 @@ describe('Ethereum', () => {
       }),
     );
     expect(await baton('gate', 'show', 'hub-1')).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'ArbiterMissing' } });
-    expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
+    expectError({ code: 'ArbiterMissing' });
+    expect(await applyAttested(path)).toBe(0);
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
   });
   test('keys that the client holds cannot use the arbiter', async () => {
-    const path = file(
-      'held.yaml',
-      stringify(
-        yaml((one) => {
-          beacon(one);
-          (one['chain'] as Record<string, unknown>)['mode'] = 'keymanager';
-        }),
-      ),
-    );
-    expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.custody' } });
+    const path = writeValidators((one) => {
+      beacon(one);
+      (one['chain'] as Record<string, unknown>)['mode'] = 'keymanager';
+    }, 'held.yaml');
+    expect(await applyAttested(path)).toBe(2);
+    expectError({ code: 'ConfigInvalid', field: 'hub-1.custody' });
   });
 });
 
@@ -223,7 +218,7 @@ describe('members', () => {
       return undefined;
     });
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'StaleTerm' } });
+    expectError({ code: 'StaleTerm' });
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, by: 'kim' });
   });
   test.each([
@@ -234,12 +229,12 @@ describe('members', () => {
   ])('%j is refused with %i, %s', async (args, code, name) => {
     await enrolled(activeActive);
     expect(await baton(...args)).toBe(code);
-    expect(printedJson).toMatchObject({ error: { code: name } });
+    expectError({ code: name });
   });
   test('a validator of custody release has none', async () => {
     await enrolled();
     expect(await baton('gate', 'show', 'hub-1')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: 'VALIDATOR' } });
+    expectError({ code: 'InputInvalid', field: 'VALIDATOR' });
   });
 });
 
@@ -255,7 +250,7 @@ describe('close', () => {
     expect(await baton('gate', 'close', 'hub-1', '--yes')).toBe(0);
     expect((await claimDuty()).outcome).toBe('refused');
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'ArbiterClosed' } });
+    expectError({ code: 'ArbiterClosed' });
   });
   test('reports an unknown outcome if the table does not respond', async () => {
     await enrolled(activeActive);

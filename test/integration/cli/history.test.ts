@@ -10,6 +10,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 
 useCli();
@@ -120,8 +121,10 @@ describe('history', () => {
     expect(names().length).toBe(8);
     for (const wrong of ['0', '51', '1.5', 'all', '']) {
       expect(await baton('history', 'hub-1', '--last', wrong)).toBe(2);
-      expect(printedJson).toMatchObject({
-        error: { code: 'InputInvalid', field: '--last', fix: 'Give a whole number from 1 to 50.' },
+      expectError({
+        code: 'InputInvalid',
+        field: '--last',
+        fix: 'Give a whole number from 1 to 50.',
       });
     }
   });

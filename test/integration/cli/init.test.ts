@@ -15,6 +15,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, yaml } from '../../support/core.ts';
 import {
@@ -279,9 +280,7 @@ describe('init --answers', () => {
   ])('%s writes nothing', async (_, value, code, message) => {
     const path = value === undefined ? file('answers.json', '{') : answers(value);
     expect(await baton('init', '--answers', path, '--out', out(), '--yes')).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code, message: expect.stringContaining(message) as string },
-    });
+    expectError({ code, message: expect.stringContaining(message) as string });
     expect(
       readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml'),
     ).toEqual([]);
@@ -290,7 +289,7 @@ describe('init --answers', () => {
     file('fleet.yaml', 'mine');
     const args = ['init', '--answers', answers({ validator: plain }), '--out', out(), '--yes'];
     expect(await baton(...args)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--out' } });
+    expectError({ code: 'InputInvalid', field: '--out' });
     expect(readFileSync(out(), 'utf8')).toBe('mine');
     expect(await baton(...args, '--force')).toBe(0);
     expect(read().validators).toHaveLength(1);
@@ -375,9 +374,7 @@ validators:
     expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(
       2,
     );
-    expect(printedJson).toMatchObject({
-      error: { message: expect.stringContaining(message) as string },
-    });
+    expectError({ message: expect.stringContaining(message) as string });
     expect(readFileSync(out(), 'utf8')).toBe(content);
   });
   test('a node is not added to another that shares its list', async () => {
@@ -403,7 +400,7 @@ validators:
         '--yes',
       ),
     ).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid', fix: 'Add it by hand.' } });
+    expectError({ code: 'ConfigInvalid', fix: 'Add it by hand.' });
     expect(readFileSync(out(), 'utf8')).toBe(shared);
   });
   test('is refused if the file does not exist', async () => {
@@ -418,7 +415,7 @@ validators:
         '--yes',
       ),
     ).toBe(2);
-    expect(printedJson).toMatchObject({ error: { field: '--add' } });
+    expectError({ field: '--add' });
   });
 });
 

@@ -1,25 +1,25 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { stringify } from 'yaml';
-import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
-import { MemberStore } from '../../../adapters/aws/members.ts';
 import type { Finding } from '../../../cli/doctor/finding.ts';
 import {
   alive,
   baton,
-  client,
-  file,
   hub,
   batonText,
   records,
   set,
-  statement,
   text,
   printedJson,
   useCli,
+  arbiter,
+  members,
+  writeValidators,
+  seal,
+  applyAttested,
+  expectError,
 } from '../../support/cli-harness.ts';
-import { amber, birch, cedar, robin, yaml, makeKeyFromSeed } from '../../support/core.ts';
+import { amber, birch, cedar, robin, makeKeyFromSeed } from '../../support/core.ts';
 import { publicKey, seed } from '../../support/privval.ts';
 
 /** Commands for an active-active validator whose key is in KMS. */
@@ -67,10 +67,8 @@ const sealedInstead = (one: Record<string, unknown>): void => {
   inKms(one);
   delete one['kmsKey'];
 };
-const yamlFile = (change = inKms): string => file('validators.yaml', stringify(yaml(change)));
-const apply = (path = yamlFile()): Promise<number> =>
-  baton('apply', path, '--yes', '--attest', statement);
-const members = () => new MemberStore({ client, table: 'baton' });
+const yamlFile = (change = inKms): string => writeValidators(change);
+const apply = (path = yamlFile()): Promise<number> => applyAttested(path);
 
 describe('apply', () => {
   test('opens the arbiter without a sealed key, once KMS shows that the key is the validator’s', async () => {
@@ -78,7 +76,7 @@ describe('apply', () => {
     expect(await apply()).toBe(0);
     expect(requests).toEqual([`GetPublicKeyCommand ${kmsKey}`]);
     const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
-    expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toMatchObject({
+    expect(await arbiter().read(hub)).toMatchObject({
       phase: 'open',
       watermark: floor,
     });
@@ -98,17 +96,13 @@ describe('apply', () => {
   ])('opens nothing for %s', async (_, of, reason) => {
     kmsWith(of);
     expect(await apply()).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code: 'KeyInvalid', message: expect.stringContaining(reason) as string },
-    });
-    expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
+    expectError({ code: 'KeyInvalid', message: expect.stringContaining(reason) as string });
+    expect(await arbiter().read(hub)).toBe(undefined);
   });
   test('opens nothing if KMS does not respond', async () => {
     expect(await apply()).toBe(5);
-    expect(printedJson).toMatchObject({
-      error: { code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' },
-    });
-    expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
+    expectError({ code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' });
+    expect(await arbiter().read(hub)).toBe(undefined);
   });
   test('is refused with custody release, and for a key alias', async () => {
     const path = yamlFile((one) => {
@@ -116,15 +110,13 @@ describe('apply', () => {
       one['custody'] = 'release';
     });
     expect(await apply(path)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.kmsKey' } });
+    expectError({ code: 'ConfigInvalid', field: 'hub-1.kmsKey' });
     const alias = yamlFile((one) => {
       inKms(one);
       one['kmsKey'] = kmsKey.replace(/key\/.*/, 'alias/hub-1');
     });
     expect(await apply(alias)).toBe(2);
-    expect(printedJson).toMatchObject({
-      error: { code: 'ConfigInvalid', field: 'validators.0.kmsKey' },
-    });
+    expectError({ code: 'ConfigInvalid', field: 'validators.0.kmsKey' });
   });
 });
 
@@ -167,12 +159,12 @@ describe('members', () => {
     await apply();
     kmsWith({ spec: 'ECC_NIST_P256' });
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expectError({ code: 'KeyInvalid' });
     expect(await members().read(hub, amber)).toBe(undefined);
   });
   test('move from a sealed key to a KMS key by being added again', async () => {
     kmsWith();
-    await baton('seal', 'hub-1', '--key-file', file('key', makeKeyFromSeed(seed).file));
+    await seal(makeKeyFromSeed(seed).file);
     await apply(yamlFile(sealedInstead));
     await baton('gate', 'add', 'hub-1', 'birch');
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch } });

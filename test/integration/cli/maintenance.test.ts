@@ -19,6 +19,8 @@ import {
   text,
   printedJson,
   useCli,
+  writeValidators,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch, fencing, yaml } from '../../support/core.ts';
 
@@ -67,7 +69,7 @@ test.each([
 
 test('undo never drops the holder', async () => {
   await enrolled((one) => (one['nodes'] as unknown[]).pop());
-  await baton('apply', file('two.yaml', stringify(yaml())), '--yes');
+  await baton('apply', writeValidators({}, 'two.yaml'), '--yes');
   await putItem(
     { client, table: 'baton' },
     itemKeys.lease(hub),
@@ -82,7 +84,7 @@ test('a retired validator keeps its lease and key, cannot move, and returns only
   const kept = () => Promise.all([context().lease.read(hub), records().readVault(hub)]);
   const before = await kept();
   expect(await refusal('retire', 'hub-1')).toEqual([4, 'ApprovalInvalid']);
-  expect(printedJson).toMatchObject({ error: { reason: 'NotConfirmed' } });
+  expectError({ reason: 'NotConfirmed' });
   expect([
     await baton('retire', 'hub-1', '--yes'),
     await baton('retire', 'hub-1', '--yes'),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { baton, enrolled, hub, records, printedJson, useCli } from '../../support/cli-harness.ts';
+import { baton, enrolled, hub, records, useCli, expectError } from '../../support/cli-harness.ts';
 
 /** An older command line, used on what a newer version has stored. */
 
@@ -20,12 +20,10 @@ test('apply does not drop fields that this version does not know', async () => {
     ['apply', path, '--yes'],
   ]) {
     expect(await baton(...command)).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'LeaseInvalid',
-        message: 'hub-1: a newer version of Baton stored its configuration, with regions',
-        fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
-      },
+    expectError({
+      code: 'LeaseInvalid',
+      message: 'hub-1: a newer version of Baton stored its configuration, with regions',
+      fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
     });
   }
   expect(await records().readConfig(hub)).toEqual(before);

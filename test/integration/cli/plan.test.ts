@@ -1,20 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { takeTerm } from '../../../core/safety/lease.ts';
 import {
   baton,
-  client,
   enrolled,
   file,
   hub,
   batonText,
   records,
   set,
-  statement,
   text,
   printedJson,
   useCli,
+  leases,
+  writeValidators,
+  applyAttested,
+  expectError,
 } from '../../support/cli-harness.ts';
 import {
   attempt,
@@ -28,7 +29,6 @@ import {
 
 useCli();
 
-const writeFile = (change?: Change): string => file('validators.yaml', stringify(yaml(change)));
 const fields = (): { op: string; path: string; risky: boolean; consequence: string | null }[] =>
   (
     printedJson['changes'] as {
@@ -39,14 +39,14 @@ const brief = (): string[] =>
   fields().map(({ op, path, risky }) => `${op}${risky ? '!' : ''} ${path}`);
 const digits = (): string => String(printedJson['plan']).slice(0, 12);
 const everything = async (): Promise<unknown[]> => [
-  await new LeaseStore({ client, table: 'baton' }).read(hub),
+  await leases().read(hub),
   await records().readConfig(hub),
   await records().readFleet(),
 ];
 
 describe('plan', () => {
   test('shows how a new validator differs from the defaults, and writes nothing', async () => {
-    expect(await baton('plan', writeFile())).toBe(0);
+    expect(await baton('plan', writeValidators())).toBe(0);
     expect(printedJson).toMatchObject({
       counts: { enrol: 1, change: 0, unchanged: 0, kept: 0 },
       kept: [],
@@ -85,7 +85,7 @@ describe('plan', () => {
   });
   test('prints a change in this format', async () => {
     await enrolled();
-    const path = writeFile({
+    const path = writeValidators({
       policy: {
         approvers: ['role/other'],
         mode: 'auto',
@@ -170,7 +170,7 @@ describe('plan', () => {
     ],
   ])('rates the risk of %s', async (_, change, expected) => {
     await enrolled();
-    expect(await baton('plan', writeFile(change))).toBe(0);
+    expect(await baton('plan', writeValidators(change))).toBe(0);
     expect(brief()).toEqual(expected);
   });
   test('says that a stored validator missing from the file stays', async () => {
@@ -189,7 +189,7 @@ describe('plan', () => {
         '      next: baton pause hub-1, or for good: baton retire hub-1\n',
     );
     await baton('seal', 'hub-2', '--key-file', file('key', otherKey.file));
-    expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
+    expect(await applyAttested(path)).toBe(0);
     expect(await records().readFleet()).toEqual(['hub-1', 'hub-2']);
     expect(await records().readConfig(hub)).toBeDefined();
   });
@@ -197,8 +197,8 @@ describe('plan', () => {
     ['a chain that nobody knows', { chain: { kind: 'doge' } }, 'ChainUnknown'],
     ['unsafe timing', { timing: { leaseMs: 1_000 } }, 'TimingUnsafe'],
   ])('reports the problem with %s', async (_, change, code) => {
-    expect(await baton('plan', writeFile(change))).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code } });
+    expect(await baton('plan', writeValidators(change))).toBe(2);
+    expectError({ code });
   });
 });
 
@@ -211,13 +211,13 @@ const longer: Change = (one) => (one['timing'] = { leaseMs: 20_000 });
 describe('apply --plan', () => {
   test('writes what was planned', async () => {
     await enrolled();
-    const path = writeFile(longer);
+    const path = writeValidators(longer);
     await baton('plan', path);
     expect(await baton('apply', path, '--yes', '--plan', digits())).toBe(0);
     expect((await records().readConfig(hub))?.config.timing.leaseMs).toBe(20_000);
   });
   test.each<[string, () => Promise<unknown>]>([
-    ['the file', async () => writeFile({ timing: { leaseMs: 30_000 } })],
+    ['the file', async () => writeValidators({ timing: { leaseMs: 30_000 } })],
     [
       'only a comment of the file',
       async () => file('validators.yaml', `${stringify(yaml(longer))}# for audit\n`),
@@ -229,7 +229,7 @@ describe('apply --plan', () => {
     [
       'who holds the lease',
       async () => {
-        const lease = new LeaseStore({ client, table: 'baton' });
+        const lease = leases();
         const current = await lease.read(hub);
         if (current) {
           await lease.mustWrite(
@@ -241,18 +241,16 @@ describe('apply --plan', () => {
     ['the fleet', () => records().writeFleet(['hub-7' as typeof hub])],
   ])('is refused when %s has changed, and writes nothing', async (_, meanwhile) => {
     await enrolled();
-    const path = writeFile(longer);
+    const path = writeValidators(longer);
     await baton('plan', path);
     const planned = digits();
     await meanwhile();
     const before = await records().readConfig(hub);
     expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'PlanChanged',
-        field: '--plan',
-        fix: `Read what it would change now: baton plan ${path}`,
-      },
+    expectError({
+      code: 'PlanChanged',
+      field: '--plan',
+      fix: `Read what it would change now: baton plan ${path}`,
     });
     expect(await records().readConfig(hub)).toEqual(before);
   });
@@ -261,12 +259,12 @@ describe('apply --plan', () => {
     async (planned) => {
       const path = await enrolled();
       expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(2);
-      expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--plan' } });
+      expectError({ code: 'InputInvalid', field: '--plan' });
     },
   );
   test('without --plan, a concurrent change during the prompt is not overwritten', async () => {
     await enrolled();
-    const path = writeFile(longer);
+    const path = writeValidators(longer);
     set({
       onConfirm: async () => (
         await records().writeConfig(makeConfig({ policy: { approvers: ['role/x'] } })),
@@ -274,13 +272,13 @@ describe('apply --plan', () => {
       ),
     });
     expect(await baton('apply', path)).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'PlanChanged' } });
+    expectError({ code: 'PlanChanged' });
     expect((await records().readConfig(hub))?.config.policy.approvers).toEqual(['role/x']);
   });
   test('writes after confirmation at the terminal', async () => {
     await enrolled();
     set({ onConfirm: async () => true });
-    expect(await baton('apply', writeFile(longer))).toBe(0);
+    expect(await baton('apply', writeValidators(longer))).toBe(0);
     expect(printedJson).toMatchObject({ applied: true });
   });
 });

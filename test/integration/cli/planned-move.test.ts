@@ -16,6 +16,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { alex, birch, cedar, robin } from '../../support/core.ts';
 
@@ -118,7 +119,7 @@ describe('a planned switchover', () => {
   test('needs --to if there are several standbys', async () => {
     await enrolled(third);
     expect(await baton('switchover', 'hub-1', '--window', '23:00-01:00')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
+    expectError({ code: 'InputInvalid', field: '--to' });
     expect([started, await records().readPlanned(hub)]).toEqual([[], undefined]);
     expect(await baton('switchover', 'hub-1', '--window', '23:00-01:00', '--to', 'cedar')).toBe(0);
     expect(printedJson).toMatchObject({ planned: { to: cedar } });
@@ -128,9 +129,7 @@ describe('a planned switchover', () => {
     await baton('switchover', 'hub-1', '--at', '02:00');
     const [first = ''] = started;
     expect(await baton('switchover', 'hub-1', '--at', '03:00')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: { code: 'MovePlanned', fix: `baton cancel ${first}` },
-    });
+    expectError({ code: 'MovePlanned', fix: `baton cancel ${first}` });
     expect(started).toHaveLength(1);
     expect(await baton('cancel', first)).toBe(0);
     expect(await baton('switchover', 'hub-1', '--at', '03:00')).toBe(0);
@@ -144,7 +143,7 @@ describe('a planned switchover', () => {
     await enrolled();
     set({ unreachable: true });
     expect(await baton('switchover', 'hub-1', '--at', '02:00')).toBe(6);
-    expect(printedJson).toMatchObject({ error: { code: 'WorkflowFailed' } });
+    expectError({ code: 'WorkflowFailed' });
     expect(await records().readPlanned(hub)).toMatchObject({ cancelledBy: robin });
     set({ unreachable: false });
     expect(await baton('switchover', 'hub-1', '--at', '02:00')).toBe(0);
@@ -199,7 +198,7 @@ describe('cancel', () => {
   ])('of %s is refused', async (name, code) => {
     await planned();
     expect(await baton('cancel', name)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code } });
+    expectError({ code });
     expect(await records().readPlanned(hub)).not.toHaveProperty('cancelledBy');
   });
 });

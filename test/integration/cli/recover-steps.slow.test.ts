@@ -13,6 +13,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../../support/core.ts';
 import {
@@ -40,12 +41,10 @@ describe('a machine that is not ready', () => {
   test('is refused by name, with what to check', async () => {
     set({ onSleep: () => reportFromBirch({ synced: false }) });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'CandidateNotReady',
-        message: `birch (${birch}) is not ready: it is not synced; nothing was started`,
-        fix: 'Fix that, or run it again with --wait, and check: baton doctor hub-1',
-      },
+    expectError({
+      code: 'CandidateNotReady',
+      message: `birch (${birch}) is not ready: it is not synced; nothing was started`,
+      fix: 'Fix that, or run it again with --wait, and check: baton doctor hub-1',
     });
     await expectNothingStarted();
   });
@@ -53,11 +52,9 @@ describe('a machine that is not ready', () => {
     await reportFromBirch();
     set({ onSleep: async () => undefined });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'CandidateNotReady',
-        message: expect.stringContaining('its guard is silent') as string,
-      },
+    expectError({
+      code: 'CandidateNotReady',
+      message: expect.stringContaining('its guard is silent') as string,
     });
     await expectNothingStarted();
   });
@@ -86,11 +83,9 @@ describe('a machine that is not ready', () => {
   test('includes one that was fenced and not readmitted', async () => {
     await records().writeQuarantine(hub, birch, { term: 1 as never, kind: 'stopped', atMs: 1 });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'CandidateNotReady',
-        message: expect.stringContaining('it was fenced') as string,
-      },
+    expectError({
+      code: 'CandidateNotReady',
+      message: expect.stringContaining('it was fenced') as string,
     });
   });
 });
@@ -98,7 +93,7 @@ describe('a machine that is not ready', () => {
 describe('when no proof is possible', () => {
   const refused = async (): Promise<{ message: string; fix: string }> => {
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'EvidenceImpossible' } });
+    expectError({ code: 'EvidenceImpossible' });
     await expectNothingStarted();
     return (printedJson as { error: { message: string; fix: string } }).error;
   };
@@ -164,9 +159,7 @@ describe('run again', () => {
   test('leaves an execution to another node alone', async () => {
     began({ to: cedar });
     expect(await recover()).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: { code: 'RecoverRefused', fix: `baton explain ${there.name}` },
-    });
+    expectError({ code: 'RecoverRefused', fix: `baton explain ${there.name}` });
     expect(started).toEqual([]);
   });
   test('is not blocked by a move that waits for its window', async () => {
@@ -177,7 +170,7 @@ describe('run again', () => {
   test('is refused until an operator ends the pause', async () => {
     await baton('pause', 'hub-1', '--reason', 'looking');
     expect(await recover()).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'Paused', fix: 'baton resume hub-1' } });
+    expectError({ code: 'Paused', fix: 'baton resume hub-1' });
     expect(started).toEqual([]);
   });
   test('takes over an abandoned term, and reports when it is done', async () => {
@@ -195,7 +188,7 @@ describe('run again', () => {
     );
     await leases().mustWrite(release(driven, { candidate: birch, attempt: attempt('3') }));
     expect(await recover()).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'RecoverRefused' } });
+    expectError({ code: 'RecoverRefused' });
     await leases().mustWrite(settle(driven, { attempt: attempt('4') }));
     expect(await recover()).toBe(0);
     expect(printedJson).toMatchObject({ at: 'done' });

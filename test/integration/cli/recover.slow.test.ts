@@ -15,6 +15,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { amber, birch, cedar, robin, yaml } from '../../support/core.ts';
 import {
@@ -184,14 +185,14 @@ describe('no node is added for', () => {
     ['an id that is none', ['--id', 'birch', '--principal', principal], 'id'],
   ])('%s', async (_, args, field) => {
     expect(await recover(...args, '--yes')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field } });
+    expectError({ code: 'InputInvalid', field });
     await expectNothingStarted();
   });
   test('an id instead of a name', async () => {
     expect(
       await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...newNodeArgs, '--yes'),
     ).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
+    expectError({ code: 'InputInvalid', field: '--to' });
   });
   test.each<[string, string[], string]>([
     ['another id', ['--id', cedar], '--id'],
@@ -200,12 +201,12 @@ describe('no node is added for', () => {
   ])('a name that already exists, with %s', async (_, args, field) => {
     expect(await recover('--id', birch, '--principal', principal, '--yes')).toBe(0);
     expect(await recover(...args)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field } });
+    expectError({ code: 'InputInvalid', field });
     expect(started).toHaveLength(1);
   });
   test('the machine of another node, which file validation refuses', async () => {
     expect(await recover('--id', amber, '--principal', principal, '--yes')).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid' } });
+    expectError({ code: 'ConfigInvalid' });
     await expectNothingStarted();
   });
   test('a file with other changes, which must be applied separately', async () => {
@@ -218,12 +219,10 @@ describe('no node is added for', () => {
     );
     file('validators.yaml', before);
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(printedJson).toMatchObject({
-      error: {
-        code: 'PlanChanged',
-        field: '--file',
-        fix: expect.stringContaining(`baton plan ${path()}`) as string,
-      },
+    expectError({
+      code: 'PlanChanged',
+      field: '--file',
+      fix: expect.stringContaining(`baton plan ${path()}`) as string,
     });
     expect(readFileSync(path(), 'utf8')).toBe(before);
     await expectNothingStarted();
@@ -232,6 +231,6 @@ describe('no node is added for', () => {
     expect(
       await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes'),
     ).toBe(4);
-    expect(printedJson).toMatchObject({ error: { code: 'LeaseMissing' } });
+    expectError({ code: 'LeaseMissing' });
   });
 });

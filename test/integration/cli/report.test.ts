@@ -20,6 +20,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
@@ -274,7 +275,7 @@ describe('report', () => {
     ['--objective', '86401'],
   ])('%s %s is refused', async (option, value) => {
     expect(await baton('report', option, value)).toBe(2);
-    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: option } });
+    expectError({ code: 'InputInvalid', field: option });
   });
   test('refuses an unknown validator, and an empty fleet', async () => {
     expect(await baton('report', 'hub-9')).toBe(2);

@@ -1,22 +1,22 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { stringify } from 'yaml';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
 import { pairOf, type Pair } from '../../system/chains/fakes/solana/pair.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
 import { makeBeaconState, serveBeacon } from '../../support/beacon.ts';
 import {
-  baton,
   enrolled,
   file,
   hub,
   records,
-  statement,
   text,
-  printedJson,
   useCli,
+  writeValidators,
+  seal,
+  applyAttested,
+  expectError,
 } from '../../support/cli-harness.ts';
-import { hubKey, yaml } from '../../support/core.ts';
+import { hubKey } from '../../support/core.ts';
 
 /** The key, its state, the configuration and the network must all belong together. */
 
@@ -41,11 +41,9 @@ const slashingExport = (network: string, keys: string[]) =>
   });
 const cometbftState = '{"height":"90","round":0,"step":3}';
 
-const fleet = (fields: object) => file('v.yaml', stringify(yaml(fields)));
-const seal = (key: string, ...more: string[]) =>
-  baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
+const fleet = (fields: object) => writeValidators(fields, 'v.yaml');
 const state = (content: string) => ['--state', file('state.json', content)];
-const apply = (fields: object) => baton('apply', fleet(fields), '--yes', '--attest', statement);
+const apply = (fields: object) => applyAttested(fleet(fields));
 const vantagesAt = (...urls: string[]) =>
   urls.map((url, index) => ({ name: `v${index}`, url: `${url}/?${index}` }));
 
@@ -155,7 +153,7 @@ describe('a Solana key', () => {
       0,
     );
     await apply({ chain });
-    expect(printedJson).toMatchObject({ error: { code: 'ProbeFailed' } });
+    expectError({ code: 'ProbeFailed' });
   });
 });
 

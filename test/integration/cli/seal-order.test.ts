@@ -5,7 +5,6 @@ import { base58 } from '../../../chains/base58.ts';
 import { seal as sealCommand } from '../../../cli/seal/seal.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import {
-  baton,
   client,
   createTestContext,
   dir,
@@ -18,6 +17,8 @@ import {
   text,
   printedJson,
   useCli,
+  writeValidators,
+  seal,
 } from '../../support/cli-harness.ts';
 import { makeConfig, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
@@ -51,9 +52,7 @@ const chains = {
 const withChain = (chain?: object) => (validator: Record<string, unknown>) => {
   validator['chain'] = chain ?? validator['chain'];
 };
-const fleet = (chain?: object) => file('v.yaml', stringify(yaml(withChain(chain))));
-const seal = (key: string | Buffer, ...more: string[]) =>
-  baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
+const fleet = (chain?: object) => writeValidators(withChain(chain), 'v.yaml');
 const apply = (chain?: object) => batonText('apply', fleet(chain), '--yes', '--attest', statement);
 const state = (height: number) => [
   '--state',
@@ -182,7 +181,7 @@ test('a replacement is staged if apply enrols the earlier key meanwhile', async 
     expect(await apply(), text).toBe(0);
     return encrypt(input);
   };
-  const next = file('next.yaml', stringify(yaml(withChain(chains.other))));
+  const next = writeValidators(withChain(chains.other), 'next.yaml');
   await sealCommand(context, 'hub-1', file('key', other.file), { replace: true, file: next });
   expect(await sealed()).toMatchObject({ publicKey: hubKey.publicKey });
   expect(await staged()).toMatchObject({ publicKey: other.publicKey });

@@ -2,25 +2,25 @@ import { armor, Decrypter, generateIdentity, identityToRecipient } from 'age-enc
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { stringify } from 'yaml';
 import { base58 } from '../../../chains/base58.ts';
 import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
 import {
-  baton,
   dir,
   enrolled,
   file,
   hub,
   batonText,
   records,
-  statement,
   text,
   printedJson,
   useCli,
+  writeValidators,
+  seal,
+  applyAttested,
 } from '../../support/cli-harness.ts';
-import { hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
+import { hubKey, makeKeyFromSeed } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { savedForms } from '../../support/saved-forms.ts';
 
@@ -31,9 +31,7 @@ const publicAddress = (key: typeof other): string => base58(Buffer.from(key.publ
 const keyPairBytes = (key: typeof other): Buffer =>
   Buffer.concat([key.seed, Buffer.from(key.publicKey, 'base64')]);
 const root = `0x${'04'.repeat(32)}`;
-const fleet = (fields: object = {}): string => file('v.yaml', stringify(yaml(fields)));
-const seal = (key: string | Buffer, ...more: string[]): Promise<number> =>
-  baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
+const fleet = (fields: object = {}): string => writeValidators(fields, 'v.yaml');
 /** The fake KMS of these tests encrypts nothing. */
 const readSealedBytes = async (): Promise<Buffer> =>
   Buffer.from((await records().readVault(hub))?.box ?? '', 'base64');
@@ -110,7 +108,7 @@ test('--raw seals the exact bytes, which only kind systemd enrols', async () => 
   const bytes = Buffer.from([0xff, 0xfe, 0, 13, 10]);
   expect(await seal(bytes, '--raw')).toBe(0);
   expect(await readSealedBytes()).toEqual(bytes);
-  expect(await baton('apply', fleet(), '--yes', '--attest', statement)).toBe(2);
+  expect(await applyAttested(fleet())).toBe(2);
   expect(text).toContain('has not read this key');
   const chain = {
     kind: 'systemd',
@@ -119,7 +117,7 @@ test('--raw seals the exact bytes, which only kind systemd enrols', async () => 
     headPath: '/',
     headPointer: '/b',
   };
-  expect(await baton('apply', fleet({ chain }), '--yes', '--attest', statement)).toBe(0);
+  expect(await applyAttested(fleet({ chain }))).toBe(0);
 });
 
 describe('each chain compares its key', () => {

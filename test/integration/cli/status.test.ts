@@ -8,6 +8,7 @@ import {
   text,
   printedJson,
   useCli,
+  expectError,
 } from '../../support/cli-harness.ts';
 import { makeLargeFleet } from '../../support/large-fleet.ts';
 
@@ -56,7 +57,7 @@ test('one broken item hides no other validator, and is still an error', async ()
   expect(await batonText('status')).not.toBe(0);
   expect(text).toMatch(/^12 of 30 validators are down.*Cannot be read: lease#hub-2/s);
   await baton('status');
-  expect(printedJson).toMatchObject({ error: { code: 'LeaseInvalid' } });
+  expectError({ code: 'LeaseInvalid' });
 });
 
 test('a terminal shows local time beside UTC', async () => {
@@ -73,5 +74,5 @@ test('a validator whose configuration is gone is an error', async () => {
     new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-2' } } }),
   );
   expect(await baton('status')).toBe(2);
-  expect(printedJson).toMatchObject({ error: { code: 'ValidatorUnknown' } });
+  expectError({ code: 'ValidatorUnknown' });
 });
