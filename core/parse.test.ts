@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { cometbft } from '../chains/cometbft/index.ts';
 import { registry } from '../chains/registry.ts';
-import { systemd as daemon } from '../chains/systemd/index.ts';
-import { yaml } from '../test/support/core.ts';
+import { systemd } from '../chains/systemd/index.ts';
+import { systemdChain, yaml } from '../test/support/core.ts';
 import { parseValidatorsFile } from './config/validators-file.ts';
 import { BatonError } from './errors.ts';
 import { parseWith } from './parse.ts';
@@ -97,18 +97,11 @@ describe('validators.yaml', () => {
     ...(yaml() as { validators: Fields[] }).validators[0],
     ...of,
   });
-  const systemd = {
-    kind: 'systemd',
-    progressPath: '/',
-    progressPointer: '/p',
-    headPath: '/',
-    headPointer: '/h',
-  };
-  const two = { cometbft, systemd: daemon };
+  const two = { cometbft, systemd };
   test('an unknown chain is reported before anything else', () => {
     const error = refusal(() =>
       parseValidatorsFile(
-        fileWith(one({ chain: systemd }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })),
+        fileWith(one({ chain: systemdChain }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })),
         two,
       ),
     );
@@ -202,7 +195,7 @@ describe('validators.yaml', () => {
     ).toHaveLength(2);
     expect(
       parseValidatorsFile(
-        fileWith(one({ chain: systemd }), one({ id: 'hub-2', chain: systemd })),
+        fileWith(one({ chain: systemdChain }), one({ id: 'hub-2', chain: systemdChain })),
         registry,
       ).validators,
     ).toHaveLength(2);

@@ -1,7 +1,7 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { alex, robin, sam } from '../../test/support/core.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { AlertTests, type AlertTest } from './alert-test.ts';
 import { toItem } from './items.ts';
 
@@ -16,11 +16,8 @@ const refused = (of?: Record<string, unknown>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
 const testsWith = (answer: FakeResponse) => {
-  const { sent: requests, options } = createWire(() => answer);
-  return {
-    requests,
-    tests: new AlertTests({ client: new DynamoDBClient(options), table: 'baton' }),
-  };
+  const { sent: requests, table } = tableWith(answer);
+  return { requests, tests: new AlertTests(table) };
 };
 
 describe('the stored test', () => {

@@ -1,14 +1,8 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import type { ApprovalRecord, Decision } from '../../core/safety/approval.ts';
 import { alex, birch, makeApproval, robin, sam, t, v } from '../../test/support/core.ts';
-import {
-  Refusal,
-  someSignal,
-  createWire,
-  type FakeResponse,
-  type Sent,
-} from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse, type Sent } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 
@@ -19,11 +13,8 @@ const refusedBy = (record?: ApprovalRecord): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', record ? { Item: stored(record) } : {});
 
 const approvalsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
-  const { sent, options } = createWire(answer);
-  return {
-    sent,
-    approvals: new Approvals({ client: new DynamoDBClient(options), table: 'baton' }),
-  };
+  const { sent, table } = tableWith(answer);
+  return { sent, approvals: new Approvals(table) };
 };
 const getKeys = (sent: readonly Sent[]): string[] =>
   sent.map(({ action, input }) => {

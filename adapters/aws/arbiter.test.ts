@@ -1,9 +1,9 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { buildClaim, type Arbiter } from '../../core/safety/arbiter.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { ArbiterStore, compileClaim, compileClosing, compileOpening } from './arbiter.ts';
 import { toItem } from './items.ts';
 
@@ -30,8 +30,8 @@ const refusal = (of?: Partial<Arbiter>): FakeResponse =>
   new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
 const storeWith = (answer: FakeResponse) => {
-  const { sent, options } = createWire(() => answer);
-  return { sent, store: new ArbiterStore({ client: new DynamoDBClient(options), table: 'baton' }) };
+  const { sent, table } = tableWith(answer);
+  return { sent, store: new ArbiterStore(table) };
 };
 
 describe('one write', () => {

@@ -1,8 +1,8 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
 import { amber, v } from '../../test/support/core.ts';
-import { someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { FenceTests } from './fence-tests.ts';
 import { toItem } from './items.ts';
 
@@ -14,8 +14,8 @@ const record: FenceTestRecord = {
   results: [{ node: amber, kind: 'stopped', code: 'works', how: 'So.', atMs: 5, workedAtMs: 5 }],
 };
 const testsWith = (answer: FakeResponse) => {
-  const { sent, options } = createWire(() => answer);
-  return { sent, tests: new FenceTests({ client: new DynamoDBClient(options), table: 'baton' }) };
+  const { sent, table } = tableWith(answer);
+  return { sent, tests: new FenceTests(table) };
 };
 
 test('the results are read from the validator’s own item', async () => {

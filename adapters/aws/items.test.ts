@@ -1,8 +1,9 @@
-import { DynamoDBClient, type AttributeValue } from '@aws-sdk/client-dynamodb';
+import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import {
   fromItem,
   invalid,
@@ -14,10 +15,6 @@ import {
   unreachable,
 } from './items.ts';
 
-const tableWith = (answer: FakeResponse) => {
-  const { sent, options } = createWire(() => answer);
-  return { sent, table: { client: new DynamoDBClient(options), table: 'baton' } };
-};
 const schema = z.strictObject({ validator: z.string(), term: z.number() });
 const stored = { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } };
 const malformedItemFix = [

@@ -21,7 +21,8 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 import { compileWrite, LeaseStore } from './lease.ts';
@@ -148,8 +149,8 @@ describe('the outcome of a write', () => {
   );
   const stored = (of: Partial<Lease> = {}) => toItem({ pk: 'lease#hub-1', ...fencing(of) });
   const storeWith = (answer: FakeResponse) => {
-    const { sent, options } = createWire(() => answer);
-    return { sent, store: new LeaseStore({ client: new DynamoDBClient(options), table: 'baton' }) };
+    const { sent, table } = tableWith(answer);
+    return { sent, store: new LeaseStore(table) };
   };
   const refusal = (of?: Partial<Lease>): FakeResponse =>
     new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});

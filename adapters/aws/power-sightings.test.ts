@@ -1,18 +1,15 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { amber, birch, t, v } from '../../test/support/core.ts';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { toItem } from './items.ts';
 import { PowerSightings } from './power-sightings.ts';
 
 const of = { validator: v, node: amber, term: t(2) };
 const pk = 'fence#hub-1#2#power';
 const sightingsWith = (answer: FakeResponse) => {
-  const { sent, options } = createWire(() => answer);
-  return {
-    sent,
-    sightings: new PowerSightings({ client: new DynamoDBClient(options), table: 'baton' }),
-  };
+  const { sent, table } = tableWith(answer);
+  return { sent, sightings: new PowerSightings(table) };
 };
 
 test("a machine seen powered on is recorded next to its term's fence", async () => {

@@ -1,23 +1,16 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import type { BreakerRecord, ClearanceEntry, NewSuspicion } from '../../core/failover/breaker.ts';
 import type { Quarantine } from '../../core/failover/quarantine.ts';
 import { amber, t, v } from '../../test/support/core.ts';
-import { Refusal, createWire, type FakeResponse, type Sent } from '../../test/support/wire.ts';
+import type { FakeResponse, Sent } from '../../test/support/wire.ts';
+import { conditionFailed, getPuts, recordsWith } from '../../test/support/dynamo-wire.ts';
 import { toItem } from './items.ts';
-import { createRecords } from './records.ts';
 
 /**
  * The requests for the circuit breaker and the quarantine. Each write is conditional on exactly
  * what was read.
  */
 
-const recordsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
-  const { sent, options } = createWire(answer);
-  return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
-};
-const refused = (found?: Record<string, unknown>): FakeResponse =>
-  new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
 const getKey = ({ input }: Sent): unknown => (input['Key'] as { pk: { S: string } }).pk.S;
 const absent = {
   ConditionExpression: 'attribute_not_exists(#pk)',
@@ -47,8 +40,6 @@ const table = (of: {
     return item ? { Item: toItem(item) } : {};
   });
 };
-const getPuts = (sent: readonly Sent[]): unknown[] =>
-  sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
 
 describe('the circuit breaker', () => {
   test('is read consistently, the clearance first', async () => {
@@ -103,7 +94,7 @@ describe('the circuit breaker', () => {
   });
   test('reads again when another suspicion came in between', async () => {
     const { sent, records } = table({
-      put: (index) => (index === 0 ? refused({ pk: 'breaker#suspicions', last: 9 }) : {}),
+      put: (index) => (index === 0 ? conditionFailed({ pk: 'breaker#suspicions', last: 9 }) : {}),
     });
     expect(await records.suspect(suspicion)).toBe(true);
     expect(sent.map(({ action }) => action)).toEqual([
@@ -116,7 +107,9 @@ describe('the circuit breaker', () => {
     ]);
   });
   test('gives up with a named error under constant contention', async () => {
-    const { sent, records } = table({ put: () => refused({ pk: 'breaker#suspicions', last: 9 }) });
+    const { sent, records } = table({
+      put: () => conditionFailed({ pk: 'breaker#suspicions', last: 9 }),
+    });
     await expect(records.suspect(suspicion)).rejects.toThrow(
       expect.objectContaining({
         name: 'LeaseUnreachable',
@@ -154,7 +147,9 @@ describe('the circuit breaker', () => {
     ]);
   });
   test('is not cleared if another clearance came first', async () => {
-    const { records } = table({ put: () => refused({ pk: 'breaker#clearance', through: 3 }) });
+    const { records } = table({
+      put: () => conditionFailed({ pk: 'breaker#clearance', through: 3 }),
+    });
     expect(await records.clearBreaker({ clearance: undefined, suspicions: undefined }, one)).toBe(
       false,
     );
@@ -188,7 +183,7 @@ describe('a quarantine', () => {
   });
   test("is refused if a newer term's is stored", async () => {
     expect(
-      await recordsWith(() => refused({ pk: 'x', term: 4 })).records.writeQuarantine(
+      await recordsWith(() => conditionFailed({ pk: 'x', term: 4 })).records.writeQuarantine(
         v,
         amber,
         record,

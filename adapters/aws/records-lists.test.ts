@@ -1,11 +1,10 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
 import { v } from '../../test/support/core.ts';
-import { Refusal, someSignal, createWire } from '../../test/support/wire.ts';
+import { Refusal, someSignal } from '../../test/support/wire.ts';
+import { getPuts, recordsWith } from '../../test/support/dynamo-wire.ts';
 import type { History } from './failover-records.ts';
 import { toItem } from './items.ts';
-import { createRecords } from './records.ts';
 
 /** The table's two lists. Each is read, and written back only if no other write came in between. */
 
@@ -17,19 +16,14 @@ const v2 = validatorId.parse('hub-2');
  */
 const tableWithList = (lostRaces: number, ...items: (Record<string, unknown> | undefined)[]) => {
   let [reads, writes] = [0, 0];
-  const { sent, options } = createWire(({ action }) => {
+  const { sent, records } = recordsWith(({ action }) => {
     if (action === 'PutItem') {
       return (writes += 1) > lostRaces ? {} : new Refusal('ConditionalCheckFailedException');
     }
     const found = items[Math.min(reads++, items.length - 1)];
     return found ? { Item: toItem(found) } : {};
   });
-  const written = () => sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
-  return {
-    sent,
-    written,
-    records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }),
-  };
+  return { sent, written: () => getPuts(sent), records };
 };
 
 describe('the fleet', () => {

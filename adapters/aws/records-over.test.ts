@@ -1,12 +1,11 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { alex, birch, makeConfig, run, v } from '../../test/support/core.ts';
-import { Refusal, createWire, type FakeResponse, type Sent } from '../../test/support/wire.ts';
+import { Refusal } from '../../test/support/wire.ts';
+import { conditionFailed, recordsWith } from '../../test/support/dynamo-wire.ts';
 import { toItem } from './items.ts';
-import { createRecords } from './records.ts';
 
 /** Writes that are conditional on exactly what was read. */
 
@@ -17,12 +16,6 @@ const planned: PlannedMove = {
   notAfterMs: 2,
   by: alex,
   reason: 'Upgrade.',
-};
-const refused = (found?: Record<string, unknown>): FakeResponse =>
-  new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
-const recordsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
-  const { sent, options } = createWire(answer);
-  return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 
 describe('a configuration', () => {
@@ -58,10 +51,9 @@ describe('a configuration', () => {
   });
   test('that has changed is reported, unless the same write happened earlier', async () => {
     expect(
-      await recordsWith(() => refused({ pk: 'config#hub-1', hash: 'b' })).records.writeConfig(
-        config,
-        { over: null },
-      ),
+      await recordsWith(() =>
+        conditionFailed({ pk: 'config#hub-1', hash: 'b' }),
+      ).records.writeConfig(config, { over: null }),
     ).toBe(false);
     const { records } = recordsWith(
       () => new Refusal('ConditionalCheckFailedException', { Item: item }),
@@ -107,7 +99,7 @@ describe('a planned move', () => {
   });
   test('is refused if another is stored', async () => {
     expect(
-      await recordsWith(() => refused({ pk: 'planned#hub-1' })).records.writePlanned(
+      await recordsWith(() => conditionFailed({ pk: 'planned#hub-1' })).records.writePlanned(
         v,
         planned,
         undefined,

@@ -1,4 +1,3 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig } from '../../core/config/config.ts';
@@ -6,15 +5,10 @@ import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { ReportCondition } from '../../core/safety/sole-writer.ts';
 import { alex, amber, birch, makeConfig, makeReport, run, t, v } from '../../test/support/core.ts';
-import {
-  Refusal,
-  someSignal,
-  createWire,
-  type FakeResponse,
-  type Sent,
-} from '../../test/support/wire.ts';
+import { someSignal } from '../../test/support/wire.ts';
+import { conditionFailed, recordsWith } from '../../test/support/dynamo-wire.ts';
 import { toItem } from './items.ts';
-import { createRecords, type Records } from './records.ts';
+import type { Records } from './records.ts';
 import type { WatchRecord } from './watch-records.ts';
 
 const nonce = '0123456789abcdef'.repeat(2);
@@ -40,13 +34,7 @@ const watch: WatchRecord = {
   paged: false,
 };
 const lost = new Error('socket hang up');
-const refused = (found?: Record<string, unknown>): FakeResponse =>
-  new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
 
-const recordsWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
-  const { sent, options } = createWire(answer);
-  return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
-};
 const holding = (item: Record<string, unknown>): Records =>
   recordsWith(() => ({ Item: toItem(item) })).records;
 
@@ -450,7 +438,7 @@ describe('writes', () => {
       { ...next, rival: other },
       { ...next, height: 3 },
     ];
-    const { records } = recordsWith((_, index) => refused(stored[index] ?? {}));
+    const { records } = recordsWith((_, index) => conditionFailed(stored[index] ?? {}));
     expect(await records.writeReport(next, over)).toEqual({ outcome: 'refused', found: stored[0] });
     expect(await records.writeReport(next, over)).toEqual({ outcome: 'unknown' });
     expect(await records.writeReport(next, over)).toEqual({ outcome: 'unknown' });
@@ -485,7 +473,7 @@ describe('an intent to fence', () => {
     expect(sent[1]).toMatchObject({ input: { Key: toItem({ pk: 'fence#hub-1#2#1' }) } });
   });
   test('leaves its own intent unchanged if that has a command id', async () => {
-    const { sent, records } = recordsWith(() => refused({ nonce, commandId: 'c-0' }));
+    const { sent, records } = recordsWith(() => conditionFailed({ nonce, commandId: 'c-0' }));
     await records.writeFenceIntent(v, t(2), intent);
     expect(sent.length).toBe(1);
   });
@@ -493,7 +481,7 @@ describe('an intent to fence', () => {
     ['the intent of another', { nonce: 'b'.repeat(32) }],
     ['what is not shown', undefined],
   ])('that finds %s must not send a command', async (_, found) => {
-    const { records } = recordsWith(() => refused(found));
+    const { records } = recordsWith(() => conditionFailed(found));
     await expect(records.writeFenceIntent(v, t(2), intent)).rejects.toMatchObject({
       code: 'StaleTerm',
       message: 'fence#hub-1#2 holds the intent of another execution',
@@ -533,7 +521,7 @@ describe('the watcher', () => {
     ]);
   });
   test('counts a round while it is the owner', async () => {
-    const { sent, records } = recordsWith((_, index) => (index === 0 ? {} : refused()));
+    const { sent, records } = recordsWith((_, index) => (index === 0 ? {} : conditionFailed()));
     const signal = someSignal();
     expect(await records.keepWatcher('home', { owner: 'first', atMs: 7 }, signal)).toBe(true);
     expect(await records.keepWatcher('home', { owner: 'first', atMs: 7 }, signal)).toBe(false);

@@ -1,12 +1,6 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import {
-  Refusal,
-  someSignal,
-  createWire,
-  type FakeResponse,
-  type Sent,
-} from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse, type Sent } from '../../test/support/wire.ts';
+import { getPuts, tableWith } from '../../test/support/dynamo-wire.ts';
 import { toItem } from './items.ts';
 import { RelayLog } from './relay-log.ts';
 
@@ -17,8 +11,8 @@ const buildItem = (version: number, messages: readonly unknown[]): FakeResponse 
 });
 
 const logWith = (answer: (sent: Sent, index: number) => FakeResponse) => {
-  const { sent, options } = createWire(answer);
-  return { sent, log: new RelayLog({ client: new DynamoDBClient(options), table: 'baton' }) };
+  const { sent, table } = tableWith(answer);
+  return { sent, log: new RelayLog(table) };
 };
 /** Stores one item like the table would. The first `clashes` writes lose a race. */
 const logOver = (version: number, messages: readonly unknown[], clashes = 0) => {
@@ -29,8 +23,6 @@ const logOver = (version: number, messages: readonly unknown[], clashes = 0) => 
     return left >= 0 ? new Refusal('ConditionalCheckFailedException') : {};
   });
 };
-const written = (sent: readonly Sent[]) =>
-  sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
 
 describe('the destinations that accepted a message', () => {
   test.each([
@@ -83,7 +75,7 @@ describe('recording a delivery', () => {
     const { sent, log } = logOver(3, [{ id: 'm1', taken: ['other'] }, ...buildMessages(1)]);
     const signal = someSignal();
     expect(await log.note({ id: 'm0' }, ['chat', 'hook'], signal)).toBe(true);
-    expect(written(sent)).toEqual([
+    expect(getPuts(sent)).toEqual([
       {
         TableName: 'baton',
         Item: toItem({
@@ -105,7 +97,7 @@ describe('recording a delivery', () => {
   test('creates the item if there is none', async () => {
     const { sent, log } = logOver(0, []);
     expect(await log.note({ id: 'm0' }, ['hook'])).toBe(true);
-    expect(written(sent)).toMatchObject([
+    expect(getPuts(sent)).toMatchObject([
       {
         Item: toItem({ pk: 'relay', version: 1, messages: [{ id: 'm0', taken: ['hook'] }] }),
         ConditionExpression: 'attribute_not_exists(#pk)',
@@ -115,7 +107,7 @@ describe('recording a delivery', () => {
   test('evicts the oldest message', async () => {
     const { sent, log } = logOver(9, buildMessages(50));
     await log.note({ id: 'new' }, ['hook']);
-    const [{ Item: item }] = written(sent) as [
+    const [{ Item: item }] = getPuts(sent) as [
       { Item: { messages: { L: { M: { id: { S: string } } }[] } } },
     ];
     const ids = item.messages.L.map(({ M: { id } }) => id.S);
@@ -123,12 +115,12 @@ describe('recording a delivery', () => {
   });
   test('is retried on top of concurrent writes, at most five times', async () => {
     const some = logOver(3, [], 4);
-    expect([await some.log.note({ id: 'm' }, ['hook']), written(some.sent).length]).toEqual([
+    expect([await some.log.note({ id: 'm' }, ['hook']), getPuts(some.sent).length]).toEqual([
       true,
       5,
     ]);
     const many = logOver(3, [], 5);
-    expect([await many.log.note({ id: 'm' }, ['hook']), written(many.sent).length]).toEqual([
+    expect([await many.log.note({ id: 'm' }, ['hook']), getPuts(many.sent).length]).toEqual([
       false,
       5,
     ]);

@@ -1,6 +1,6 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
+import { tableWith } from '../../test/support/dynamo-wire.ts';
 import { toItem } from './items.ts';
 import { SlackThreads } from './slack-threads.ts';
 
@@ -13,16 +13,10 @@ const stored = (of: Readonly<Record<string, unknown>> = {}) =>
 const refused = (): Refusal => new Refusal('ConditionalCheckFailedException');
 
 const threadsWith = (answer: (action: string, index: number) => FakeResponse) => {
-  const { sent, options } = createWire(({ action }, index) => answer(action, index));
+  const { sent, table } = tableWith(({ action }, index) => answer(action, index));
   let count = 0;
   const randomHex = (bytes: number): string => (count += 1).toString().padStart(2 * bytes, '0');
-  return {
-    sent,
-    threads: new SlackThreads({
-      table: { client: new DynamoDBClient(options), table: 'baton' },
-      randomHex,
-    }),
-  };
+  return { sent, threads: new SlackThreads({ table, randomHex }) };
 };
 /** A table that always returns this item, whatever is written. */
 const holding = (item: Record<string, unknown> | undefined) =>

@@ -7,6 +7,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
 import { invalidateTermRecord } from '../term-record.ts';
 import { StateFile } from '../watermark-file.ts';
+import { at } from '../../test/support/core.ts';
 import { CometbftDriver } from './driver.ts';
 import { OwnVote } from './own-vote.ts';
 import type { Vote } from './privval/read.ts';
@@ -15,12 +16,6 @@ import type { SignOutcome } from './privval/signer.ts';
 useFolder();
 
 const never = new AbortController().signal;
-const at = (height: number, round: number, step: number): Watermark => ({
-  kind: 'consensus',
-  height,
-  round,
-  step,
-});
 /**
  * Above everything that the previous holder can have signed, and above the vote at height 5 that
  * the chain is waiting for.

@@ -9,16 +9,11 @@ import {
 } from '../../test/support/cometbft-round.ts';
 import { makeStatus } from '../../test/support/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { at } from '../../test/support/core.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 const never = new AbortController().signal;
-const at = (height: number, round: number, step: number): Watermark => ({
-  kind: 'consensus',
-  height,
-  round,
-  step,
-});
 const prevote: RoundFixture = { height: 16, step: 4, prevotes: voterAddresses };
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { makeConfig, robin } from '../../test/support/core.ts';
+import { makeConfig, robin, withOneNode } from '../../test/support/core.ts';
 import {
   checkApprovers,
   checkConfig,
@@ -25,11 +25,7 @@ describe('principals', () => {
   test('pass if each node has its own, or there is only one node', () => {
     const passed = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
     expect(checkPrincipals(makeConfig())).toStrictEqual(passed);
-    expect(
-      checkPrincipals(
-        makeConfig((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
-      ),
-    ).toStrictEqual(passed);
+    expect(checkPrincipals(makeConfig(withOneNode))).toStrictEqual(passed);
   });
   test.each([
     [`${role}/node`, `${role}/node`],

@@ -12,6 +12,7 @@ import {
   run,
   t,
   v,
+  withOneNode,
 } from '../../test/support/core.ts';
 import type { Finding } from './finding.ts';
 import {
@@ -369,7 +370,7 @@ describe('the last drill', () => {
     ).toEqual(expected);
   });
   test('warns about a single node, which has no standby', () => {
-    const one = makeConfig((of) => (of['nodes'] = (of['nodes'] as unknown[]).slice(0, 1)));
+    const one = makeConfig(withOneNode);
     expect(diagnosisFor({ config: { value: one } }, 'drill')).toEqual([
       'warn',
       'It has one node only: there is nowhere to move to.',

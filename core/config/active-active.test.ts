@@ -9,6 +9,7 @@ import {
   makeReport,
   robin,
   run,
+  systemdChain,
   v,
 } from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
@@ -21,13 +22,6 @@ import { checkValidator } from './check.ts';
 type Fields = Record<string, unknown>;
 const activeActive = (of: Fields = {}) => makeConfig({ custody: 'gate', ...of });
 const policy = (of: Fields) => ({ policy: { approvers: ['role/approver'], ...of } });
-const systemd = {
-  kind: 'systemd',
-  progressPath: '/',
-  progressPointer: '/p',
-  headPath: '/',
-  headPointer: '/h',
-};
 const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
 const alone = {
   nodes: [
@@ -67,7 +61,7 @@ describe('the configuration', () => {
     ],
     [
       'a key in KMS on a chain whose keys are of another kind',
-      { chain: systemd, kmsKey },
+      { chain: systemdChain, kmsKey },
       refusal(
         'kmsKey',
         'the keys of systemd cannot sign in KMS: only Ed25519 keys can',
@@ -76,7 +70,7 @@ describe('the configuration', () => {
     ],
     [
       'a chain whose signer cannot use the arbiter',
-      { chain: systemd },
+      { chain: systemdChain },
       refusal(
         'custody',
         'custody is gate: systemd has no signer that asks the arbiter',

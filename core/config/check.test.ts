@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { amber, birch, makeConfig } from '../../test/support/core.ts';
+import { amber, birch, makeConfig, systemdChain } from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
 import { checkValidator, findDuplicate } from './check.ts';
 
@@ -20,13 +20,6 @@ const node = (name: string, id: string, of: Fields = {}): Fields => ({
   principal: `arn:aws:sts::123456789012:assumed-role/node/${id}`,
   ...of,
 });
-const systemd = {
-  kind: 'systemd',
-  progressPath: '/',
-  progressPointer: '/p',
-  headPath: '/',
-  headPointer: '/h',
-};
 const vantage = (name: string, port: number): Fields => ({ name, url: `http://127.0.0.1:${port}` });
 
 const drillIn = (from: string, to: string): Fields => ({ everyDays: 30, window: { from, to } });
@@ -176,7 +169,7 @@ describe('is refused', () => {
     ],
     [
       'lapsed for a daemon that signs on its own',
-      { chain: systemd, policy: policyWithEvidence('lapsed') },
+      { chain: systemdChain, policy: policyWithEvidence('lapsed') },
       {
         field: 'hub-1.policy.evidence',
         message:
@@ -186,7 +179,7 @@ describe('is refused', () => {
     ],
     [
       'policy ask for a daemon that signs on its own',
-      { chain: systemd, policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
+      { chain: systemdChain, policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
         message:
@@ -337,7 +330,7 @@ describe('is valid', () => {
     ['attested with its assumption', { policy: policyWithEvidence('attested') }],
     [
       'only attested, for a daemon that signs on its own',
-      { chain: systemd, policy: policyWithEvidence('attested') },
+      { chain: systemdChain, policy: policyWithEvidence('attested') },
     ],
     ['policy ask', { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } }],
     [

@@ -3,18 +3,19 @@ import {
   amber,
   birch,
   cedar,
-  makeConfig,
   fencing,
+  makeConfig,
   makeLease,
   makeReport,
   robin,
-  run,
   t,
-  type Change,
+  withCedar,
+  withOneNode,
 } from '../../test/support/core.ts';
 import { hashJson } from '../canonical.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { epochMs } from '../safety/time.ts';
+import { byHand, byWatch, makeAssessInput } from '../../test/support/assess.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
@@ -22,40 +23,10 @@ import { explainNotReady } from './standby.ts';
 
 /** The complete plan, or the code, message and next command when there is none. */
 
-const verdictCause = { kind: 'verdict' as const, by: 'watch', reason: 'Failing.' };
-const byWatch = { execution: run('one'), kind: 'failover' as const, cause: verdictCause };
-const byHand = { ...byWatch, cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' } };
 const byDrill = {
   ...byWatch,
   kind: 'switchover' as const,
   cause: { kind: 'drill' as const, by: 'schedule', reason: 'Drill.' },
-};
-const base = (of: Partial<AssessInput> = {}): AssessInput => ({
-  config: makeConfig(),
-  configHash: 'c'.repeat(64),
-  lease: makeLease(),
-  verdict: 'failing',
-  head: 101,
-  paused: null,
-  frozen: null,
-  history: [],
-  nowMs: epochMs(100_000_000),
-  claimRunning: false,
-  dryRun: false,
-  approvalAlways: false,
-  reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, signing: false }) },
-  ...{ silent: [], quarantined: [] },
-  window: null,
-  request: byWatch,
-  ...of,
-});
-const configured = (of: Record<string, unknown>): Change => of;
-const three: Change = (one) => {
-  const nodes = one['nodes'] as unknown[];
-  one['nodes'] = [
-    ...nodes,
-    { name: 'cedar', id: cedar, principal: `arn:aws:sts::123456789012:assumed-role/node/${cedar}` },
-  ];
 };
 const ago = (...seconds: number[]): AssessInput['history'] =>
   seconds.map((s) => ({ execution: `x${s}`, atMs: 100_000_000 - s * 1_000 }));
@@ -111,7 +82,7 @@ describe('refusals', () => {
     ],
     [
       'policy watch',
-      () => ({ config: makeConfig(configured({ policy: { mode: 'watch' } })) }),
+      () => ({ config: makeConfig({ policy: { mode: 'watch' } }) }),
       refused(
         'Watching',
         'The policy of hub-1 is watch, so Baton only sends alerts.',
@@ -226,7 +197,7 @@ describe('refusals', () => {
       () => ({
         verdict: 'healthy',
         request: byDrill,
-        config: makeConfig(configured({ policy: { mode: 'watch' } })),
+        config: makeConfig({ policy: { mode: 'watch' } }),
       }),
       refused(
         'Watching',
@@ -261,7 +232,7 @@ describe('refusals', () => {
     [
       'no standby at all',
       () => ({
-        config: makeConfig((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
+        config: makeConfig(withOneNode),
       }),
       refused(
         'NoCandidate',
@@ -271,7 +242,7 @@ describe('refusals', () => {
     ],
     [
       'no standby that is ready',
-      () => ({ config: makeConfig(three), reports: withBirchReport({ synced: false }) }),
+      () => ({ config: makeConfig(withCedar), reports: withBirchReport({ synced: false }) }),
       refused(
         'CandidateNotReady',
         'No standby is ready: birch: it is not synced; cedar: its guard has never reported.',
@@ -280,7 +251,7 @@ describe('refusals', () => {
     ],
   ];
   test.each(cases)('%s', (_, of, expected) => {
-    expect(assess(base(of()))).toStrictEqual(expected);
+    expect(assess(makeAssessInput(of()))).toStrictEqual(expected);
   });
 });
 
@@ -292,7 +263,7 @@ describe('conditions that do not prevent a plan', () => {
     ],
     [
       'policy watch, requested by an operator',
-      () => ({ config: makeConfig(configured({ policy: { mode: 'watch' } })), request: byHand }),
+      () => ({ config: makeConfig({ policy: { mode: 'watch' } }), request: byHand }),
     ],
     ['a claim whose execution has ended', () => ({ lease: fencing(), verdict: 'healthy' })],
     ['a settled lease whose last execution still runs', () => ({ claimRunning: true })],
@@ -331,7 +302,7 @@ describe('conditions that do not prevent a plan', () => {
       () => ({ reports: { [birch]: makeReport({ node: birch }) } }),
     ],
   ])('%s', (_, of) => {
-    expect(assessRequest(base(of()))).toMatchObject({
+    expect(assessRequest(makeAssessInput(of()))).toMatchObject({
       decision: 'proceed',
       plan: { candidate: birch },
     });
@@ -345,7 +316,7 @@ describe('the choice of standby', () => {
       [birch]: makeReport({ node: birch, height: b }),
       [cedar]: makeReport({ node: cedar, height: c }),
     };
-    return base({ config: makeConfig(three), reports: of });
+    return makeAssessInput({ config: makeConfig(withCedar), reports: of });
   };
   const getCandidate = (of: AssessInput): string => {
     const found = assessRequest(of);
@@ -363,14 +334,16 @@ describe('the choice of standby', () => {
 });
 
 test('the complete plan', () => {
-  const config = makeConfig(
-    configured({
-      policy: { approvers: ['role/approver'], approvalMs: 1_001 },
-      timing: { quarantineMs: 2_500 },
-    }),
-  );
+  const config = makeConfig({
+    policy: { approvers: ['role/approver'], approvalMs: 1_001 },
+    timing: { quarantineMs: 2_500 },
+  });
   const found = assess(
-    base({ config, lease: makeLease({ term: t(4), holder: birch }), reports: withBirchReport({}) }),
+    makeAssessInput({
+      config,
+      lease: makeLease({ term: t(4), holder: birch }),
+      reports: withBirchReport({}),
+    }),
   );
   expect(found).toStrictEqual({
     decision: 'proceed',
@@ -382,7 +355,7 @@ test('the complete plan', () => {
       validator: 'hub-1',
       kind: 'failover',
       execution: 'one',
-      cause: verdictCause,
+      cause: byWatch.cause,
       term: 4,
       phase: 'HELD',
       holder: birch,
@@ -400,14 +373,14 @@ test('the complete plan', () => {
 });
 
 test('another candidate gives another plan', () => {
-  const found = assessRequest(base());
+  const found = assessRequest(makeAssessInput());
   if (found.decision !== 'proceed') throw new Error(found.code);
   expect(hashJson({ ...found.plan, candidate: cedar })).not.toBe(found.planHash);
 });
 
 test('a dry run reports what would be done, and plans nothing', () => {
-  const config = makeConfig(configured({ policy: { mode: 'auto' } }));
-  expect(assess(base({ dryRun: true, config, request: byHand }))).toStrictEqual(
+  const config = makeConfig({ policy: { mode: 'auto' } });
+  expect(assess(makeAssessInput({ dryRun: true, config, request: byHand }))).toStrictEqual(
     refused(
       'DryRun',
       'Dry run: Baton would fence amber and let birch sign for hub-1; nothing was done.',
@@ -417,16 +390,16 @@ test('a dry run reports what would be done, and plans nothing', () => {
 });
 
 test('mode auto needs approval if the stack requires it for everything', () => {
-  const config = makeConfig(configured({ policy: { mode: 'auto' } }));
-  expect(assessRequest(base({ config, approvalAlways: true }))).toMatchObject({
+  const config = makeConfig({ policy: { mode: 'auto' } });
+  expect(assessRequest(makeAssessInput({ config, approvalAlways: true }))).toMatchObject({
     approvalRequired: true,
     plan: { approval: { required: true } },
   });
 });
 
 test('mode auto needs no approval', () => {
-  const config = makeConfig(configured({ policy: { mode: 'auto' } }));
-  expect(assessRequest(base({ config }))).toMatchObject({
+  const config = makeConfig({ policy: { mode: 'auto' } });
+  expect(assessRequest(makeAssessInput({ config }))).toMatchObject({
     approvalRequired: false,
     plan: { approval: { required: false } },
   });
@@ -434,7 +407,7 @@ test('mode auto needs no approval', () => {
 
 test('a holder that is no longer in the file is named by its id', () => {
   const found = assessRequest(
-    base({
+    makeAssessInput({
       lease: makeLease({ holder: cedar }),
       reports: { [birch]: makeReport({ node: birch }) },
     }),
@@ -443,7 +416,7 @@ test('a holder that is no longer in the file is named by its id', () => {
     `Plan: fence ${cedar} (${cedar}), then let birch (${birch}) sign for hub-1 in term 2. Reason: Failing.`,
   );
   const dry = assessRequest(
-    base({
+    makeAssessInput({
       lease: makeLease({ holder: cedar }),
       reports: { [birch]: makeReport({ node: birch }) },
       dryRun: true,
@@ -459,7 +432,7 @@ test('a holder that has relinquished its term gets a new one, above all that the
     ...makeReport({ relinquished: { term: t(1), watermark: null } }),
     rest: { table: 'table-a', term: 6 },
   };
-  const of = base({ reports: { [amber]: gaveUp }, request: { ...byHand, to: amber } });
+  const of = makeAssessInput({ reports: { [amber]: gaveUp }, request: { ...byHand, to: amber } });
   const planMessage = (term: number): string =>
     `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term ${term}. Reason: Asked.`;
   expect(assessRequest(of).sentence).toBe(planMessage(7));
@@ -473,8 +446,8 @@ describe('lowering the starting watermark', () => {
     { kind: 'consensus' as const, height: 102, round: 0, step: 3 },
     { kind: 'consensus' as const, height: 101, round: 0, step: 2 },
   ];
-  const falls = base({
-    config: makeConfig(configured({ policy: { mode: 'auto' } })),
+  const falls = makeAssessInput({
+    config: makeConfig({ policy: { mode: 'auto' } }),
     lease: makeLease({ watermark: from }),
     verdict: 'halted',
     waitsFor: 'validator',
@@ -559,5 +532,5 @@ test.each([
   [86_400_000, 900],
 ])('with %i ms of the window left, approvers have %i s', (leftMs, seconds) => {
   const window = { notAfterMs: epochMs(100_000_000 + leftMs), cancelled: false };
-  expect(assessRequest(base({ window }))).toMatchObject({ approvalSeconds: seconds });
+  expect(assessRequest(makeAssessInput({ window }))).toMatchObject({ approvalSeconds: seconds });
 });

@@ -1,12 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import {
   amber,
+  at,
   birch,
   cedar,
   makeConfig,
   makeLease,
-  proof,
   makeReport,
+  proof,
   t,
 } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
@@ -20,12 +21,6 @@ import {
   type LoweringInput,
 } from './lower-floor.ts';
 
-const at = (height: number, round: number, step: number): Watermark => ({
-  kind: 'consensus',
-  height,
-  round,
-  step,
-});
 const high = at(102, 2_147_483_647, 3);
 const awaited = at(101, 0, 2);
 const held = makeLease({ watermark: high });

@@ -3,15 +3,17 @@ import {
   amber,
   birch,
   cedar,
-  makeConfig,
   fencing,
+  makeConfig,
   makeLease,
   makeReport,
   robin,
-  run,
   t,
+  withCedar,
+  withOneNode,
 } from '../../test/support/core.ts';
 import { epochMs } from '../safety/time.ts';
+import { byHand, byWatch, makeAssessInput } from '../../test/support/assess.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { precondition, type Precondition } from './precondition.ts';
@@ -19,32 +21,6 @@ import { explainNotReady } from './standby.ts';
 
 /** Every precondition, as `baton explain` shows it. */
 
-const request = {
-  execution: run('one'),
-  kind: 'failover' as const,
-  cause: { kind: 'verdict' as const, by: 'watch', reason: 'Failing.' },
-};
-const byHand = { ...request, cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' } };
-const base = (of: Partial<AssessInput> = {}): AssessInput => ({
-  config: makeConfig(),
-  configHash: 'c'.repeat(64),
-  lease: makeLease(),
-  verdict: 'failing',
-  head: 101,
-  paused: null,
-  frozen: null,
-  history: [],
-  nowMs: epochMs(100_000_000),
-  claimRunning: false,
-  dryRun: false,
-  approvalAlways: false,
-  reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, signing: false }) },
-  silent: [],
-  quarantined: [],
-  window: null,
-  request,
-  ...of,
-});
 const frozen = {
   open: [
     {
@@ -60,7 +36,7 @@ const frozen = {
   sentence: 'The fleet is frozen.',
 };
 const rows = (of: Partial<AssessInput> = {}): string[] =>
-  assessRequest(base(of)).gates.map(({ gate, node, seen, required, verdict }) =>
+  assessRequest(makeAssessInput(of)).gates.map(({ gate, node, seen, required, verdict }) =>
     [gate, node ?? '-', seen, required, verdict].join(' | '),
   );
 const findRow = (gate: string, of: Partial<AssessInput> = {}): string | undefined =>
@@ -177,7 +153,7 @@ describe('the request', () => {
     ],
     [
       'verdict',
-      { request: { ...request, kind: 'switchover' } },
+      { request: { ...byWatch, kind: 'switchover' } },
       'failing | failing (waived: a planned move) | waived',
     ],
     [
@@ -272,7 +248,7 @@ describe('a standby', () => {
     ],
     [
       'build',
-      { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: { ...request, kind: 'switchover' } },
+      { ...birchIs({ build: 'b2 (protocols 2-3)' }), request: { ...byWatch, kind: 'switchover' } },
       'b2 (protocols 2-3) | works with b1 | closed',
     ],
     ['alive', { silent: [birch] }, 'no new reports | new reports | closed'],
@@ -294,7 +270,7 @@ describe('a standby', () => {
     [
       'missing',
       {
-        config: makeConfig((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))),
+        config: makeConfig(withOneNode),
       },
       'no standby | a standby | closed',
     ],
@@ -302,14 +278,11 @@ describe('a standby', () => {
     expect(findRow('candidate', of)).toBe(`candidate | - | ${expected}`);
   });
   test('that was not requested is not checked', () => {
-    const three = makeConfig((one) => {
-      one['nodes'] = [
-        ...(one['nodes'] as unknown[]),
-        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
-      ];
-    });
+    const three = makeConfig(withCedar);
     const about = (of: Partial<AssessInput>): (string | null)[] => [
-      ...new Set(assessRequest(base({ config: three, ...of })).gates.map(({ node }) => node)),
+      ...new Set(
+        assessRequest(makeAssessInput({ config: three, ...of })).gates.map(({ node }) => node),
+      ),
     ];
     expect(about({})).toEqual([null, birch, cedar]);
     expect(about({ request: { ...byHand, to: birch } })).toEqual([null, birch]);
@@ -324,7 +297,7 @@ describe('a holder that has relinquished its term', () => {
       [birch]: makeReport({ node: birch, distress }),
     },
   });
-  const alone = makeConfig((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)));
+  const alone = makeConfig(withOneNode);
   test.each([distress, null])(
     'can get a new term, whether or not it reports a lost record (%j)',
     (distress) => {
@@ -381,7 +354,7 @@ describe('lowering the starting watermark', () => {
     step,
   });
   const falls = (of: Partial<AssessInput> = {}): AssessInput =>
-    base({
+    makeAssessInput({
       lease: makeLease({ watermark: at(102, 3) }),
       verdict: 'halted',
       waitsFor: 'validator',
@@ -415,7 +388,7 @@ describe('lowering the starting watermark', () => {
   test.each<[string, Partial<AssessInput>, string]>([
     [
       'Watch requests it',
-      { request: { ...request, lowerFloor: true } },
+      { request: { ...byWatch, lowerFloor: true } },
       'only a person may ask for this',
     ],
     [
@@ -460,7 +433,7 @@ describe('lowering the starting watermark', () => {
 });
 
 test("the preconditions fit the state machine's payload, however long their text", () => {
-  const long: AssessInput = base({
+  const long: AssessInput = makeAssessInput({
     paused: { by: robin, reason: 'x'.repeat(1_000) },
     reports: { [birch]: makeReport({ node: birch, distress: 'y'.repeat(500) }) },
     config: makeConfig({
@@ -507,5 +480,5 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
     },
   ],
 ])('is refused when %s', (_, of, expected) => {
-  expect(assessRequest(base(of))).toMatchObject({ decision: 'refused', ...expected });
+  expect(assessRequest(makeAssessInput(of))).toMatchObject({ decision: 'refused', ...expected });
 });

@@ -3,13 +3,14 @@ import {
   amber,
   birch,
   cedar,
-  makeConfig,
   fencing,
-  makeLease,
   makeApproval,
+  makeConfig,
+  makeLease,
   run,
   t,
   v,
+  withCedar,
 } from '../../test/support/core.ts';
 import {
   makeBothSigning,
@@ -153,12 +154,7 @@ describe('two signers', () => {
     ).toEqual([]);
   });
   test('of three nodes only those that sign are named', () => {
-    const config = makeConfig((one) => {
-      one['nodes'] = [
-        ...(one['nodes'] as unknown[]),
-        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
-      ];
-    });
+    const config = makeConfig(withCedar);
     expect(evaluate({ config, polls: four })).toMatchObject({
       signers: [amber, birch],
       guardsSilent: [cedar],
@@ -338,12 +334,7 @@ describe('a standby', () => {
     ).toBe(true);
   });
   test('one ready standby is enough, and a single-node validator needs none', () => {
-    const three = makeConfig((one) => {
-      one['nodes'] = [
-        ...(one['nodes'] as unknown[]),
-        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
-      ];
-    });
+    const three = makeConfig(withCedar);
     expect(evaluate({ config: three }).standbyNotReady).toBe(false);
     const one: ValidatorConfig = { ...makeConfig(), nodes: makeConfig().nodes.slice(0, 1) };
     expect(evaluate({ config: one }).standbyNotReady).toBe(false);

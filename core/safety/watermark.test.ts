@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { at } from '../../test/support/core.ts';
 import {
   compareWatermarks,
   covers,
@@ -19,12 +20,6 @@ import {
   type Watermark,
 } from './watermark.ts';
 
-const at = (height: number, round: number, step: number): Watermark => ({
-  kind: 'consensus',
-  height,
-  round,
-  step,
-});
 const consensus: DutyNumbering = { kind: 'consensus' };
 const slots: DutyNumbering = { kind: 'slot' };
 const slot = (value: number): Watermark => ({ kind: 'slot', slot: value });

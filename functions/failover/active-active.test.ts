@@ -1,5 +1,14 @@
 import { expect, test } from 'vitest';
-import { amber, birch, cedar, makeConfig, makeReport, run, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  makeConfig,
+  makeReport,
+  run,
+  v,
+  withCedar,
+} from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { getMetric, runSurvey } from '../../test/support/survey.ts';
 import { startOnAlarm } from '../watch/start-on-alarm.ts';
@@ -12,12 +21,7 @@ const activeActive = (): FakeWorld => {
   const world = new FakeWorld();
   world.config = makeConfig((one) => {
     one['custody'] = 'gate';
-    const nodes = one['nodes'] as unknown[];
-    nodes.push({
-      name: 'cedar',
-      id: cedar,
-      principal: `arn:aws:sts::123456789012:assumed-role/node/${cedar}`,
-    });
+    withCedar(one);
   });
   world.lease = undefined;
   world.silent = new Set();

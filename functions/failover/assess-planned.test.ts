@@ -4,17 +4,20 @@ import {
   amber,
   birch,
   cedar,
-  makeConfig,
   fencing,
+  makeConfig,
   makeLease,
   makeReport,
   robin,
   run,
   t,
+  withCedar,
+  withOneNode,
 } from '../../test/support/core.ts';
-import { never, FakeWorld as Plain } from '../../test/support/deps.ts';
+import { FakeWorld as Plain } from '../../test/support/deps.ts';
 import { assess as contract, executionInput } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 
 /**
@@ -52,12 +55,7 @@ const move = {
   by: robin,
   reason: 'Upgrade.',
 };
-const three = makeConfig((one) => {
-  one['nodes'] = [
-    ...(one['nodes'] as unknown[]),
-    { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
-  ];
-});
+const three = makeConfig(withCedar);
 const world = (change: (of: World) => void = () => undefined): World => {
   const of = new World();
   of.planned = move;
@@ -66,7 +64,7 @@ const world = (change: (of: World) => void = () => undefined): World => {
   return of;
 };
 const runAssess = async (of: World, input = request) =>
-  contract.output.parse(await of.clock.run(assess(input, of.deps(), never, () => 100_000)));
+  contract.output.parse(await call(of, assess, input));
 
 describe('a planned move whose window has opened', () => {
   test('is planned again, and waits for approval no longer than its window', async () => {
@@ -112,10 +110,7 @@ describe('a planned move whose window has opened', () => {
     ['whose node is no longer ready', (of) => of.silent.add(birch), 'CandidateNotReady'],
     [
       'whose node was taken out of the file',
-      (of) =>
-        (of.config = makeConfig(
-          (one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)),
-        )),
+      (of) => (of.config = makeConfig(withOneNode)),
       'NoCandidate',
     ],
     [

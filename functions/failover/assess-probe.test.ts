@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, makeReport, robin, run } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
+import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 
 /**
@@ -25,7 +26,7 @@ const runAssess = async (
     cause: verdict,
     ...of,
   } as const;
-  const { decision } = await world.clock.run(assess(input, world.deps(), never, () => 100_000));
+  const { decision } = await call(world, assess, input);
   return { decision, afterMs: world.clock.monotonicMs() };
 };
 

@@ -5,19 +5,16 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
   amber,
   birch,
+  driven,
   fencing,
   makeLease,
-  proof,
   makeReport,
   robin,
-  run,
-  t,
   v,
 } from '../../test/support/core.ts';
-import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
+import { verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
-import type { Action } from '../middleware/handler.ts';
-import { watch } from '../watch/watch.ts';
+import { call, failingWorld, fencedWorld, watchUntil } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
@@ -25,9 +22,6 @@ import { takeTerm } from './take-term.ts';
 
 /** Checks the fleet's breaker at every point that could let a node sign. */
 
-const remaining = (): number => 100_000;
-const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
-  world.clock.run(act(input, world.deps(), never, remaining));
 const day = 86_400_000;
 const suspect = (
   world: FakeWorld,
@@ -49,23 +43,12 @@ const manualTrip = {
   ...verdictRequest,
   cause: { kind: 'operator' as const, by: robin, reason: 'Two sign.' },
 };
-const failing = (): FakeWorld => {
-  const world = new FakeWorld();
-  world.observe = () => 'failing';
-  return world;
-};
-const driven = { validator: v, term: t(2), claim: run('one') };
-const fenced = (): FakeWorld => {
-  const world = new FakeWorld();
-  world.lease = fencing({ phase: 'FENCED', evidence: proof() });
-  return world;
-};
 const release = (world: FakeWorld) => call(world, releaseKey, { ...driven, candidate: birch });
 
 describe('a frozen fleet: no failover starts', () => {
   test('for any validator or requester', async () => {
     for (const request of [verdictRequest, manualTrip]) {
-      const world = failing();
+      const world = failingWorld();
       suspect(world);
       expect(await call(world, assess, request)).toMatchObject({
         decision: 'refused',
@@ -76,20 +59,20 @@ describe('a frozen fleet: no failover starts', () => {
     }
   });
   test('when the breaker cannot be read', async () => {
-    const broken = failing();
+    const broken = failingWorld();
     broken.broken.add('breaker');
     expect(await call(broken, assess, manualTrip)).toMatchObject({
       decision: 'refused',
       code: 'FleetFrozen',
     });
-    const down = failing();
+    const down = failingWorld();
     down.down.add('breaker');
     await expect(call(down, assess, manualTrip)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
     });
   });
   test('until an operator clears it, however much time passes', async () => {
-    const world = failing();
+    const world = failingWorld();
     suspect(world);
     // The suspicion was recorded at the start of the epoch.
     expect(world.clock.epochMs()).toBeGreaterThan(365 * day);
@@ -98,7 +81,7 @@ describe('a frozen fleet: no failover starts', () => {
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });
   });
   test('except that an operator may fence a validator with two signers', async () => {
-    const world = failing();
+    const world = failingWorld();
     suspect(world, { kind: 'two-signers', validator: v });
     expect(await call(world, assess, verdictRequest)).toMatchObject({ code: 'FleetFrozen' });
     expect(await call(world, assess, manualTrip)).toMatchObject({ decision: 'proceed' });
@@ -113,7 +96,7 @@ describe('a frozen fleet: no term is taken', () => {
     return { plan: found.plan as Plan, planHash: found.planHash, approvalId: null };
   };
   test.each(['operator', 'verdict'])('for a plan made before the freeze: %s', async (who) => {
-    const world = failing();
+    const world = failingWorld();
     const input = await planned(world, who === 'operator' ? manualTrip : verdictRequest);
     suspect(world);
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({
@@ -129,19 +112,19 @@ describe('a frozen fleet: no term is taken', () => {
     ['broken', 'FleetFrozen'],
     ['down', 'LeaseUnreachable'],
   ] as const)('while the record is %s', async (how, code) => {
-    const world = failing();
+    const world = failingWorld();
     const input = await planned(world, manualTrip);
     world[how].add('breaker');
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({ code });
     expect(world.lease).toEqual(makeLease());
   });
   test('except to fence one of two signers, and the release still waits', async () => {
-    const world = failing();
+    const world = failingWorld();
     suspect(world, { kind: 'two-signers', validator: v });
     const input = await planned(world, manualTrip);
     expect(hashJson(input.plan)).toBe(input.planHash);
     expect(await call(world, takeTerm, input)).toMatchObject({ term: 2, holder: amber });
-    const after = fenced();
+    const after = fencedWorld();
     suspect(after, { kind: 'two-signers', validator: v });
     await expect(release(after)).rejects.toMatchObject({ code: 'FleetFrozen' });
   });
@@ -153,7 +136,7 @@ describe('a frozen fleet: no key is released', () => {
     ['not to be read', (world: FakeWorld) => void world.broken.add('breaker'), 'FleetFrozen'],
     ['out of reach', (world: FakeWorld) => void world.down.add('breaker'), 'LeaseUnreachable'],
   ])('when it is %s', async (_, make, code) => {
-    const world = fenced();
+    const world = fencedWorld();
     const before = world.lease;
     make(world);
     await expect(release(world)).rejects.toMatchObject({ code });
@@ -167,7 +150,7 @@ describe('a frozen fleet: no key is released', () => {
     expect(alive.lease).toEqual(fencing());
   });
   test('even if it freezes while the key is being sealed', async () => {
-    const world = fenced();
+    const world = fencedWorld();
     const deps = world.deps();
     const releaseTo = deps.keys.releaseTo.bind(deps.keys);
     deps.keys.releaseTo = async (of, signal) => {
@@ -175,12 +158,12 @@ describe('a frozen fleet: no key is released', () => {
       return releaseTo(of, signal);
     };
     await expect(
-      world.clock.run(releaseKey({ ...driven, candidate: birch }, deps, never, remaining)),
+      call(world, releaseKey, { ...driven, candidate: birch }, deps),
     ).rejects.toMatchObject({ code: 'FleetFrozen' });
     expect(world.lease?.phase).toBe('FENCED');
   });
   test('after the breaker is cleared, the same execution releases the key', async () => {
-    const world = fenced();
+    const world = fencedWorld();
     suspect(world);
     await expect(release(world)).rejects.toMatchObject({ code: 'FleetFrozen' });
     clear(world);
@@ -223,9 +206,7 @@ describe('what freezes the fleet', () => {
       const world = new FakeWorld();
       world.observe = () => observed;
       world.slashed = 'Block 9 holds evidence.';
-      await world.clock.run(
-        watch({}, world.deps(), never, () => 30_000 - world.clock.monotonicMs()),
-      );
+      await watchUntil(world, 30_000);
       expect(world.breaker.suspicions?.found).toMatchObject([
         { kind: 'slashed', validator: v, by: 'watch home', what: 'east: Block 9 holds evidence.' },
       ]);

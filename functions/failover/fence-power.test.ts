@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { amber, makeConfig, fencing, run, t, v } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
+import { call } from '../../test/support/failover.ts';
 import { fence } from './fence.ts';
 
 /** How a whole Fence pass treats a machine that is reported as powered off. */
@@ -16,7 +17,6 @@ const input = {
   waitedMs: 20_000,
   approvalId: null,
 };
-const remaining = (): number => 100_000;
 
 const createWorld = (): FakeWorld => {
   const world = new FakeWorld();
@@ -36,7 +36,7 @@ test.each<[string, Partial<Ec2InstanceState>, string]>([
   const deps = world.deps();
   deps.power.off = async () => answer;
   deps.power.describe = async () => ({ ...stopped, ...shown });
-  expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+  expect(await call(world, fence, input, deps)).toMatchObject({
     state: 'pending',
   });
   expect(world.lease?.phase).toBe('FENCING');
@@ -46,7 +46,7 @@ test('a machine configured to hibernate is not stopped, because that would cost 
   const world = createWorld();
   const deps = world.deps();
   deps.power.describe = async () => ({ ...stopped, state: 'running', hibernates: true });
-  expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+  expect(await call(world, fence, input, deps)).toMatchObject({
     state: 'pending',
     sentence: expect.stringContaining('it is set up to hibernate') as string,
   });
@@ -62,7 +62,7 @@ test('EC2 receives at most one stop order per second, however often it is polled
     throw new Error('RequestLimitExceeded');
   };
   deps.power.describe = async () => stopped;
-  await world.clock.run(fence(input, deps, never, remaining));
+  await call(world, fence, input, deps);
   expect(ordered.length).toBeGreaterThan(1);
   for (const [index, at] of ordered.entries()) {
     if (index > 0) expect(at - (ordered[index - 1] ?? 0)).toBeGreaterThanOrEqual(1_000);
@@ -77,11 +77,11 @@ test('a pass closes its controller sessions, even when it fails', async () => {
     ...deps.remotePower,
     redfish: { ...deps.remotePower.redfish, end: async () => void (ended += 1) },
   };
-  await world.clock.run(fence(input, { ...deps, remotePower }, never, remaining));
+  await call(world, fence, input, { ...deps, remotePower });
   expect(ended).toBe(1);
   world.lease = fencing({ term: t(3), claim: run('two') });
-  await expect(
-    world.clock.run(fence(input, { ...deps, remotePower }, never, remaining)),
-  ).rejects.toMatchObject({ name: 'StaleTerm' });
+  await expect(call(world, fence, input, { ...deps, remotePower })).rejects.toMatchObject({
+    name: 'StaleTerm',
+  });
   expect(ended).toBe(2);
 });

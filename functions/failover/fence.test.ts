@@ -5,23 +5,19 @@ import {
   alex,
   amber,
   birch,
-  makeConfig,
-  makeFenceOutput,
+  driven,
   fencing,
   makeApproval,
+  makeConfig,
+  makeFenceOutput,
   makeReport,
   run,
   t,
   v,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import type { Action } from '../middleware/handler.ts';
+import { call, remaining } from '../../test/support/failover.ts';
 import { fence } from './fence.ts';
-
-const remaining = (): number => 100_000;
-const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
-  world.clock.run(act(input, world.deps(), never, remaining));
-const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('fence', () => {
   const input = {
@@ -163,9 +159,7 @@ describe('fence', () => {
       targets.push(`result ${node}`);
       return { outcome: 'pending' };
     };
-    await world.clock.run(
-      fence({ ...input, holder: birch, waitedMs: 20_000 }, deps, never, remaining),
-    );
+    await call(world, fence, { ...input, holder: birch, waitedMs: 20_000 }, deps);
     expect(world.sent.map((one) => one.split('/')[0])).toEqual([birch]);
     expect(targets.filter((one) => !one.endsWith(birch))).toEqual([]);
     expect(targets).toContain(`off ${birch}`);
@@ -232,7 +226,7 @@ describe('fence', () => {
       if (node === birch) throw new Error('no answer');
       return readReport(validator, node, signal);
     };
-    expect(await world.clock.run(fence(late, deps, never, remaining))).toMatchObject({
+    expect(await call(world, fence, late, deps)).toMatchObject({
       state: 'pending',
     });
     expect(await call(world, fence, late)).toMatchObject({ state: 'fenced', kind: 'lapsed' });
@@ -252,9 +246,7 @@ describe('fence', () => {
     let sequence = 7;
     const deps = alive.deps();
     deps.records.readReport = async () => makeReport({ sequence: (sequence += 1) });
-    expect(
-      await alive.clock.run(fence({ ...input, waitedMs: 119_000 }, deps, never, remaining)),
-    ).toMatchObject({
+    expect(await call(alive, fence, { ...input, waitedMs: 119_000 }, deps)).toMatchObject({
       state: 'exhausted',
       attestable: true,
       holderAlive: true,
@@ -346,7 +338,7 @@ describe('a power switch outside EC2', () => {
         return off;
       },
     });
-    expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+    expect(await call(world, fence, input, deps)).toMatchObject({
       state: 'fenced',
       kind: 'powered-off',
     });
@@ -357,7 +349,7 @@ describe('a power switch outside EC2', () => {
     for (const order of [async () => false, () => Promise.reject(new Error('no'))]) {
       const world = remote();
       const deps = withPower(world, { off: order, state: async () => off });
-      expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+      expect(await call(world, fence, input, deps)).toMatchObject({
         state: 'pending',
       });
       expect(world.lease?.phase).toBe('FENCING');
@@ -376,7 +368,7 @@ describe('a power switch outside EC2', () => {
         return false;
       },
     });
-    expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
+    expect(await call(world, fence, input, deps)).toMatchObject({
       state: 'fenced',
       kind: 'relinquished',
     });

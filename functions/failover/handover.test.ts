@@ -1,15 +1,12 @@
 import { expect, test } from 'vitest';
-import { amber, birch, fencing, proof, makeReport, run, t, v } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
-import type { Action } from '../middleware/handler.ts';
+import { amber, birch, driven, fencing, makeReport, proof, t } from '../../test/support/core.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
+import { call } from '../../test/support/failover.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 
 /** How the fenced holder's handover data reaches the next holder. */
 
-const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
-  world.clock.run(act(input, world.deps(), never, () => 100_000));
-const driven = { validator: v, term: t(2), claim: run('one') };
 const tower = (signedIn: number, term = 2) =>
   makeReport({
     relinquished: {

@@ -4,6 +4,7 @@ import type { Plan, Cause } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
   amber,
+  at,
   birch,
   makeConfig,
   makeLease,
@@ -13,16 +14,15 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, type FakeWorld } from '../../test/support/deps.ts';
+import type { FakeWorld } from '../../test/support/deps.ts';
 import {
-  at,
   byOperator,
   estimate,
   prevote,
-  remaining,
   requestLowering,
   createHaltedWorld,
 } from '../../test/support/halted-chain.ts';
+import { call } from '../../test/support/failover.ts';
 import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';
 
@@ -119,14 +119,11 @@ const runReinstate = async (of: {
     version: 2,
   };
   world.approvals.set(record.id, record);
-  const taken = await world.clock.run(
-    takeTerm(
-      { plan, planHash: hashJson(plan), approvalId: record.id },
-      world.deps(),
-      never,
-      remaining,
-    ),
-  );
+  const taken = await call(world, takeTerm, {
+    plan,
+    planHash: hashJson(plan),
+    approvalId: record.id,
+  });
   if (taken.state !== 'taken') throw new Error(taken.sentence);
   of.later?.(world);
   const { validator, term, claim, holder } = taken;
@@ -139,7 +136,7 @@ const runReinstate = async (of: {
     plan: given,
     approvalId: record.id,
   } as Parameters<typeof reinstate>[0];
-  await world.clock.run(reinstate(input, world.deps(), never, remaining));
+  await call(world, reinstate, input);
   const { lease } = world;
   return {
     floor: lease?.watermark,

@@ -3,13 +3,11 @@ import type { Plan } from '../../core/failover/plan.ts';
 import { alex, makeConfig, makeApproval, robin } from '../../test/support/core.ts';
 import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
-import { watch } from '../watch/watch.ts';
+import { call, failingWorld, remaining, watchUntil } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
 
 /** A pause with an end time, as seen by each function that checks for one. */
-
-const remaining = (): number => 100_000;
 
 /** Ends this long from now, on the reader's clock. */
 const pausedFor = (world: FakeWorld, lengthMs: number): void => {
@@ -20,19 +18,14 @@ const pausedFor = (world: FakeWorld, lengthMs: number): void => {
     untilMs: world.clock.epochMs() + lengthMs,
   };
 };
-const failing = (): FakeWorld => {
-  const world = new FakeWorld();
-  world.observe = () => 'failing';
-  return world;
-};
 
 describe('a pause that has not ended', () => {
   test('starts nothing', async () => {
-    const world = failing();
+    const world = failingWorld();
     pausedFor(world, 60_000);
-    await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.monotonicMs()));
+    await watchUntil(world, 30_000);
     expect(world.started).toEqual([]);
-    expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({
+    expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
       code: 'Paused',
     });
@@ -43,9 +36,9 @@ describe('a pause that has not ended', () => {
     expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
   });
   test('that began after approval blocks TakeTerm until it ends', async () => {
-    const world = failing();
+    const world = failingWorld();
     world.config = makeConfig({ policy: { approvers: ['role/approver'] } });
-    const found = await world.clock.run(assess(request, world.deps(), never, remaining));
+    const found = await call(world, assess, request);
     if (found.decision !== 'proceed') throw new Error(found.code);
     const { planHash } = found;
     const plan = found.plan as Plan;
@@ -65,12 +58,12 @@ describe('a pause that has not ended', () => {
 
 describe('a pause that has ended', () => {
   test('lets the delayed failover start', async () => {
-    const world = failing();
+    const world = failingWorld();
     pausedFor(world, 40_000);
-    await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.monotonicMs()));
+    await watchUntil(world, 60_000);
     expect(world.started.length).toBe(1);
     expect(world.clock.monotonicMs()).toBeGreaterThan(40_000);
-    expect(await world.clock.run(assess(request, world.deps(), never, remaining))).toMatchObject({
+    expect(await call(world, assess, request)).toMatchObject({
       decision: 'proceed',
     });
   });

@@ -2,44 +2,35 @@ import { describe, expect, test } from 'vitest';
 import {
   amber,
   birch,
+  driven,
   fencing,
   makeLease,
-  proof,
   makeReport,
+  proof,
   robin,
-  run,
   t,
-  v,
 } from '../../test/support/core.ts';
 import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
-import type { Action } from '../middleware/handler.ts';
+import { call, failingWorld, fencedWorld } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
 
 /** A fenced node is not a candidate until Rejoin or an operator has readmitted it. */
 
-const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
-  world.clock.run(act(input, world.deps(), never, () => 100_000));
-const driven = { validator: v, term: t(2), claim: run('one') };
-const fenced = (): FakeWorld => {
-  const world = new FakeWorld();
-  world.lease = fencing({ phase: 'FENCED', evidence: proof() });
-  return world;
-};
 const release = (world: FakeWorld) => call(world, releaseKey, { ...driven, candidate: birch });
 const record = { term: t(1), kind: 'relinquished' as const, atMs: 1 };
 
 describe('a node that was fenced', () => {
   test('is quarantined before its successor gets the key', async () => {
-    const world = fenced();
+    const world = fencedWorld();
     await release(world);
     expect(world.quarantines.get(amber)).toEqual({
       term: 2,
       kind: proof().kind,
       atMs: world.clock.epochMs(),
     });
-    const down = fenced();
+    const down = fencedWorld();
     const deps = down.deps();
     deps.records.writeQuarantine = async () => {
       throw new Error('no answer');
@@ -50,8 +41,7 @@ describe('a node that was fenced', () => {
     expect(down.lease?.phase).toBe('FENCED');
   });
   test('is not a candidate, however healthy its guard is', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.lease = makeLease({ holder: birch, candidate: birch });
     world.silent = new Set([birch]);
     world.reports.set(amber, makeReport({ signing: false }));
@@ -74,7 +64,7 @@ describe('a node that was fenced', () => {
     });
   });
   test('does not get the key if it was quarantined after the plan was made', async () => {
-    const world = fenced();
+    const world = fencedWorld();
     world.quarantines.set(birch, record);
     await expect(release(world)).rejects.toMatchObject({ code: 'CandidateNotReady' });
     expect(world.released).toEqual([]);

@@ -1,32 +1,31 @@
 import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
-import type { Plan } from '../../core/failover/plan.ts';
 import { evidenceKinds, type EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { recordProof } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import {
   amber,
+  at,
   attempt,
   birch,
   cedar,
   makeLease,
-  proof,
   makeReport,
+  proof,
   run,
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, type FakeWorld } from '../../test/support/deps.ts';
+import type { FakeWorld } from '../../test/support/deps.ts';
 import {
-  at,
   byOperator,
   estimate,
   prevote,
-  remaining,
   requestLowering,
   createHaltedWorld,
 } from '../../test/support/halted-chain.ts';
+import { call, makePlan } from '../../test/support/failover.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
@@ -47,21 +46,10 @@ const driven = ({ lease }: FakeWorld) => ({ validator: v, term: lease!.term, cla
 
 const take = async (world: FakeWorld, candidate: NodeId) => {
   const { term, phase, holder } = world.lease!;
-  const plan: Plan = {
-    validator: v,
-    kind: 'failover',
-    execution: run(`t${term}`),
-    cause: byOperator,
-    term,
-    phase,
-    holder,
-    candidate,
-    accepts: world.config.policy.evidence,
-    approval: { required: false, quorum: 1, approvers: ['role/approver'] },
-    config: hashJson(world.config),
-  };
+  const execution = run(`t${term}`);
+  const plan = makePlan(world, { execution, cause: byOperator, term, phase, holder, candidate });
   const input = { plan, planHash: hashJson(plan), approvalId: null };
-  await world.clock.run(takeTerm(input, world.deps(), never, remaining));
+  await call(world, takeTerm, input);
 };
 
 const prove = (world: FakeWorld, kind: EvidenceKind, watermark?: Watermark) => {
@@ -73,7 +61,7 @@ const prove = (world: FakeWorld, kind: EvidenceKind, watermark?: Watermark) => {
 const release = async (world: FakeWorld) => {
   world.quarantines.clear();
   const input = { ...driven(world), candidate: world.lease!.candidate };
-  await world.clock.run(releaseKey(input, world.deps(), never, remaining));
+  await call(world, releaseKey, input);
 };
 
 const failOver = async (
@@ -88,13 +76,11 @@ const failOver = async (
 };
 
 const reinstateHolder = (world: FakeWorld) =>
-  world.clock.run(
-    reinstate({ ...driven(world), holder: world.lease!.holder }, world.deps(), never, remaining),
-  );
+  call(world, reinstate, { ...driven(world), holder: world.lease!.holder });
 
 const verifyMessage = async (world: FakeWorld) => {
   const input = { ...driven(world), holder: birch, pass: 1, waitedMs: 1_000_000, baseline: null };
-  return (await world.clock.run(verify(input, world.deps(), never, remaining))).sentence;
+  return (await call(world, verify, input)).sentence;
 };
 
 const relinquish = (world: FakeWorld, watermark: Watermark, vote?: Watermark) => {

@@ -4,25 +4,19 @@ import {
   amber,
   birch,
   cedar,
+  driven,
   fencing,
-  proof,
   makeReport,
-  run,
+  proof,
   t,
-  v,
 } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
-import type { Action } from '../middleware/handler.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
+import { call } from '../../test/support/failover.ts';
 import { reinstate } from './reinstate.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
 import { settle } from './settle.ts';
 import { verify } from './verify.ts';
-
-const remaining = (): number => 100_000;
-const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
-  world.clock.run(act(input, world.deps(), never, remaining));
-const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('release-key', () => {
   const input = { ...driven, candidate: birch };
@@ -105,7 +99,7 @@ describe('release-key', () => {
         if (node === amber) throw new BatonError(code, 'no', { fix: 'Wait.' });
         return readReport(validator, node, signal);
       };
-      const result = other.clock.run(releaseKey(input, deps, never, remaining));
+      const result = call(other, releaseKey, input, deps);
       if (released) expect(await result).toMatchObject({ watermark: { height: 102 } });
       else await expect(result).rejects.toMatchObject({ name: code });
     }
@@ -119,7 +113,7 @@ describe('release-key', () => {
       principals.push(of.principal);
       return releaseTo(of);
     };
-    await world.clock.run(releaseKey(input, deps, never, remaining));
+    await call(world, releaseKey, input, deps);
     expect(principals).toEqual([`arn:aws:sts::123456789012:assumed-role/node/${birch}`]);
   });
   test('the watermark never falls below the lease’s', async () => {
@@ -323,7 +317,7 @@ describe('after the release', () => {
         sent.push(more);
         return 'c-2';
       };
-      await world.clock.run(rejoin({ ...driven, node: amber }, deps, never, remaining));
+      await call(world, rejoin, { ...driven, node: amber }, deps);
       return sent;
     };
     expect(await getBounds('stopped')).toEqual([{ Least: 'consensus-90-1-2', Most: 'slot-102' }]);

@@ -1,6 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
-import type { Plan } from '../../core/failover/plan.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
@@ -8,16 +7,18 @@ import {
   amber,
   birch,
   cedar,
+  driven,
   fencing,
   makeLease,
-  proof,
   makeReport,
+  proof,
   run,
   t,
   v,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
+import { makePlan } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { fence } from './fence.ts';
 import { reinstate } from './reinstate.ts';
@@ -30,7 +31,6 @@ import { takeTerm } from './take-term.ts';
  */
 
 const copy: TableFacts = { id: 'table-2', restored: { from: null, atMs: 0 } };
-const driven = { validator: v, term: t(2), claim: run('one') };
 
 const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
   const world = new FakeWorld();
@@ -50,22 +50,9 @@ const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
 };
 const fenced = makeLease({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
 
-const buildPlan = (world: FakeWorld): Plan => ({
-  validator: v,
-  kind: 'failover',
-  execution: run('one'),
-  cause: { kind: 'operator', by: 'robin', reason: 'x' },
-  term: t(1),
-  phase: 'HELD',
-  holder: amber,
-  candidate: birch,
-  accepts: world.config.policy.evidence,
-  approval: { required: false, quorum: 1, approvers: ['role/approver'] },
-  config: hashJson(world.config),
-});
 const take = (world: FakeWorld) => {
   world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
-  const plan = buildPlan(world);
+  const plan = makePlan(world);
   return takeTerm(
     { plan, planHash: hashJson(plan), approvalId: null },
     world.deps(),

@@ -6,15 +6,17 @@ import { durationMs } from '../../core/safety/time.ts';
 import {
   attempt,
   birch,
-  makeConfig,
   fencing,
+  makeConfig,
   makeLease,
   robin,
   run,
+  systemdChain,
   t,
 } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
 import { takeTerm as contract } from '../contract.ts';
+import { call } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
 
@@ -22,13 +24,6 @@ import { takeTerm } from './take-term.ts';
 
 const openMs = 1_700_000_000_000;
 const iso = (ms: number): string => `${new Date(openMs + ms).toISOString().slice(0, 19)}Z`;
-const systemd = {
-  kind: 'systemd',
-  progressPath: '/',
-  progressPointer: '/p',
-  headPath: '/',
-  headPointer: '/h',
-};
 const setUp = async (
   change: (world: FakeWorld) => void = () => undefined,
   kind: 'switchover' | 'failover' = 'switchover',
@@ -36,20 +31,13 @@ const setUp = async (
   const world = new FakeWorld();
   world.config = makeConfig({ policy: { mode: 'auto' }, timing: { quietWaitMs: 60_000 } });
   change(world);
-  const found = await world.clock.run(
-    assess(
-      {
-        validator: world.config.id,
-        execution: run('one'),
-        kind,
-        to: birch,
-        cause: { kind: 'operator', by: robin, reason: 'Move.' },
-      },
-      world.deps(),
-      never,
-      () => 100_000,
-    ),
-  );
+  const found = await call(world, assess, {
+    validator: world.config.id,
+    execution: run('one'),
+    kind,
+    to: birch,
+    cause: { kind: 'operator', by: robin, reason: 'Move.' },
+  });
   if (found.decision !== 'proceed') throw new Error(found.code);
   const { plan, planHash } = found as unknown as { plan: Plan; planHash: string };
   const asked = { plan, planHash, approvalId: null };
@@ -58,9 +46,7 @@ const setUp = async (
       ...asked,
       ...(quiet ? { quiet: { waitedMs: 0, notAfter: null, ...quiet } } : {}),
     });
-    return contract.output.parse(
-      await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000)),
-    );
+    return contract.output.parse(await call(world, takeTerm, input));
   };
   return { world, asked, take };
 };
@@ -100,7 +86,7 @@ describe('a switchover', () => {
     [
       'at once on a chain that does not sign for each block',
       0,
-      (world) => (world.config = { ...world.config, chain: systemd }),
+      (world) => (world.config = { ...world.config, chain: systemdChain }),
     ],
   ])('begins %s, when the guards are awake', async (_, waitedMs, change) => {
     const { world, take } = await setUp(change);
@@ -111,11 +97,9 @@ describe('a switchover', () => {
   test('waits for no block in a failover', async () => {
     const { world, asked: input } = await setUp(undefined, 'failover');
     const beforeMs = world.clock.monotonicMs();
-    expect(
-      await world.clock.run(
-        takeTerm(contract.input.parse(input), world.deps(), never, () => 100_000),
-      ),
-    ).toMatchObject({ state: 'taken' });
+    expect(await call(world, takeTerm, contract.input.parse(input))).toMatchObject({
+      state: 'taken',
+    });
     expect(world.clock.monotonicMs() - beforeMs).toBe(0);
   });
   test('waits while a duty is due, and leaves the lease unchanged', async () => {
@@ -206,7 +190,7 @@ test('a failover never waits', async () => {
     planHash: hashJson(plan),
     quiet: { waitedMs: 0, notAfter: null },
   };
-  expect(await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000))).toMatchObject({
+  expect(await call(world, takeTerm, input)).toMatchObject({
     state: 'taken',
     term: 2,
   });

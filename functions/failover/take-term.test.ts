@@ -17,14 +17,10 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
-import type { Action } from '../middleware/handler.ts';
+import { call, failingWorld, remaining } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
 import { takeTerm } from './take-term.ts';
-
-const remaining = (): number => 100_000;
-const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
-  world.clock.run(act(input, world.deps(), never, remaining));
 
 const planned = async (world: FakeWorld): Promise<{ plan: Plan; planHash: string }> => {
   world.observe = () => 'failing';
@@ -43,8 +39,7 @@ const approvedFor = (planHash: string, plan: Plan) =>
 
 describe('assess', () => {
   test('in a dry run, reports what it would do', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.settings = { dryRun: true, approvalRequired: true };
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
@@ -52,8 +47,7 @@ describe('assess', () => {
     });
   });
   test('requires approval if the stack does, even when the policy does not', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.config = makeConfig({ policy: { mode: 'auto' } });
     expect(await call(world, assess, request)).toMatchObject({ approvalRequired: false });
     world.settings = { dryRun: false, approvalRequired: true };
@@ -84,8 +78,7 @@ describe('assess', () => {
     });
   });
   test('a standby whose report does not change is not ready, however good the report is', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.silent.add(birch);
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
@@ -105,21 +98,18 @@ describe('assess', () => {
     });
   });
   test('wakes the guards before it waits for their reports', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     await call(world, assess, request);
     expect(world.wakeUps).toEqual(['hub-1']);
   });
   test('waits no longer than a woken guard may need', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.silent.add(birch);
     await call(world, assess, request);
     expect(world.clock.monotonicMs()).toBe(6_000);
   });
   test('a standby whose guard reports during the wait is ready', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.silent.add(birch);
     const report = world.reports.get(birch);
     const found = world.clock.run(

@@ -4,7 +4,7 @@ import { deploymentOf } from '../../local/deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { readRequestBytes, closeServer, listen } from '../../local/loopback.ts';
 import { handlerFiles } from '../../test/infra/deploy/function-names.ts';
-import { run, t, v } from '../../test/support/core.ts';
+import { driven } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import * as contract from '../contract.ts';
 import type { Deps } from './deps.ts';
@@ -22,7 +22,6 @@ const deployment = deploymentOf(templateFile, {
 });
 const context = { getRemainingTimeInMillis: (): number => 30_000 };
 const warm = { warm: true };
-const driven = { validator: v, term: t(2), claim: run('one') };
 
 const requests: string[] = [];
 const server = createServer((request, response) => {

@@ -4,6 +4,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, fencing, makeReport } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
+import { watchUntil } from '../../test/support/failover.ts';
 import { watch } from './watch.ts';
 
 /** The validator fails just after a round. Regular rounds alone would detect that 14.9 s later. */
@@ -121,6 +122,6 @@ test.each<[string, (world: FakeWorld) => void]>([
 test('a wake-up signal from before this watcher started is ignored', async () => {
   const world = new FakeWorld();
   world.journal.bell = makeReport();
-  await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.monotonicMs()));
+  await watchUntil(world, 30_000);
   expect(world.wakeUps).toEqual([]);
 });

@@ -12,6 +12,7 @@ import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { failingWorld } from '../../test/support/failover.ts';
 import { pagingRefusals, notifyHeldBack } from './hourly-limit.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 import { watch } from './watch.ts';
@@ -29,8 +30,7 @@ const hub = chainLabel(makeConfig().chain);
  * Many validators on one chain. Each call of `deps` is a separate process, and all share the table.
  */
 const createChain = (count: number, change: (world: FakeWorld) => void = () => undefined) => {
-  const world = new FakeWorld();
-  world.observe = () => 'failing';
+  const world = failingWorld();
   change(world);
   const notices: Notice[] = [];
   const writes: string[] = [];
@@ -255,8 +255,7 @@ describe('assess', () => {
   const of = (execution: ExecutionName) => ({ ...verdictRequest, execution });
   const counted = async (world: FakeWorld) => (await world.deps().limits.read(hub))?.started ?? [];
   const failing = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.limits.maxPerHour = 1;
     change(world);
     return world;

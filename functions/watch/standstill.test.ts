@@ -3,6 +3,7 @@ import { advancedHead, unchangedHead } from '../../chains/probe.ts';
 import { amber, makeReport, robin, run } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from '../failover/assess.ts';
+import { call, watchUntil } from '../../test/support/failover.ts';
 import { watch } from './watch.ts';
 
 /**
@@ -26,7 +27,7 @@ const silent = (world: FakeWorld): void => {
 
 describe('Watch', () => {
   const startedIn = async (world: FakeWorld): Promise<string[]> => {
-    await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.monotonicMs()));
+    await watchUntil(world, 60_000);
     return world.started;
   };
   test("starts a failover when the holder's guard reports that it is not signing", async () => {
@@ -80,7 +81,7 @@ describe('Assess', () => {
       kind: 'failover',
       cause,
     } as const;
-    const found = await world.clock.run(assess(input, world.deps(), never, () => 100_000));
+    const found = await call(world, assess, input);
     return found.decision === 'refused' ? found.code : found.decision;
   };
   test("proceeds when the holder's guard is silent or reports that it is not signing", async () => {

@@ -5,7 +5,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import { watch } from './watch.ts';
+import { failingWorld, watchUntil } from '../../test/support/failover.ts';
 import { FleetWatcher } from './watch-fleet.ts';
 
 /** Many validators in one watcher, where none waits for another. */
@@ -37,9 +37,7 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
 
 test('a slow validator is probed less often and delays no other', async () => {
   const { world, deps, looked: probeCounts } = slowWorld(new Set(['v-3', 'v-7']), 12_000);
-  const { rounds } = await world.clock.run(
-    watch({}, deps, never, () => 72_000 - world.clock.monotonicMs()),
-  );
+  const { rounds } = await watchUntil(world, 72_000, deps);
   expect(rounds).toBe(13);
   // Two vantages each.
   expect(probeCounts.get('v-0')).toBe(26);
@@ -50,7 +48,7 @@ test('a slow validator is probed less often and delays no other', async () => {
 
 test('a validator whose probe hangs is unobservable, and all others are probed every round', async () => {
   const { world, deps } = slowWorld(new Set(['v-3']), 9_000_000);
-  await world.clock.run(watch({}, deps, never, () => 62_000 - world.clock.monotonicMs()));
+  await watchUntil(world, 62_000, deps);
   expect(world.measured.figures.filter((one) => one === 'FleetHealthy 29').length).toBe(11);
   expect(world.measured.figures.filter((one) => one === 'FleetUnobservable 1').length).toBe(11);
 });
@@ -74,7 +72,7 @@ test('a probe that finishes after the watcher has ended has no effect', async ()
 test('when many fail together, at most ten fast probes run at a time', async () => {
   const { world, deps, looked: probeCounts } = slowWorld(new Set(), 0);
   world.observe = () => 'failing';
-  await world.clock.run(watch({}, deps, never, () => 14_000 - world.clock.monotonicMs()));
+  await watchUntil(world, 14_000, deps);
   expect([...probeCounts.values()].filter((probes) => probes > 2)).toHaveLength(10);
 });
 
@@ -83,8 +81,7 @@ test('when many fail together, at most ten fast probes run at a time', async () 
  * requests fail.
  */
 const failing = async (failedStarts = 0) => {
-  const world = new FakeWorld();
-  world.observe = () => 'failing';
+  const world = failingWorld();
   const deps = world.deps();
   let requests = 0;
   const start = deps.workflow.start.bind(deps.workflow);
@@ -93,9 +90,7 @@ const failing = async (failedStarts = 0) => {
     if (requests <= failedStarts) throw new Error('throttled');
     return start(of, signal);
   };
-  const { started } = await world.clock.run(
-    watch({}, deps, never, () => 60_000 - world.clock.monotonicMs()),
-  );
+  const { started } = await watchUntil(world, 60_000, deps);
   return { asked: requests, started };
 };
 
@@ -118,9 +113,7 @@ test('a steady state is written only until its samples stop changing', async () 
     writes += 1;
     return writeWatch(...of);
   };
-  const { rounds } = await world.clock.run(
-    watch({}, deps, never, () => 120_000 - world.clock.monotonicMs()),
-  );
+  const { rounds } = await watchUntil(world, 120_000, deps);
   expect(rounds).toBe(22);
   expect(writes).toBe(6);
 });

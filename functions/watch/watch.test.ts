@@ -1,23 +1,21 @@
 import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
-import { birch, makeConfig, fencing, robin, run, t, v } from '../../test/support/core.ts';
+import { birch, driven, fencing, makeConfig, robin } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics, type FakeMetrics } from '../../test/support/fake-metrics.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';
 import { logger } from '../middleware/log.ts';
+import { failingWorld, watchUntil } from '../../test/support/failover.ts';
 import { watch } from './watch.ts';
-
-const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('watch', () => {
   const runWatch = (world: FakeWorld, remainingMs: () => number) =>
     watch({}, world.deps(), never, remainingMs);
   test('three bad rounds of four start one execution, and only one, for the episode', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     const startMs = world.clock.monotonicMs();
     const left = (): number => 60_000 - (world.clock.monotonicMs() - startMs);
     const result = await world.clock.run(runWatch(world, left));
@@ -39,9 +37,7 @@ describe('watch', () => {
       cause: new Error('timeout'),
     });
     vi.spyOn(deps.records, 'readConfig').mockRejectedValueOnce(error);
-    const { rounds } = await world.clock.run(
-      watch({}, deps, never, () => 30_000 - world.clock.monotonicMs()),
-    );
+    const { rounds } = await watchUntil(world, 30_000, deps);
     expect(rounds).toBeGreaterThan(0);
     expect(warn).toHaveBeenCalledExactlyOnceWith('Could not read the configuration of hub-1.', {
       error: 'LeaseUnreachable: no answer',
@@ -154,9 +150,7 @@ describe('watch', () => {
     world.observe = () => observed;
     const deps = world.deps();
     const read = vi.spyOn(deps.records, 'readConfig');
-    const { rounds } = await world.clock.run(
-      watch({}, deps, never, () => 92_000 - world.clock.monotonicMs()),
-    );
+    const { rounds } = await watchUntil(world, 92_000, deps);
     expect(rounds).toBe(17);
     expect(read).toHaveBeenCalledTimes(reads);
   });
@@ -171,15 +165,12 @@ describe('watch', () => {
       }
       return read(validator, signal);
     };
-    const { started } = await world.clock.run(
-      watch({}, deps, never, () => 60_000 - world.clock.monotonicMs()),
-    );
+    const { started } = await watchUntil(world, 60_000, deps);
     expect(started).toEqual([]);
     expect(world.notices).toHaveLength(1);
   });
   test('an unhealthy streak is passed to the next watcher, and deleted when it ends', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     await world.clock.run(runWatch(world, () => 22_000 - world.clock.monotonicMs()));
     const episode = world.watched.get('hub-1')?.episode;
     expect(episode).toMatch(/^[a-f0-9]{8}$/);
@@ -193,7 +184,7 @@ describe('the metrics of a round', () => {
   const collectMetrics = async (change: (world: FakeWorld) => void): Promise<string[]> => {
     const world = new FakeWorld();
     change(world);
-    await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.monotonicMs()));
+    await watchUntil(world, 12_000);
     return [...new Set(world.measured.figures.filter((one) => /^Fleet.* 1$/.test(one)))];
   };
   test('a validator is counted by its verdict', async () => {
@@ -206,7 +197,7 @@ describe('the metrics of a round', () => {
     const world = new FakeWorld();
     const deps = world.deps();
     deps.records.readConfig = () => Promise.reject(new Error('broken'));
-    await world.clock.run(watch({}, deps, never, () => 12_000 - world.clock.monotonicMs()));
+    await watchUntil(world, 12_000, deps);
     expect(world.measured.figures).toEqual(
       expect.arrayContaining(['FleetHealthy 0', 'FleetUnobservable 1']),
     );
@@ -221,7 +212,7 @@ describe('the metrics of a round', () => {
   });
   test("each probe's duration is measured", async () => {
     const world = new FakeWorld();
-    await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.monotonicMs()));
+    await watchUntil(world, 12_000);
     expect(world.measured.figures.slice(0, 2)).toEqual(['ProbeMs 0', 'WatchRounds 1']);
   });
 });
@@ -232,8 +223,7 @@ describe('a vantage', () => {
       watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.monotonicMs()),
     );
   test('that sees the same streak as home starts the same execution', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     world.watched.set('hub-1', {
       samples: [],
       state: 'suspect',
@@ -244,13 +234,11 @@ describe('a vantage', () => {
     expect(started).toEqual(['hub-1.t1.feedbeef']);
   });
   test('that sees a failure which home does not see starts one of its own', async () => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     const { started } = await watchFrom(world, 'north');
     expect(started).toEqual([`hub-1.t1.${world.watched.get('hub-1#north')?.episode}`]);
     world.started = [];
-    const other = new FakeWorld();
-    other.observe = () => 'failing';
+    const other = failingWorld();
     other.watched.set('hub-1', { samples: [], state: 'suspect', episode: '', paged: false });
     expect((await watchFrom(other, 'north')).started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
   });
@@ -331,8 +319,7 @@ test.each([
 ])(
   'the canary watcher for %s probes only those, under its own name, and counts no round',
   async (canaries, started) => {
-    const world = new FakeWorld();
-    world.observe = () => 'failing';
+    const world = failingWorld();
     const deps = world.deps();
     const [taken, added] = [vi.spyOn(deps.records, 'takeWatcher'), vi.fn()];
     await world.clock.run(

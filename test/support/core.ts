@@ -8,6 +8,7 @@ import type { PromiseRequest } from '../../core/safety/peer-promises.ts';
 import type { ReportWithTable } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
  * Basic fixtures. Each function returns a fresh value. Ids are cast rather than parsed, so that a
@@ -30,6 +31,17 @@ export const cedar = 'mi-0ceda00000000003' as NodeId;
 export const t = (value: number): Term => value as Term;
 export const run = (name: string): ExecutionName => name as ExecutionName;
 export const attempt = (name: string): AttemptId => name as AttemptId;
+
+/** A CometBFT duty. */
+export const at = (height: number, round: number, step: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round,
+  step,
+});
+
+/** The claim that drives the lease of `fencing()`. */
+export const driven = { validator: v, term: t(2), claim: run('one') };
 
 export const proof = (of: Partial<Evidence> = {}): Evidence => ({
   kind: 'relinquished',
@@ -142,6 +154,25 @@ export const makeConfig = (change?: Change): ValidatorConfig => {
   const [config] = validatorsFile.parse(yaml(change)).validators;
   if (!config) throw new Error('no validator');
   return config;
+};
+
+/** For `makeConfig`: amber is the only node. */
+export const withOneNode = (one: Record<string, unknown>): void => {
+  one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1);
+};
+
+/** For `makeConfig`: cedar is a third node, without a power switch. */
+export const withCedar = (one: Record<string, unknown>): void => {
+  const principal = `arn:aws:sts::123456789012:assumed-role/node/${cedar}`;
+  (one['nodes'] as unknown[]).push({ name: 'cedar', id: cedar, principal });
+};
+
+export const systemdChain = {
+  kind: 'systemd',
+  progressPath: '/',
+  progressPointer: '/p',
+  headPath: '/',
+  headPointer: '/h',
 };
 
 export const robin = 'arn:aws:sts::123456789012:assumed-role/requester/robin';

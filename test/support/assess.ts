@@ -1,0 +1,35 @@
+import type { AssessInput } from '../../core/failover/assess-input.ts';
+import { epochMs } from '../../core/safety/time.ts';
+import { amber, birch, makeConfig, makeLease, makeReport, robin, run } from './core.ts';
+
+export const byWatch = {
+  execution: run('one'),
+  kind: 'failover' as const,
+  cause: { kind: 'verdict' as const, by: 'watch', reason: 'Failing.' },
+};
+export const byHand = {
+  ...byWatch,
+  cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' },
+};
+
+/** By default Watch requests a failover, and every precondition holds. */
+export const makeAssessInput = (of: Partial<AssessInput> = {}): AssessInput => ({
+  config: makeConfig(),
+  configHash: 'c'.repeat(64),
+  lease: makeLease(),
+  verdict: 'failing',
+  head: 101,
+  paused: null,
+  frozen: null,
+  history: [],
+  nowMs: epochMs(100_000_000),
+  claimRunning: false,
+  dryRun: false,
+  approvalAlways: false,
+  reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, signing: false }) },
+  silent: [],
+  quarantined: [],
+  window: null,
+  request: byWatch,
+  ...of,
+});
