@@ -128,7 +128,7 @@ const readDefinition = (template: Template, properties: Tree): Definition => {
 };
 
 /** @param file template.yaml, or the one that `sam build` wrote. */
-export const deploymentOf = (
+export const loadDeployment = (
   file: string,
   parameters: Readonly<Record<string, string>>,
 ): Deployment => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { deploymentOf, type DeployedFunction } from '../../local/deployment.ts';
+import { loadDeployment, type DeployedFunction } from '../../local/deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { bundleFunctions } from '../../infra/build/bundle.ts';
 import { getRange, type Range } from '../figures.ts';
@@ -50,7 +50,7 @@ const buildEnvironment = ({ variables, name }: DeployedFunction): Record<string,
 });
 
 const measure = async (runs: number, only: string | undefined, budget: Budget): Promise<Row[]> => {
-  const functions = deploymentOf(templateFile, parameters).functions;
+  const functions = loadDeployment(templateFile, parameters).functions;
   const bundles = await bundleFunctions(functions);
   const all = await Promise.all(
     functions

@@ -1,7 +1,7 @@
 import { availableParallelism, cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { hashJson } from '../../core/canonical.ts';
-import { deploymentOf } from '../../local/deployment.ts';
+import { loadDeployment } from '../../local/deployment.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { bundleFunctions } from '../../infra/build/bundle.ts';
@@ -53,7 +53,7 @@ interface Row {
 const emptyRange: Range = { min: 0, median: 0, max: 0 };
 
 const measure = async (runs: number): Promise<Row[]> => {
-  const { functions, table } = deploymentOf(templateFile, { DryRun: 'false' });
+  const { functions, table } = loadDeployment(templateFile, { DryRun: 'false' });
   const bundles = await bundleFunctions(functions);
   const dynamo = await startDynamo(table);
   try {

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { deploymentOf } from '../../local/deployment.ts';
+import { loadDeployment } from '../../local/deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { readRequestBytes, closeServer, listen } from '../../local/loopback.ts';
 import { handlerFiles } from '../../test/infra/deploy/function-names.ts';
@@ -15,7 +15,7 @@ import { createHttpHandler } from './http.ts';
 
 type Handler = (event: unknown, context: object) => Promise<unknown>;
 
-const deployment = deploymentOf(templateFile, {
+const deployment = loadDeployment(templateFile, {
   SlackEnabled: 'true',
   RelayEnabled: 'true',
   DrillsEnabled: 'true',

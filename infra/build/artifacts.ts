@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isPackage, root } from '../../adapters/os/installation.ts';
-import { deploymentOf, type Artifacts, type Deployment } from '../../local/deployment.ts';
+import { loadDeployment, type Artifacts, type Deployment } from '../../local/deployment.ts';
 import { findBundles, templateFile } from './built.ts';
 
 /**
@@ -18,7 +18,7 @@ const toStackParameters = (options: { readonly slack?: boolean; readonly unasked
 
 /** Resolves the working tree's template without building anything. */
 export const loadLocalDeployment = (): Deployment =>
-  deploymentOf(templateFile, toStackParameters({}));
+  loadDeployment(templateFile, toStackParameters({}));
 
 /**
  * Bundles the working tree's functions. In the installed package, loads the prebuilt stack that
@@ -29,7 +29,7 @@ export const buildArtifacts = async (
 ): Promise<Artifacts> => {
   if (isPackage) return loadSamBuild(join(root, 'stack', 'template.yaml'), options);
   const { bundleFunctions } = await import('./bundle.ts');
-  const deployment = deploymentOf(templateFile, toStackParameters(options));
+  const deployment = loadDeployment(templateFile, toStackParameters(options));
   return { deployment, bundles: await bundleFunctions(deployment.functions) };
 };
 
@@ -39,7 +39,7 @@ export const buildArtifacts = async (
  * @param options.unasked Require no approval unless the validator's own policy does.
  */
 export const loadBuiltArtifacts = (options: { readonly unasked?: boolean } = {}): Artifacts => {
-  const deployment = deploymentOf(templateFile, toStackParameters(options));
+  const deployment = loadDeployment(templateFile, toStackParameters(options));
   return { deployment, bundles: findBundles(deployment.functions) };
 };
 
@@ -48,7 +48,7 @@ export const loadSamBuild = (
   file: string,
   options: { readonly slack?: boolean } = {},
 ): Artifacts => {
-  const deployment = deploymentOf(resolve(file), toStackParameters(options));
+  const deployment = loadDeployment(resolve(file), toStackParameters(options));
   const bundles = deployment.functions.map(({ name, codeUri, handler: [stem] }) => {
     const module = join(codeUri, `${stem}.mjs`);
     return { name, file: module, bytes: statSync(module).size };

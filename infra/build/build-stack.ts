@@ -2,7 +2,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { root } from '../../adapters/os/installation.ts';
-import { deploymentOf } from '../../local/deployment.ts';
+import { loadDeployment } from '../../local/deployment.ts';
 import { templateFile } from './built.ts';
 import { bundleFunctions } from './bundle.ts';
 import { bundleGuard } from './bundle-guard.ts';
@@ -14,7 +14,7 @@ import { bundleGuard } from './bundle-guard.ts';
 export const buildStack = async (folder: string): Promise<void> => {
   rmSync(folder, { recursive: true, force: true });
   const template = parseDocument(readFileSync(templateFile, 'utf8'), { logLevel: 'error' });
-  const { functions } = deploymentOf(templateFile, {
+  const { functions } = loadDeployment(templateFile, {
     SlackEnabled: 'true',
     RelayEnabled: 'true',
     DrillsEnabled: 'true',

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { deploymentOf, type Bundle } from '../../local/deployment.ts';
+import { loadDeployment, type Bundle } from '../../local/deployment.ts';
 import { templateFile } from './built.ts';
 import { bundleFunctions } from './bundle.ts';
 
@@ -15,7 +15,7 @@ const bundlesContaining = (text: string): string[] =>
 
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'bundles-'));
-  bundles = await bundleFunctions(deploymentOf(templateFile, {}).functions, dir);
+  bundles = await bundleFunctions(loadDeployment(templateFile, {}).functions, dir);
 }, 60_000);
 afterAll(() => {
   rmSync(dir, { recursive: true, force: true });

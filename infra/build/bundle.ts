@@ -1,7 +1,7 @@
 import { build } from 'esbuild';
 import { join } from 'node:path';
 import { root } from '../../adapters/os/installation.ts';
-import { deploymentOf, type Bundle, type DeployedFunction } from '../../local/deployment.ts';
+import { loadDeployment, type Bundle, type DeployedFunction } from '../../local/deployment.ts';
 import {
   templateFile,
   type BuildProperties,
@@ -48,7 +48,7 @@ export const bundleFunctions = async (
 };
 
 if (import.meta.main) {
-  const bundles = await bundleFunctions(deploymentOf(templateFile, {}).functions);
+  const bundles = await bundleFunctions(loadDeployment(templateFile, {}).functions);
   for (const { name, bytes } of bundles) {
     process.stdout.write(`${name.padEnd(24)} ${(bytes / 1_024).toFixed(0).padStart(6)} KiB\n`);
   }

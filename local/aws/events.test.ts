@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { deploymentOf } from '../deployment.ts';
+import { loadDeployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { alarmEvent, endEvent, matches, findTargets } from './events.ts';
 
-const deployment = deploymentOf(templateFile, {});
+const deployment = loadDeployment(templateFile, {});
 const event = (alarm: string) =>
   alarmEvent({
     id: 'e-1',
@@ -36,7 +36,7 @@ describe('an alarm’s event', () => {
 });
 
 describe('the end of an execution', () => {
-  const withSlack = deploymentOf(templateFile, { SlackEnabled: 'true' });
+  const withSlack = loadDeployment(templateFile, { SlackEnabled: 'true' });
   const machine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover';
   const end = (status: string, stateMachineArn = machine) =>
     endEvent({

@@ -1,13 +1,13 @@
 import { GetParameterCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterAll, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { deploymentOf } from '../deployment.ts';
+import { loadDeployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import { createSecureParameter } from './parameters.ts';
 import { startAwsServer } from './server.ts';
 import { LocalSsm } from './ssm.ts';
 
-const deployment = deploymentOf(templateFile, { SlackEnabled: 'true' });
+const deployment = loadDeployment(templateFile, { SlackEnabled: 'true' });
 const parameter = createSecureParameter(deployment, '/baton/slack', 'the secret');
 const server = await startAwsServer([
   new LocalSsm({
@@ -63,6 +63,6 @@ test('without decryption, the value is unreadable', async () => {
 
 test('in a stack without Slack, no principal can read it', () => {
   expect(
-    createSecureParameter(deploymentOf(templateFile, {}), '/baton/slack', 'x').readers,
+    createSecureParameter(loadDeployment(templateFile, {}), '/baton/slack', 'x').readers,
   ).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { afterAll, describe, expect, test } from 'vitest';
 import { Notify } from '../../adapters/aws/notify.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { deploymentOf, type Deployment } from '../deployment.ts';
+import { loadDeployment, type Deployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
 import { startAwsServer } from './server.ts';
@@ -150,7 +150,7 @@ test('an unsupported filter is rejected, not ignored', () => {
 });
 
 describe('the template', () => {
-  const deployment = deploymentOf(templateFile, {});
+  const deployment = loadDeployment(templateFile, {});
   const withSubscription = (properties: Record<string, unknown>): Deployment => ({
     ...deployment,
     resolved: {

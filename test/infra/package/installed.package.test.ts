@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { cliJson } from '../../../cli/json/index.ts';
-import { deploymentOf } from '../../../local/deployment.ts';
+import { loadDeployment } from '../../../local/deployment.ts';
 import { root, version } from '../../../adapters/os/installation.ts';
 import { home, installNode, createShell, type Shell } from './installed.ts';
 
@@ -88,7 +88,7 @@ describe('from the tarball, globally, on Node 22', () => {
       'baton eject out && cd out/guard && sha256sum -c --strict SHA256SUMS && node guard.mjs --version',
     );
     const [ejected, source] = [join(user.cwd, 'out'), root].map((folder) =>
-      deploymentOf(join(folder, 'template.yaml'), {
+      loadDeployment(join(folder, 'template.yaml'), {
         SlackEnabled: 'true',
         RelayEnabled: 'true',
         DrillsEnabled: 'true',

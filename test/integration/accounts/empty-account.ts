@@ -4,7 +4,7 @@ import { loadSamBuild } from '../../../infra/build/artifacts.ts';
 import { type Service, ServiceError, getText } from '../../../local/aws/server.ts';
 import { findResourcesByType } from '../../../local/aws/sites.ts';
 import { type Cloud, people, startCloud } from '../../../local/cloud.ts';
-import { account, deploymentOf, region } from '../../../local/deployment.ts';
+import { account, loadDeployment, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { runSchedules } from '../../../local/schedules.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
@@ -60,7 +60,7 @@ export const startEmptyAccount = async (
       if (!s3.objects.has(new URL(url).pathname)) {
         throw new ServiceError('ValidationError', 'S3 error: no such key');
       }
-      const { resolved } = deploymentOf(template, parameters);
+      const { resolved } = loadDeployment(template, parameters);
       return {
         ...resolved,
         outputs: { ...resolved.outputs, ApprovalsUrl: { Value: cloud.approvalsUrl } },
@@ -68,7 +68,7 @@ export const startEmptyAccount = async (
     },
     onDeployed: ({ stack, parameters: { CanaryValidators } }) => {
       if (stack !== 'baton') return;
-      const next = deploymentOf(template, { CanaryValidators: String(CanaryValidators) });
+      const next = loadDeployment(template, { CanaryValidators: String(CanaryValidators) });
       Object.assign(artifacts.deployment.definition, next.definition);
       schedules.abort();
       schedules = new AbortController();

@@ -7,7 +7,7 @@ import { createOutput } from '../../../cli/shared/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/relay.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
-import { deploymentOf } from '../../../local/deployment.ts';
+import { loadDeployment } from '../../../local/deployment.ts';
 import { templateFile } from '../../../infra/build/built.ts';
 import { bundleFunctions } from '../../../infra/build/bundle.ts';
 import { tempDirForFile } from '../../support/temp-dir.ts';
@@ -23,7 +23,7 @@ let cloud: Cloud;
 
 beforeAll(async () => {
   await receivers.start();
-  const deployment = deploymentOf(templateFile, { DryRun: 'false', RelayEnabled: 'true' });
+  const deployment = loadDeployment(templateFile, { DryRun: 'false', RelayEnabled: 'true' });
   const functions = deployment.functions.filter(({ name }) =>
     ['baton-relay', 'baton-alert-test', 'baton-take-request'].includes(name),
   );
