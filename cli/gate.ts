@@ -21,7 +21,6 @@ import { checkFarWatermark } from './plan/watermarks.ts';
  */
 
 export const gateSubcommands = ['show', 'add', 'remove', 'close'] as const;
-export type GateSubcommand = (typeof gateSubcommands)[number];
 
 export interface GateOptions {
   readonly yes?: boolean;

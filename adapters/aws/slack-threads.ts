@@ -13,7 +13,6 @@ const message = slackMessageRef.extend({
   /** The message shows its final state and is not edited again. */
   closed: z.boolean(),
 });
-export type ThreadMessage = z.infer<typeof message>;
 
 const maxMessages = 10;
 const maxDedupeKeys = 100;

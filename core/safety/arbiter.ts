@@ -43,7 +43,6 @@ export const signedTime = z.strictObject({
     .refine((text) => BigInt.asIntN(64, BigInt(text)) === BigInt(text)),
   nanos: z.int32(),
 });
-export type SignedTime = z.infer<typeof signedTime>;
 
 /** The one signature that may ever leave for a duty. */
 export const claimedSignature = z.strictObject({

@@ -1,4 +1,3 @@
-import type { Proposal, Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { Random } from './random.ts';
 
 /** Encodes and decodes a CometBFT node's requests independently of the code under test. */
@@ -237,5 +236,3 @@ export const decodeIndependently = (frame: Buffer): unknown => {
     throw error;
   }
 };
-
-export type Duty = Vote | Proposal;

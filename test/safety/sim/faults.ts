@@ -34,10 +34,7 @@ export const hostFaults = [
 ] as const;
 export const operatorFaults = ['stop', 'stopAndRedrive', 'second'] as const;
 
-export type SdkFault = (typeof writeFaults)[number] | (typeof readFaults)[number];
-export type TaskFault = (typeof taskFaults)[number];
 export type HostFault = (typeof hostFaults)[number];
-export type OperatorFault = (typeof operatorFaults)[number];
 
 export interface PlannedFault {
   readonly site: string;
@@ -130,8 +127,6 @@ export class Faults {
 }
 
 const getFamily = (kind: SiteKind): string => (kind === 'task' || kind === 'state' ? kind : 'sdk');
-
-export const nodeNames = ['amber', 'birch', 'cedar'] as const;
 
 const stateKinds = [
   ...hostFaults.flatMap((fault) => [`amber_${fault}`, `birch_${fault}`]),
