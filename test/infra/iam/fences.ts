@@ -10,19 +10,14 @@ import { hashJson } from '../../../core/canonical.ts';
 import { fenceTest } from '../../../functions/drills/fence-test.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../../adapters/power/webhook.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import {
-  createClients,
-  observeServices,
-  type OnCall,
-  type Services,
-} from '../../safety/sim/clients.ts';
+import type { OnCall, Services } from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
 import { PowerHook, secretOne } from '../../support/power-hook.ts';
 import { makeInspectOutput, noRemotePower } from '../../support/remote-power.ts';
-import { directWire, nobody } from './operators.ts';
+import { clientsOfFunction } from './operators.ts';
 
 /**
  * Tests every fence and powers off a machine outside EC2, against the simulated services and a fake
@@ -97,12 +92,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
     },
   };
   const buildDependencies = (name: 'FenceTest' | 'Fence') => {
-    const caller = {
-      ...nobody,
-      actor: name,
-      arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
-    };
-    const clients = createClients(directWire, observeServices(services, onCall), caller);
+    const clients = clientsOfFunction(name, services, onCall);
     const table = { client: clients.dynamo, table: tableName };
     const secret = new SecretParameter({
       client: clients.ssm,

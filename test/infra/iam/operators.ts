@@ -144,6 +144,18 @@ export const nobody = {
   line: () => connected,
 };
 
+/** The clients of a function under its own role. Every call is reported to `onCall`. */
+export const clientsOfFunction = (
+  name: string,
+  services: Services,
+  onCall: OnCall,
+): ReturnType<typeof createClients> =>
+  createClients(directWire, observeServices(services, onCall), {
+    ...nobody,
+    actor: name,
+    arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
+  });
+
 /** A fake approvals endpoint that reports the decision as counted. */
 const endpoint = async (
   onRequest: (method: string, path: string) => void,

@@ -6,12 +6,7 @@ import { alertTest } from '../../../functions/drills/alert-test.ts';
 import { relay } from '../../../functions/operators/relay.ts';
 import { relaySettings } from '../../../adapters/alerts/index.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import {
-  createClients,
-  observeServices,
-  type OnCall,
-  type Services,
-} from '../../safety/sim/clients.ts';
+import { createClients, type OnCall, type Services } from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { topic } from '../../safety/sim/lambda.ts';
 import { getScenario } from '../../safety/sim/scenarios.ts';
@@ -19,7 +14,7 @@ import { World } from '../../safety/sim/world.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
 import { Receivers } from '../../support/relay.ts';
 import { makeSnsMessage } from '../../support/sns.ts';
-import { directWire, nobody } from './operators.ts';
+import { directWire, nobody, clientsOfFunction } from './operators.ts';
 
 /**
  * Sends a scheduled alert test through the relay, against the simulated services and fake
@@ -45,12 +40,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
     sns: () => ({}),
   };
   const buildDependencies = (name: 'AlertTest' | 'Relay') => {
-    const caller = {
-      ...nobody,
-      actor: name,
-      arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
-    };
-    const clients = createClients(directWire, observeServices(services, onCall), caller);
+    const clients = clientsOfFunction(name, services, onCall);
     const table = { client: clients.dynamo, table: tableName };
     const schema = relaySettings('loopback');
     const settings = new SecretParameter({

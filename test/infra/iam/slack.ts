@@ -15,12 +15,7 @@ import { requestApproval } from '../../../functions/failover/request-approval.ts
 import { announce } from '../../../functions/operators/announce.ts';
 import { parseEvent, slack } from '../../../functions/operators/slack.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
-import {
-  createClients,
-  observeServices,
-  type OnCall,
-  type Services,
-} from '../../safety/sim/clients.ts';
+import type { OnCall, Services } from '../../safety/sim/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { stateMachine, topic } from '../../safety/sim/lambda.ts';
@@ -38,7 +33,7 @@ import {
   FakeSlack,
   team,
 } from '../../support/slack.ts';
-import { directWire, nobody } from './operators.ts';
+import { clientsOfFunction } from './operators.ts';
 
 /** Requests and gives an approval in Slack, against the simulated services and a fake Slack. */
 
@@ -69,12 +64,7 @@ const buildDependencies = (
   name: 'Slack' | 'RequestApproval' | 'Announce',
   api: string,
 ) => {
-  const caller = {
-    ...nobody,
-    actor: name,
-    arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
-  };
-  const clients = createClients(directWire, observeServices(buildServices(world), onCall), caller);
+  const clients = clientsOfFunction(name, buildServices(world), onCall);
   const table = { client: clients.dynamo, table: tableName };
   const slackSettings = new SlackParameter({
     client: clients.ssm,

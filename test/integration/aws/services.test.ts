@@ -23,12 +23,14 @@ import { localSns, localSts, type Published } from '../../../local/aws/small.ts'
 import { LocalSsm, readDocument } from '../../../local/aws/ssm.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import { root } from '../../../adapters/os/installation.ts';
 import { amber, birch, cedar, t, v } from '../../support/core.ts';
 
 /** The adapters with real SDK clients, against fake services that enforce AWS's rules. */
 
 const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const nodeArn = (node: string): string => `arn:aws:sts::123456789012:assumed-role/node/${node}`;
+const fenceDocument = readDocument(join(root, 'infra', 'documents', 'fence.yaml'));
 const moves = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 
 class TestMachine implements LocalMachine {
@@ -77,9 +79,7 @@ const settled = Promise.withResolvers<void>();
 beforeAll(async () => {
   for (const node of [amber, birch, cedar]) machines.set(node, new TestMachine());
   const documents = {
-    'baton-fence': readDocument(
-      join(import.meta.dirname, '..', '..', '..', 'infra', 'documents', 'fence.yaml'),
-    ),
+    'baton-fence': fenceDocument,
   };
   server = await startAwsServer([
     new LocalKms({
@@ -98,11 +98,10 @@ afterAll(() => server.close());
 
 describe('keys', () => {
   const secret = Buffer.from('the key of hub-1, thirty-two byt');
+  const sealSecret = () =>
+    createKeys(custodian).seal({ validator: v, plaintext: Buffer.from(secret) });
   const release = async (node = birch, term = t(2)) => {
-    const vault = await createKeys(custodian).seal({
-      validator: v,
-      plaintext: Buffer.from(secret),
-    });
+    const vault = await sealSecret();
     return {
       vault,
       sealed: await createKeys(custodian).releaseTo({
@@ -114,11 +113,11 @@ describe('keys', () => {
       }),
     };
   };
+  const openAsBirch = (sealed: Parameters<Keys['open']>[0]['sealed'], validator = v) =>
+    createKeys(nodeArn(birch)).open({ sealed, validator });
   test('the node that the key was released to opens it immediately with its grant token', async () => {
     const { vault, sealed } = await release();
-    expect((await createKeys(nodeArn(birch)).open({ sealed, validator: v })).equals(secret)).toBe(
-      true,
-    );
+    expect((await openAsBirch(sealed)).equals(secret)).toBe(true);
     expect(JSON.stringify([vault, sealed])).not.toContain(secret.toString('base64'));
   });
   test('no other node can open it', async () => {
@@ -130,9 +129,7 @@ describe('keys', () => {
   });
   test('without its token, the grant is not visible yet', async () => {
     const { sealed } = await release(birch, t(9));
-    await expect(
-      createKeys(nodeArn(birch)).open({ sealed: { ...sealed, grantToken: 'other' }, validator: v }),
-    ).rejects.toMatchObject({
+    await expect(openAsBirch({ ...sealed, grantToken: 'other' })).rejects.toMatchObject({
       code: 'KeyServiceFailed',
     });
   });
@@ -140,21 +137,14 @@ describe('keys', () => {
     const { sealed } = await release(birch, t(3));
     const next = await release(birch, t(4));
     await expect(
-      createKeys(nodeArn(birch)).open({
-        sealed: { ...next.sealed, grantToken: sealed.grantToken },
-        validator: v,
-      }),
-    ).rejects.toMatchObject({
-      code: 'KeyServiceFailed',
-    });
-    await expect(
-      createKeys(nodeArn(birch)).open({ sealed: { ...sealed, term: t(4) }, validator: v }),
-    ).rejects.toMatchObject({
-      code: 'KeyServiceFailed',
-    });
-    await expect(
-      createKeys(nodeArn(birch)).open({ sealed, validator: validatorId.parse('hub-2') }),
+      openAsBirch({ ...next.sealed, grantToken: sealed.grantToken }),
     ).rejects.toMatchObject({ code: 'KeyServiceFailed' });
+    await expect(openAsBirch({ ...sealed, term: t(4) })).rejects.toMatchObject({
+      code: 'KeyServiceFailed',
+    });
+    await expect(openAsBirch(sealed, validatorId.parse('hub-2'))).rejects.toMatchObject({
+      code: 'KeyServiceFailed',
+    });
   });
   test('a standby cannot decrypt the vault, and a node cannot make a grant for itself', async () => {
     const { vault } = await release();
@@ -169,10 +159,7 @@ describe('keys', () => {
     ).rejects.toMatchObject({ code: 'KeyServiceFailed' });
   });
   test('repeating a release returns the same grant', async () => {
-    const vault = await createKeys(custodian).seal({
-      validator: v,
-      plaintext: Buffer.from(secret),
-    });
+    const vault = await sealSecret();
     const of = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
     const one = await createKeys(custodian).releaseTo(of);
     const two = await createKeys(custodian).releaseTo(of);
@@ -182,12 +169,7 @@ describe('keys', () => {
     const { sealed } = await release(birch, t(7));
     const bytes = Buffer.from(sealed.box, 'base64');
     bytes.writeUInt8((bytes[14] ?? 0) ^ 1, 14);
-    await expect(
-      createKeys(nodeArn(birch)).open({
-        sealed: { ...sealed, box: bytes.toString('base64') },
-        validator: v,
-      }),
-    ).rejects.toMatchObject({
+    await expect(openAsBirch({ ...sealed, box: bytes.toString('base64') })).rejects.toMatchObject({
       code: 'KeyInvalid',
     });
   });
@@ -215,14 +197,16 @@ describe('the command', () => {
       document: 'baton-fence',
       deliverySeconds: 30,
     });
+  const finalResult = (commandId: string, node: typeof amber) =>
+    eventually(
+      () => command().result({ commandId, node }),
+      ({ outcome }) => outcome !== 'pending',
+    );
   const send = { node: amber, validator: v, term: t(2), nonce: 'a'.repeat(32) };
   test('is sent once per nonce, with its parameters in the environment', async () => {
     const first = await command().sendOnce(send);
     expect(await command().sendOnce(send)).toBe(first);
-    const result = await eventually(
-      () => command().result({ commandId: first, node: amber }),
-      ({ outcome }) => outcome !== 'pending',
-    );
+    const result = await finalResult(first, amber);
     expect(result).toEqual({ outcome: 'done', output: { ok: true } });
     expect(machines.get(amber)?.runs).toEqual([
       { SSM_Validator: 'hub-1', SSM_Term: '2', SSM_Nonce: 'a'.repeat(32) },
@@ -238,12 +222,7 @@ describe('the command', () => {
     await systemClock.sleep(durationMs(150));
     expect(await command().result({ commandId: id, node: cedar })).toEqual({ outcome: 'pending' });
     (machines.get(cedar) as TestMachine).up = true;
-    expect(
-      await eventually(
-        () => command().result({ commandId: id, node: cedar }),
-        ({ outcome }) => outcome !== 'pending',
-      ),
-    ).toMatchObject({ outcome: 'done' });
+    expect(await finalResult(id, cedar)).toMatchObject({ outcome: 'done' });
   });
   test.each([
     [
@@ -266,12 +245,7 @@ describe('the command', () => {
     machine.answer = result;
     const nonce = Buffer.from(JSON.stringify(expected)).toString('hex').slice(-32);
     const id = await command().sendOnce({ ...send, node: birch, nonce });
-    expect(
-      await eventually(
-        () => command().result({ commandId: id, node: birch }),
-        ({ outcome }) => outcome !== 'pending',
-      ),
-    ).toEqual(expected);
+    expect(await finalResult(id, birch)).toEqual(expected);
   });
   test('fails if the document refuses a parameter', async () => {
     await expect(command().sendOnce({ ...send, nonce: 'x; reboot' })).rejects.toMatchObject({
@@ -365,9 +339,7 @@ describe("doctor's queries", () => {
   test('get responses over HTTP', async () => {
     const reader = createReader();
     const signal = systemClock.timeout(durationMs(10_000));
-    expect(await reader.document('baton-fence', signal)).toEqual(
-      readDocument(join(import.meta.dirname, '..', '..', '..', 'infra', 'documents', 'fence.yaml')),
-    );
+    expect(await reader.document('baton-fence', signal)).toEqual(fenceDocument);
     expect(await reader.agents([amber, cedar], signal)).toEqual({
       [amber]: 'Online',
       [cedar]: 'Online',

@@ -1,13 +1,12 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
 import { formatBundle, type BundleRecord } from '../../../cli/bundle/format.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import {
   baton,
-  createTestContext,
   dir,
   enrolled,
   hub,
@@ -16,6 +15,7 @@ import {
   text,
   printedJson,
   useCli,
+  leases,
   expectError,
 } from '../../support/cli-harness.ts';
 import { alex, amber, birch, proof, robin, t } from '../../support/core.ts';
@@ -112,9 +112,7 @@ describe('bundle', () => {
   });
   test('contains no token and no key material', async () => {
     await seedIncident();
-    const lease = await createTestContext(createOutput({ json: false, verbose: false })).lease.read(
-      hub,
-    );
+    const lease = await leases().read(hub);
     const { content } = await writeBundle();
     const secrets = [
       token,
@@ -147,7 +145,7 @@ describe('bundle', () => {
   });
   test('contains the complete proof while the lease still holds it', async () => {
     await seedIncident();
-    const table = createTestContext(createOutput({ json: false, verbose: false })).lease;
+    const table = leases();
     const driven = { validator: hub, term: t(2), claim: name };
     const { takeTerm, recordProof } = await import('../../../core/safety/lease.ts');
     await table.mustWrite(
@@ -187,6 +185,11 @@ describe('verify-bundle', () => {
     writeFileSync(file, formatBundle(list).text);
     return file;
   };
+  const withFields =
+    (kind: BundleRecord['kind'], fields: object) => (list: readonly BundleRecord[]) =>
+      list.map((one) =>
+        one.kind === kind ? { kind, content: { ...one.content, ...fields } } : one,
+      );
   const withEvent = (
     list: readonly BundleRecord[],
     state: string,
@@ -196,8 +199,9 @@ describe('verify-bundle', () => {
       one.kind === 'event' && one.content['name'] === state ? (change(one) ?? []) : [one],
     );
 
+  beforeEach(async () => void (await seedIncident()));
+
   test('says what it proves and what it does not', async () => {
-    await seedIncident();
     const { file, last } = await writeBundle();
     expect(await batonText('verify-bundle', file)).toBe(0);
     expect(text).toContain('It proves that the records agree with each other, and nothing more');
@@ -216,7 +220,6 @@ describe('verify-bundle', () => {
     ]);
   });
   test('needs no AWS and none of its variables', async () => {
-    await seedIncident();
     const { file } = await writeBundle();
     let exitCode = -1;
     const streams = {
@@ -237,7 +240,6 @@ describe('verify-bundle', () => {
     expect(exitCode).toBe(0);
   });
   test('detects a change, and an unexpected last hash', async () => {
-    await seedIncident();
     const { file, content } = await writeBundle();
     expect(await baton('verify-bundle', file, '--expect', '0'.repeat(64))).toBe(8);
     expect(printedJson).toMatchObject({ ok: false, expected: false });
@@ -282,51 +284,23 @@ describe('verify-bundle', () => {
     ['an event that is gone', (list) => withEvent(list, 'TakeTerm', () => null), 'history broken'],
     [
       'evidence that the plan does not accept',
-      (list) =>
-        list.map((one) =>
-          one.kind === 'evidence' ? { ...one, content: { ...one.content, kind: 'lapsed' } } : one,
-        ),
+      withFields('evidence', { kind: 'lapsed' }),
       'evidence broken',
     ],
-    [
-      'a plan of another hash',
-      (list) =>
-        list.map((one) =>
-          one.kind === 'plan'
-            ? { ...one, content: { ...one.content, planHash: 'f'.repeat(64) } }
-            : one,
-        ),
-      'plan broken',
-    ],
+    ['a plan of another hash', withFields('plan', { planHash: 'f'.repeat(64) }), 'plan broken'],
     [
       'an execution of another name',
-      (list) =>
-        list.map((one) =>
-          one.kind === 'execution'
-            ? { ...one, content: { ...one.content, execution: 'other' } }
-            : one,
-        ),
+      withFields('execution', { execution: 'other' }),
       'plan broken',
     ],
     [
       'a configuration of another content',
-      (list) =>
-        list.map((one) =>
-          one.kind === 'config' ? { ...one, content: { ...one.content, config: {} } } : one,
-        ),
+      withFields('config', { config: {} }),
       'configuration broken',
     ],
     [
       'an approval by who asked for it',
-      (list) =>
-        list.map((one) =>
-          one.kind === 'people'
-            ? {
-                ...one,
-                content: { ...one.content, decisions: [{ by: robin, answer: 'approve', atMs: 1 }] },
-              }
-            : one,
-        ),
+      withFields('people', { decisions: [{ by: robin, answer: 'approve', atMs: 1 }] }),
       'approval broken',
     ],
     [
@@ -341,13 +315,11 @@ describe('verify-bundle', () => {
       'plan broken',
     ],
   ])('detects %s, even though every hash is correct', async (_, change, state) => {
-    await seedIncident();
     const { records: all } = await writeBundle();
     expect(await baton('verify-bundle', rewritten(change(all)))).toBe(8);
     expect(states()).toContain(state);
   });
   test('reports what it cannot verify as unknown', async () => {
-    await seedIncident();
     const { records: all } = await writeBundle();
     expect(
       await baton(

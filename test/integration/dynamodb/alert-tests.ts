@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { alex, robin, sam } from '../../support/core.ts';
-import { lossyClient, tableName, type TableHarness } from './harness.ts';
+import { lossyClient, tableName, harness } from './harness.ts';
 
 const [first, second] = ['0123abcd', '89abcdef'] as const;
 const [id, other] = ['0a1b2c3d4e5f6071', '1716f5e4d3c2b1a0'] as const;
 
 /** The whole fleet shares one item, so these steps run as one sequence. */
-export const alertTests = (getHarness: () => TableHarness): void => {
+export const alertTests = (): void => {
   test('only the newest code counts, once, and the previous acknowledgement is kept until then', async () => {
-    const tests = new AlertTests(getHarness());
+    const tests = new AlertTests(harness);
     const unknown = { code: 'AlertTestUnknown' };
     const got = { code: first, atMs: 2, by: alex };
     expect(await tests.read()).toBeUndefined();
@@ -66,12 +66,11 @@ export const alertTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('an acknowledgement whose response was lost is not reported as refused', async () => {
-    const tests = new AlertTests(getHarness());
+    const tests = new AlertTests(harness);
     await tests.begin({ id, code: 'aaaaaaaa', sentAtMs: 7, by: robin });
-    const { client, sent } = lossyClient(getHarness().endpoint, 3);
+    const { client, sent } = lossyClient(3);
     const got = { code: 'aaaaaaaa', atMs: 8, by: alex };
     expect(await new AlertTests({ client, table: tableName }).acknowledge(got)).toEqual(got);
     expect(sent()).toBe(2);
-    client.destroy();
   });
 };

@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
@@ -21,7 +19,8 @@ import {
   lossyClient,
   putRaw,
   tableName,
-  type TableHarness,
+  harness,
+  startSilentServer,
 } from './harness.ts';
 
 const consensus = (height: number, round: number, step: number): Watermark => ({
@@ -58,13 +57,13 @@ const watermarks: readonly Watermark[] = [
   slot(11),
 ];
 
-const equivalenceTests = (getHarness: () => TableHarness): void => {
+const equivalenceTests = (): void => {
   const compareWithCore = async (
     before: Arbiter | undefined,
     claim: DutyClaim,
   ): Promise<string> => {
-    const store = new ArbiterStore(getHarness());
-    if (before) await putRaw(getHarness(), `arbiter#${claim.validator}`, before);
+    const store = new ArbiterStore(harness);
+    if (before) await putRaw(harness, `arbiter#${claim.validator}`, before);
     const expected = applyClaim(before, claim);
     expect(await store.claim(claim), JSON.stringify({ before, claim })).toEqual(expected);
     expect(await store.read(claim.validator)).toEqual(
@@ -109,10 +108,10 @@ const equivalenceTests = (getHarness: () => TableHarness): void => {
         const validator = newValidatorId();
         const lane = '0xabvote';
         const before = { ...makeArbiter(validator, stored), lane };
-        await putRaw(getHarness(), `arbiter#${validator}#${lane}`, before);
+        await putRaw(harness, `arbiter#${validator}#${lane}`, before);
         const claim = { ...makeClaim(validator, duty), lane };
         const expected = applyClaim(before, claim);
-        const store = new ArbiterStore(getHarness());
+        const store = new ArbiterStore(harness);
         expect(await store.claim(claim), JSON.stringify({ before, claim })).toEqual(expected);
         expect(await store.read(validator, undefined, lane)).toEqual(
           expected.outcome === 'won' ? expected.item : before,
@@ -128,7 +127,7 @@ const equivalenceTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('a claim in one lane leaves the others alone, and a claim without a lane is refused', async () => {
-    const store = new ArbiterStore(getHarness());
+    const store = new ArbiterStore(harness);
     const validator = newValidatorId();
     for (const lane of ['ablock', 'bblock']) {
       await store.open({ validator, lane, startingWatermark: slot(4), attempt: attempt('open') });
@@ -186,10 +185,10 @@ const equivalenceTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const openingTests = (getHarness: () => TableHarness): void => {
+const openingTests = (): void => {
   test('it opens once, at its starting watermark, and closes once, with its last duty', async () => {
     const validator = newValidatorId();
-    const store = new ArbiterStore(getHarness());
+    const store = new ArbiterStore(harness);
     const opening = { validator, startingWatermark: consensus(10, 0, 3), attempt: attempt('open') };
     const closing = { validator, attempt: attempt('close') };
     expect(await store.close(closing)).toEqual({ outcome: 'refused', found: undefined });
@@ -230,10 +229,10 @@ const openingTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const raceTests = (getHarness: () => TableHarness): void => {
+const raceTests = (): void => {
   const opened = async (): Promise<{ validator: ValidatorId; store: ArbiterStore }> => {
     const validator = newValidatorId();
-    const store = new ArbiterStore(getHarness());
+    const store = new ArbiterStore(harness);
     await store.open({
       validator,
       startingWatermark: consensus(10, 0, 3),
@@ -304,11 +303,11 @@ const raceTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const lostReplyTests = (getHarness: () => TableHarness): void => {
+const lostReplyTests = (): void => {
   test('a claim whose response was lost is unknown, and its retry finds the stored signature', async () => {
     const validator = newValidatorId();
-    const { client, sent } = lossyClient(getHarness().endpoint, 1);
-    await new ArbiterStore(getHarness()).open({
+    const { client, sent } = lossyClient(1);
+    await new ArbiterStore(harness).open({
       validator,
       startingWatermark: consensus(10, 0, 3),
       attempt: attempt('open'),
@@ -320,19 +319,9 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
       await store.claim({ ...claim, claimed: { ...claim.claimed, signature: 'Qg==' } }),
     ).toEqual({ outcome: 'repeat', claimed: claim.claimed });
     expect(sent()).toBe(2);
-    client.destroy();
   });
   test('a request that gets no response is unknown once the signal aborts', async () => {
-    const hole = createServer((socket) => socket.on('error', () => undefined).resume()).listen(
-      0,
-      '127.0.0.1',
-    );
-    await once(hole, 'listening');
-    const client = createTestClient(
-      `http://127.0.0.1:${(hole.address() as AddressInfo).port}`,
-      1,
-      60_000,
-    );
+    const client = createTestClient(await startSilentServer(), 1, 60_000);
     const store = new ArbiterStore({ client, table: tableName });
     expect(
       (
@@ -343,11 +332,10 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
       ).outcome,
     ).toBe('unknown');
     client.destroy();
-    hole.close();
   });
 };
 
-const invalidItemTests = (getHarness: () => TableHarness): void => {
+const invalidItemTests = (): void => {
   test.each([
     ['a watermark as text', { watermark: { kind: 'consensus', height: '5', round: 0, step: 1 } }],
     ['no watermark', { watermark: undefined }],
@@ -367,8 +355,8 @@ const invalidItemTests = (getHarness: () => TableHarness): void => {
       version: 1,
       attempt: 'open',
     };
-    await putRaw(getHarness(), `arbiter#${validator}`, { ...good, ...changed });
-    const store = new ArbiterStore(getHarness());
+    await putRaw(harness, `arbiter#${validator}`, { ...good, ...changed });
+    const store = new ArbiterStore(harness);
     // A successful claim overwrites the invalid parts that it writes.
     for (const outcome of [
       await store.claim(makeClaim(validator, consensus(9, 0, 1))),
@@ -380,10 +368,10 @@ const invalidItemTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const memberTests = (getHarness: () => TableHarness): void => {
+const memberTests = (): void => {
   test('a member is written only over the version that was read', async () => {
     const validator = newValidatorId();
-    const store = new MemberStore(getHarness());
+    const store = new MemberStore(harness);
     const sealed = { node: amber, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
     const makeMember = (version: number, of: Member['sealed'] = sealed): Member => ({
       validator,
@@ -403,28 +391,16 @@ const memberTests = (getHarness: () => TableHarness): void => {
     await expect(store.write(makeMember(3, { ...sealed, node: birch }), 2)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
-    await putRaw(getHarness(), `member#${validator}#${amber}`, { ...makeMember(3), node: birch });
+    await putRaw(harness, `member#${validator}#${amber}`, { ...makeMember(3), node: birch });
     await expect(store.read(validator, amber)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
 };
 
-export const arbiterTests = (getHarness: () => TableHarness): void => {
-  describe("claims match core's rules", () => {
-    equivalenceTests(getHarness);
-  });
-  describe('opening and closing', () => {
-    openingTests(getHarness);
-  });
-  describe('members', () => {
-    memberTests(getHarness);
-  });
-  describe('races', () => {
-    raceTests(getHarness);
-  });
-  describe('lost responses', () => {
-    lostReplyTests(getHarness);
-  });
-  describe('invalid items', () => {
-    invalidItemTests(getHarness);
-  });
+export const arbiterTests = (): void => {
+  describe("claims match core's rules", equivalenceTests);
+  describe('opening and closing', openingTests);
+  describe('members', memberTests);
+  describe('races', raceTests);
+  describe('lost responses', lostReplyTests);
+  describe('invalid items', invalidItemTests);
 };

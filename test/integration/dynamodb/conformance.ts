@@ -1,20 +1,13 @@
 import { DeleteItemCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { alertTests } from './alert-tests.ts';
 import { arbiterTests } from './arbiter-tests.ts';
-import {
-  createTestClient,
-  newValidatorId,
-  putRaw,
-  tableName,
-  type TableHarness,
-  type Server,
-} from './harness.ts';
+import { newValidatorId, putRaw, tableName, type Server, harness, useServer } from './harness.ts';
 import { leaseTests } from './lease-tests.ts';
 import { recordTests } from './record-tests.ts';
 
 /** The server behaviour that the adapters depend on. */
-const serverTests = (getHarness: () => TableHarness): void => {
+const serverTests = (): void => {
   const commands = {
     PutItem: (of: Refused) => new PutItemCommand({ ...of, Item: { ...of.Key, term: { N: '2' } } }),
     UpdateItem: (of: Refused) =>
@@ -42,11 +35,9 @@ const serverTests = (getHarness: () => TableHarness): void => {
           ...returnOption,
         };
         const command = commands[name](of) as UpdateItemCommand;
-        return getHarness()
-          .client.send(command)
-          .catch((error: unknown) => error);
+        return harness.client.send(command).catch((error: unknown) => error);
       };
-      await putRaw(getHarness(), pk, { term: 1 });
+      await putRaw(harness, pk, { term: 1 });
       const refused = { name: 'ConditionalCheckFailedException' };
       const old = { pk: { S: pk }, term: { N: '1' } };
       expect(await refusal(pk, { ReturnValuesOnConditionCheckFailure: 'ALL_OLD' })).toMatchObject({
@@ -70,38 +61,11 @@ const serverTests = (getHarness: () => TableHarness): void => {
 /** Tests the table adapters' guarantees against any DynamoDB-compatible server. */
 export const conformance = (name: string, start: () => Promise<Server>): void => {
   describe(name, () => {
-    let server: Server | undefined;
-    let harness: TableHarness | undefined;
-    beforeAll(async () => {
-      server = await start();
-      harness = {
-        endpoint: server.endpoint,
-        client: createTestClient(server.endpoint),
-        table: tableName,
-      };
-    }, 300_000);
-    afterAll(async () => {
-      harness?.client.destroy();
-      await server?.close();
-    });
-    const getHarness = (): TableHarness => {
-      if (!harness) throw new Error(`${name} is not running`);
-      return harness;
-    };
-    describe('the server', () => {
-      serverTests(getHarness);
-    });
-    describe('the lease', () => {
-      leaseTests(getHarness);
-    });
-    describe('the arbiter', () => {
-      arbiterTests(getHarness);
-    });
-    describe('the records', () => {
-      recordTests(getHarness);
-    });
-    describe('the alert test', () => {
-      alertTests(getHarness);
-    });
+    useServer(start);
+    describe('the server', serverTests);
+    describe('the lease', leaseTests);
+    describe('the arbiter', arbiterTests);
+    describe('the records', recordTests);
+    describe('the alert test', alertTests);
   });
 };

@@ -1,8 +1,11 @@
 import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import { toItem, type Table } from '../../../adapters/aws/items.ts';
 import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { localCredentials } from '../../../local/dynamo.ts';
+import { beforeAll, onTestFinished } from 'vitest';
 
 /**
  * The harness of the conformance tests: any DynamoDB-compatible server, real SDK clients, and a
@@ -15,9 +18,7 @@ export interface Server {
 }
 
 /** The running server, its table and a client; filled in before the first test. */
-export interface TableHarness extends Table {
-  readonly endpoint: string;
-}
+export let harness: Table & { readonly endpoint: string };
 
 export const tableName = 'baton';
 
@@ -41,17 +42,38 @@ export const createTestClient = (
     }),
   });
 
+/** Runs the server for the tests of the enclosing `describe`. */
+export const useServer = (start: () => Promise<Server>): void => {
+  beforeAll(async () => {
+    const server = await start();
+    const { endpoint } = server;
+    harness = { endpoint, client: createTestClient(endpoint), table: tableName };
+    return async () => {
+      harness.client.destroy();
+      await server.close();
+    };
+  }, 300_000);
+};
+
+/** @returns The endpoint of a server that accepts requests and never responds. */
+export const startSilentServer = async (): Promise<string> => {
+  const server = createServer((socket) => socket.on('error', () => undefined).resume());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+};
+
 /**
  * A client that drops the response to its first write after the server has applied it, as a broken
  * connection would. `sent` counts the writes sent. `meanwhile` runs between the lost response and
  * the retry.
  */
 export const lossyClient = (
-  endpoint: string,
   maxAttempts: number,
   meanwhile: () => Promise<unknown> = () => Promise.resolve(),
 ): { client: DynamoDBClient; sent: () => number } => {
-  const client = createTestClient(endpoint, maxAttempts);
+  const client = createTestClient(harness.endpoint, maxAttempts);
+  onTestFinished(() => client.destroy());
   let sent = 0;
   client.middlewareStack.add(
     (next, { commandName }) =>

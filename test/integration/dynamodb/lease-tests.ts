@@ -1,7 +1,5 @@
 import { NumberValueImpl } from '@aws-sdk/util-dynamodb';
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, beforeEach } from 'vitest';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import {
@@ -24,7 +22,8 @@ import {
   lossyClient,
   putRaw,
   tableName,
-  type TableHarness,
+  harness,
+  startSilentServer,
 } from './harness.ts';
 
 const slot = { kind: 'slot', slot: 4 } as const;
@@ -89,14 +88,18 @@ const makeTakeTerm = (validator: ValidatorId, name: string): LeaseWrite =>
     attempt: attempt(`${name}/TakeTerm/1`),
   });
 
-const matrixTests = (getHarness: () => TableHarness): void => {
+const putLease = (validator: ValidatorId, item: Record<string, unknown>): Promise<void> =>
+  putRaw(harness, `lease#${validator}`, item);
+
+let store: LeaseStore;
+
+const matrixTests = (): void => {
   /**
    * Applies one write to one stored item in both DynamoDB and core, and returns their common
    * outcome.
    */
   const compareWithCore = async (write: LeaseWrite, before: Lease | undefined): Promise<string> => {
-    const store = new LeaseStore(getHarness());
-    if (before) await putRaw(getHarness(), `lease#${before.validator}`, before);
+    if (before) await putRaw(harness, `lease#${before.validator}`, before);
     const expected = applyWrite(before, write);
     const about = `${write.transition} (${write.attempt}) on ${before ? `${before.phase} ${before.term} ${before.claim}` : 'nothing'}`;
     expect(await store.write(write), about).toEqual(expected);
@@ -161,12 +164,11 @@ const matrixTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const wakeUpTests = (getHarness: () => TableHarness): void => {
+const wakeUpTests = (): void => {
   test('a wake-up signal changes one field, and does not invalidate an earlier read', async () => {
     const validator = newValidatorId();
-    const store = new LeaseStore(getHarness());
     const before = makeLease({ validator });
-    await putRaw(getHarness(), `lease#${validator}`, before);
+    await putLease(validator, before);
     expect(await store.call(validator, '0123456789abcdef')).toBe(true);
     expect(await store.read(validator)).toEqual({ ...before, call: '0123456789abcdef' });
     expect(await store.peek(validator)).toEqual({ ...before, call: '0123456789abcdef' });
@@ -177,16 +179,16 @@ const wakeUpTests = (getHarness: () => TableHarness): void => {
   });
   test('a wake-up signal does not create a lease', async () => {
     const validator = newValidatorId();
-    expect(await new LeaseStore(getHarness()).call(validator, '0123456789abcdef')).toBe(false);
-    expect(await new LeaseStore(getHarness()).read(validator)).toBeUndefined();
+    expect(await store.call(validator, '0123456789abcdef')).toBe(false);
+    expect(await store.read(validator)).toBeUndefined();
   });
 };
 
-const lostReplyTests = (getHarness: () => TableHarness): void => {
+const lostReplyTests = (): void => {
   test("the SDK's retry finds that a write whose response was lost is done", async () => {
     const validator = newValidatorId();
-    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
-    const { client, sent } = lossyClient(getHarness().endpoint, 3);
+    await putLease(validator, makeLease({ validator }));
+    const { client, sent } = lossyClient(3);
     expect(
       await new LeaseStore({ client, table: tableName }).write(makeTakeTerm(validator, 'one')),
     ).toMatchObject({
@@ -195,31 +197,28 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
       lease: { term: 2, version: 2, claim: 'one' },
     });
     expect(sent()).toBe(2);
-    client.destroy();
   });
   test('without a retry the outcome is unknown, and repeating the write reports it as done earlier', async () => {
     const validator = newValidatorId();
-    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
-    const { client } = lossyClient(getHarness().endpoint, 1);
-    const store = new LeaseStore({ client, table: tableName });
-    expect((await store.write(makeTakeTerm(validator, 'one'))).outcome).toBe('unknown');
-    expect(await store.write(makeTakeTerm(validator, 'one'))).toMatchObject({
+    await putLease(validator, makeLease({ validator }));
+    const { client } = lossyClient(1);
+    const lossy = new LeaseStore({ client, table: tableName });
+    expect((await lossy.write(makeTakeTerm(validator, 'one'))).outcome).toBe('unknown');
+    expect(await lossy.write(makeTakeTerm(validator, 'one'))).toMatchObject({
       outcome: 'done',
       earlier: true,
       lease: { term: 2, version: 2 },
     });
-    client.destroy();
   });
   test('the retry is refused if another execution has taken the next term', async () => {
     const validator = newValidatorId();
-    const store = new LeaseStore(getHarness());
-    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
+    await putLease(validator, makeLease({ validator }));
     const next = takeTerm(fencing({ validator }), {
       claim: run('two'),
       candidate: amber,
       attempt: attempt('two'),
     });
-    const { client, sent } = lossyClient(getHarness().endpoint, 3, () => store.mustWrite(next));
+    const { client, sent } = lossyClient(3, () => store.mustWrite(next));
     const found = await new LeaseStore({ client, table: tableName }).write(
       makeTakeTerm(validator, 'one'),
     );
@@ -229,11 +228,10 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
     });
     expect(await store.read(validator)).toEqual(found.outcome === 'refused' ? found.found : null);
     expect(sent()).toBe(2);
-    client.destroy();
   });
 };
 
-const unreachableTests = (getHarness: () => TableHarness): void => {
+const unreachableTests = (): void => {
   test('a refused connection is unknown, not a refusal', async () => {
     const client = createTestClient('http://127.0.0.1:9');
     const unreachable = new LeaseStore({ client, table: tableName });
@@ -247,12 +245,7 @@ const unreachableTests = (getHarness: () => TableHarness): void => {
     client.destroy();
   });
   test('a request that gets no response is unknown, after a timeout or an abort', async () => {
-    const hole = createServer((socket) => socket.on('error', () => undefined).resume()).listen(
-      0,
-      '127.0.0.1',
-    );
-    await once(hole, 'listening');
-    const endpoint = `http://127.0.0.1:${(hole.address() as AddressInfo).port}`;
+    const endpoint = await startSilentServer();
     const hasty = createTestClient(endpoint, 1, 100);
     const patient = createTestClient(endpoint, 1, 60_000);
     expect(
@@ -262,30 +255,26 @@ const unreachableTests = (getHarness: () => TableHarness): void => {
         )
       ).outcome,
     ).toBe('unknown');
-    const store = new LeaseStore({ client: patient, table: tableName });
+    const waiting = new LeaseStore({ client: patient, table: tableName });
     expect(
-      (await store.write(makeSettle(newValidatorId()), AbortSignal.timeout(100))).outcome,
+      (await waiting.write(makeSettle(newValidatorId()), AbortSignal.timeout(100))).outcome,
     ).toBe('unknown');
-    await expect(store.read(newValidatorId(), AbortSignal.timeout(100))).rejects.toMatchObject({
+    await expect(waiting.read(newValidatorId(), AbortSignal.timeout(100))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       cause: { name: 'AbortError' },
     });
     hasty.destroy();
     patient.destroy();
-    hole.close();
   });
   test('a missing table is unknown', async () => {
     expect(
-      (
-        await new LeaseStore({ ...getHarness(), table: 'elsewhere' }).write(
-          makeSettle(newValidatorId()),
-        )
-      ).outcome,
+      (await new LeaseStore({ ...harness, table: 'elsewhere' }).write(makeSettle(newValidatorId())))
+        .outcome,
     ).toBe('unknown');
   });
 };
 
-const invalidTests = (getHarness: () => TableHarness): void => {
+const invalidTests = (): void => {
   test.each([
     ['a phase that does not exist', { phase: 'OPEN' }],
     ['a term as text', { term: 'two' }],
@@ -296,11 +285,10 @@ const invalidTests = (getHarness: () => TableHarness): void => {
     ['the lease of another validator', { validator: 'v-other' }],
   ])('%s is rejected by reads and writes', async (_, changed) => {
     const validator = newValidatorId();
-    await putRaw(getHarness(), `lease#${validator}`, {
+    await putLease(validator, {
       ...fencing({ validator, phase: 'HELD' }),
       ...changed,
     });
-    const store = new LeaseStore(getHarness());
     await expect(store.read(validator)).rejects.toMatchObject({
       name: 'LeaseInvalid',
       code: 'LeaseInvalid',
@@ -315,23 +303,18 @@ const invalidTests = (getHarness: () => TableHarness): void => {
   });
   test('a successful write to an unreadable item is not reported as done', async () => {
     const validator = newValidatorId();
-    await putRaw(getHarness(), `lease#${validator}`, {
+    await putLease(validator, {
       ...fencing({ validator, phase: 'RELEASED' }),
       needs: ['owner'],
     });
-    expect(await new LeaseStore(getHarness()).write(makeSettle(validator))).toMatchObject({
+    expect(await store.write(makeSettle(validator))).toMatchObject({
       outcome: 'unknown',
       cause: { code: 'LeaseInvalid' },
     });
   });
   test("a stale term's error names the execution that owns the new term", async () => {
     const validator = newValidatorId();
-    const store = new LeaseStore(getHarness());
-    await putRaw(
-      getHarness(),
-      `lease#${validator}`,
-      fencing({ validator, term: t(5), claim: run('other') }),
-    );
+    await putLease(validator, fencing({ validator, term: t(5), claim: run('other') }));
     await expect(store.mustWrite(makeSettle(validator))).rejects.toMatchObject({
       code: 'StaleTerm',
       message: `Settle of ${validator} was refused: term 5 is FENCING, driven by other; ${amber} is the recorded active`,
@@ -342,11 +325,10 @@ const invalidTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const contentionTests = (getHarness: () => TableHarness): void => {
+const contentionTests = (): void => {
   test('of 64 concurrent attempts to take a term, one wins and the rest are refused', async () => {
     const validator = newValidatorId();
-    const store = new LeaseStore(getHarness());
-    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
+    await putLease(validator, makeLease({ validator }));
     const results = await Promise.all(
       Array.from({ length: 64 }, (_, index) => store.write(makeTakeTerm(validator, `x-${index}`))),
     );
@@ -357,8 +339,7 @@ const contentionTests = (getHarness: () => TableHarness): void => {
   });
   test('64 copies of one write take effect once, and each copy reports done', async () => {
     const validator = newValidatorId();
-    const store = new LeaseStore(getHarness());
-    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
+    await putLease(validator, makeLease({ validator }));
     const results = await Promise.all(
       Array.from({ length: 64 }, () => store.write(makeTakeTerm(validator, 'one'))),
     );
@@ -368,23 +349,14 @@ const contentionTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-export const leaseTests = (getHarness: () => TableHarness): void => {
-  describe('transitions', () => {
-    matrixTests(getHarness);
+export const leaseTests = (): void => {
+  beforeEach(() => {
+    store = new LeaseStore(harness);
   });
-  describe('wake-up signals', () => {
-    wakeUpTests(getHarness);
-  });
-  describe('lost responses', () => {
-    lostReplyTests(getHarness);
-  });
-  describe('no response', () => {
-    unreachableTests(getHarness);
-  });
-  describe('invalid items', () => {
-    invalidTests(getHarness);
-  });
-  describe('contention', () => {
-    contentionTests(getHarness);
-  });
+  describe('transitions', matrixTests);
+  describe('wake-up signals', wakeUpTests);
+  describe('lost responses', lostReplyTests);
+  describe('no response', unreachableTests);
+  describe('invalid items', invalidTests);
+  describe('contention', contentionTests);
 };

@@ -1,11 +1,12 @@
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, beforeEach } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { createRecords } from '../../../adapters/aws/records.ts';
+import { createRecords, type Records } from '../../../adapters/aws/records.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
 import { findFreeze } from '../../../core/failover/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
@@ -19,7 +20,7 @@ import {
   sam,
   t,
 } from '../../support/core.ts';
-import { newValidatorId, lossyClient, putRaw, tableName, type TableHarness } from './harness.ts';
+import { newValidatorId, lossyClient, putRaw, tableName, harness } from './harness.ts';
 
 const nonce = 'a'.repeat(32);
 let ids = 0;
@@ -31,10 +32,13 @@ const approve = (by: string): Decision => ({ by, answer: 'approve', atMs: 1 });
 const writerA = 'a'.repeat(32);
 const writerB = 'b'.repeat(32);
 
-const reportTests = (getHarness: () => TableHarness): void => {
+let records: Records;
+let approvals: Approvals;
+let validator: ValidatorId;
+let id: string;
+
+const reportTests = (): void => {
   test('a report is written only over the report that its guard expects', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     const report = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
       makeReport({ validator, writer: writerA, sequence, after, ...of });
     const over = (sequence: number, writer = writerA) => ({
@@ -72,8 +76,6 @@ const reportTests = (getHarness: () => TableHarness): void => {
     expect(await records.readReport(validator, amber)).toEqual(taken);
   });
   test('a guard that cannot write marks itself as a rival of the guard that can', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     const first = makeReport({ validator, writer: writerA, sequence: 1, after: 0 });
     await records.writeReport(first);
     expect(await records.markRival(first, writerB)).toBe(true);
@@ -86,8 +88,6 @@ const reportTests = (getHarness: () => TableHarness): void => {
     expect(await records.readReport(validator, amber)).toEqual(second);
   });
   test("the table's condition on a report matches core's rule", async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     const small = fc.integer({ min: 0, max: 3 });
     const writer = fc.constantFrom(writerA, writerB);
     await fc.assert(
@@ -123,18 +123,12 @@ const reportTests = (getHarness: () => TableHarness): void => {
     );
   });
   test("a node's item that names another node or validator is rejected", async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
-    await putRaw(
-      getHarness(),
-      `node#${validator}#${amber}`,
-      makeReport({ validator, node: birch }),
-    );
+    await putRaw(harness, `node#${validator}#${amber}`, makeReport({ validator, node: birch }));
     await expect(records.readReport(validator, amber)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
     await putRaw(
-      getHarness(),
+      harness,
       `node#${validator}#${birch}`,
       makeReport({ validator: newValidatorId(), node: birch }),
     );
@@ -144,33 +138,29 @@ const reportTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const configTests = (getHarness: () => TableHarness): void => {
+const configTests = (): void => {
   test('a configuration round-trips with its hash', async () => {
-    const records = createRecords(getHarness());
     const config = validatorConfig.parse({ ...makeConfig(), id: newValidatorId() });
     expect(await records.readConfig(config.id)).toBeUndefined();
     await records.writeConfig(config);
     expect(await records.readConfig(config.id)).toEqual({ config, hash: hashJson(config) });
   });
   test('a configuration that does not match its hash is rejected, because a plan binds to that hash', async () => {
-    const records = createRecords(getHarness());
     const config = validatorConfig.parse({ ...makeConfig(), id: newValidatorId() });
     const policy = { ...config.policy, evidence: [...config.policy.evidence, 'lapsed'] };
-    await putRaw(getHarness(), `config#${config.id}`, {
+    await putRaw(harness, `config#${config.id}`, {
       config: { ...config, policy },
       hash: hashJson(config),
     });
     await expect(records.readConfig(config.id)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
   test("another validator's configuration under this key is rejected", async () => {
-    const records = createRecords(getHarness());
     const config = validatorConfig.parse({ ...makeConfig(), id: newValidatorId() });
     const other = newValidatorId();
-    await putRaw(getHarness(), `config#${other}`, { config, hash: hashJson(config) });
+    await putRaw(harness, `config#${other}`, { config, hash: hashJson(config) });
     await expect(records.readConfig(other)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
   test('the fleet only grows, and no concurrent addition is lost', async () => {
-    const records = createRecords(getHarness());
     const added = Array.from({ length: 6 }, newValidatorId);
     await records.writeFleet([newValidatorId()]);
     await Promise.all(added.map((one) => records.writeFleet([one])));
@@ -179,8 +169,6 @@ const configTests = (getHarness: () => TableHarness): void => {
     expect(new Set(found).size).toBe(found.length);
   });
   test('the pause, vault and watch records are stored and removed', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     const pause = { by: alex, reason: 'Upgrade.', atMs: 1 };
     const vault = { box: 'Ym94', dataKey: 'a2V5' };
     const watch = {
@@ -201,7 +189,6 @@ const configTests = (getHarness: () => TableHarness): void => {
     expect(await records.readWatch(validator, 'home')).toBeUndefined();
   });
   test('every concurrent suspicion is kept, and a clearance ends only those before it', async () => {
-    const records = createRecords(getHarness());
     const before = (await records.readBreaker()).suspicions?.last ?? 0;
     const suspect = () =>
       records.suspect({
@@ -229,19 +216,16 @@ const configTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('a field from a newer build is ignored, unless it is marked as required', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     const pause = { by: alex, reason: 'Upgrade.', atMs: 1 };
-    await putRaw(getHarness(), `pause#${validator}`, { ...pause, until: 2 });
+    await putRaw(harness, `pause#${validator}`, { ...pause, until: 2 });
     expect(await records.readPause(validator)).toMatchObject(pause);
-    await putRaw(getHarness(), `pause#${validator}`, { ...pause, until: 2, needs: ['until'] });
+    await putRaw(harness, `pause#${validator}`, { ...pause, until: 2, needs: ['until'] });
     await expect(records.readPause(validator)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
 };
 
-const progressTests = (getHarness: () => TableHarness): void => {
+const progressTests = (): void => {
   test('the watch has one owner', async () => {
-    const records = createRecords(getHarness());
     const vantage = newValidatorId();
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(false);
     await records.takeWatcher(vantage, { owner: 'first', plan: 'p1' });
@@ -258,8 +242,6 @@ const progressTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('the history keeps the newest 20, each once', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     for (let index = 0; index < 22; index += 1) {
       await records.addHistory(validator, { execution: `x-${index}`, atMs: index });
     }
@@ -270,8 +252,6 @@ const progressTests = (getHarness: () => TableHarness): void => {
     );
   });
   test('the circuit breaker counts every concurrent failover', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
         records.addHistory(validator, { execution: `x-${index}`, atMs: 7 }),
@@ -288,8 +268,6 @@ const progressTests = (getHarness: () => TableHarness): void => {
     ]);
   });
   test('a late intent does not erase a recorded command id', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     expect(await records.readFenceIntent(validator, t(2))).toBeUndefined();
     await records.writeFenceIntent(validator, t(2), { nonce });
     expect(await records.readFenceIntent(validator, t(2))).toEqual({ nonce });
@@ -300,8 +278,6 @@ const progressTests = (getHarness: () => TableHarness): void => {
     expect(await records.readFenceIntent(validator, t(3))).toBeUndefined();
   });
   test('a different intent in the same term is refused, not overwritten', async () => {
-    const records = createRecords(getHarness());
-    const validator = newValidatorId();
     await records.writeFenceIntent(validator, t(2), { nonce });
     await expect(
       records.writeFenceIntent(validator, t(2), { nonce: 'b'.repeat(32) }),
@@ -310,11 +286,8 @@ const progressTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-const approvalTests = (getHarness: () => TableHarness): void => {
+const approvalTests = (): void => {
   test('two concurrent decisions are both counted', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 2 }));
     const results = await Promise.all([alex, sam].map((by) => approvals.decide(id, approve(by))));
     expect(results.map(({ state }) => state).sort()).toEqual(['approved', 'pending']);
@@ -330,9 +303,6 @@ const approvalTests = (getHarness: () => TableHarness): void => {
   test.each([1, 2, 5, 10])(
     'of 14 concurrent approvals with a quorum of %i, exactly that many count and one completes it',
     async (quorum) => {
-      const approvals = new Approvals(getHarness());
-      const validator = newValidatorId();
-      const id = freshId();
       await putPendingApproval(approvals, makeApproval({ id, validator, quorum }));
       const results = await Promise.allSettled(
         Array.from({ length: 14 }, (_, index) => approvals.decide(id, approve(approverArn(index)))),
@@ -352,9 +322,6 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     },
   );
   test('the displayed record has every field but the token', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     expect(await approvals.waiting(validator)).toBeUndefined();
     const record = makeApproval({
       id,
@@ -370,9 +337,6 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect(await approvals.findOpen(validator)).toEqual(record);
   });
   test('a denial among concurrent approvals gives exactly one outcome', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 3 }));
     const answers = Array.from({ length: 5 }, (_, index): Decision => ({
       ...approve(approverArn(index)),
@@ -386,9 +350,6 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect((await approvals.read(id))?.state).toBe(ends[0]);
   });
   test('the same approver at two terminals is counted once', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 2 }));
     const results = await Promise.allSettled([
       approvals.decide(id, { ...approve(alex), atMs: 1 }),
@@ -398,37 +359,24 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect(await approvals.read(id)).toMatchObject({ state: 'pending', version: 2 });
   });
   test('a decision whose response was lost is counted once, and not reported as refused', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     await putPendingApproval(approvals, makeApproval({ id, validator }));
-    const { client, sent } = lossyClient(getHarness().endpoint, 3);
+    const { client, sent } = lossyClient(3);
     expect(
       await new Approvals({ client, table: tableName }).decide(id, approve(alex)),
     ).toMatchObject({ state: 'approved', version: 2 });
     expect(sent()).toBe(2);
     expect((await approvals.read(id))?.decisions).toEqual([approve(alex)]);
-    client.destroy();
   });
   test('that holds even if another decision was counted before the retry', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     await putPendingApproval(approvals, makeApproval({ id, validator, quorum: 3 }));
-    const { client } = lossyClient(getHarness().endpoint, 3, () =>
-      approvals.decide(id, approve(sam)),
-    );
+    const { client } = lossyClient(3, () => approvals.decide(id, approve(sam)));
     const both = { state: 'pending', version: 3, decisions: [approve(alex), approve(sam)] };
     expect(
       await new Approvals({ client, table: tableName }).decide(id, approve(alex)),
     ).toMatchObject(both);
     expect(await approvals.read(id)).toMatchObject(both);
-    client.destroy();
   });
   test('a retried request changes neither the record nor the pointer to it', async () => {
-    const approvals = new Approvals(getHarness());
-    const validator = newValidatorId();
-    const id = freshId();
     const next = freshId();
     await putPendingApproval(approvals, makeApproval({ id, validator }));
     await approvals.decide(id, approve(alex));
@@ -441,13 +389,11 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect(await approvals.findOpen(validator)).toMatchObject({ id: next, purpose: 'attestation' });
   });
   test('a missing record, and a record under another id, are reported as such', async () => {
-    const approvals = new Approvals(getHarness());
-    const id = freshId();
     await expect(approvals.decide('c'.repeat(32), approve(alex))).rejects.toMatchObject({
       code: 'ApprovalUnknown',
     });
     await putRaw(
-      getHarness(),
+      harness,
       `approval#${id}`,
       makeApproval({ id: freshId(), validator: newValidatorId() }),
     );
@@ -457,17 +403,15 @@ const approvalTests = (getHarness: () => TableHarness): void => {
   });
 };
 
-export const recordTests = (getHarness: () => TableHarness): void => {
-  describe('reports', () => {
-    reportTests(getHarness);
+export const recordTests = (): void => {
+  beforeEach(() => {
+    records = createRecords(harness);
+    approvals = new Approvals(harness);
+    validator = newValidatorId();
+    id = freshId();
   });
-  describe('what operators write', () => {
-    configTests(getHarness);
-  });
-  describe('watch, history and fence', () => {
-    progressTests(getHarness);
-  });
-  describe('approvals', () => {
-    approvalTests(getHarness);
-  });
+  describe('reports', reportTests);
+  describe('what operators write', configTests);
+  describe('watch, history and fence', progressTests);
+  describe('approvals', approvalTests);
 };
