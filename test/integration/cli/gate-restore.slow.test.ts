@@ -224,7 +224,7 @@ test('no prevote is signed twice while members are split between a table and its
   await first.moveTo('baton');
   await untilSettled(original, amber, sequence);
   expect(await first.signs(109, 1)).toBe(false);
-  expect(recorder.conflicts()).toEqual([]);
+  expect(recorder.conflicts()).toBe(0);
 }, 240_000);
 
 test('members stop when the table is restored under them, and sign again after adoption', async () => {
@@ -250,5 +250,5 @@ test('members stop when the table is restored under them, and sign again after a
   await untilSigning(operator, amber);
   expect(await first.signs(108, 1)).toBe(true);
   expect(await second.signs(109, 2)).toBe(false);
-  expect(recorder.conflicts()).toEqual([]);
+  expect(recorder.conflicts()).toBe(0);
 }, 240_000);
