@@ -254,7 +254,7 @@ const control = async (): Promise<boolean> => {
       });
       sandboxes.push(sandbox);
       await sandbox.prepare();
-      sandbox.unit(nodeUnit, { argv: net.argvOf(home) });
+      sandbox.unit(nodeUnit, { argv: net.getArgv(home) });
       await sandbox.powerOn();
     }
     const { faultMs, counts: evidence } = await runFault<number>({

@@ -33,7 +33,7 @@ import type { Resolved } from './template/index.ts';
 
 const toSessionArn = (role: string, session: string): string =>
   `arn:aws:sts::${account}:assumed-role/${role}/${session}`;
-export const people = {
+export const operatorArns = {
   custodian: toSessionArn(`${stack}-custodian`, 'kim'),
   requester: toSessionArn(`${stack}-requester`, 'robin'),
   approver: toSessionArn(`${stack}-approver`, 'alex'),
@@ -45,7 +45,7 @@ export const nodePrincipal = (node: string): string => toSessionArn(`baton-node-
 const keyMoveActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 
 const buildKeyPolicy = ({ functions }: Deployment): Record<string, readonly string[]> => ({
-  [people.custodian]: ['GenerateDataKey', ...keyMoveActions],
+  [operatorArns.custodian]: ['GenerateDataKey', ...keyMoveActions],
   ...Object.fromEntries(
     functions
       .filter(
@@ -108,7 +108,7 @@ const credentialsEnv = (credentials: {
 });
 
 /** The environment variables that point the SDK at the local services. */
-export const endpointsOf = (dynamo: string, aws: AwsServer): Record<string, string> => ({
+export const buildEndpoints = (dynamo: string, aws: AwsServer): Record<string, string> => ({
   AWS_ENDPOINT_URL_DYNAMODB: dynamo,
   ...Object.fromEntries(
     ['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS'].map((service) => [
@@ -288,11 +288,11 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   const front = onCall
     ? await startDynamoFront({
         upstream: dynamo.endpoint,
-        callerOf: (request) => aws.callerOf(request),
+        identifyCaller: (request) => aws.identifyCaller(request),
         onCall,
       })
     : null;
-  const endpoints = endpointsOf(front?.endpoint ?? dynamo.endpoint, aws);
+  const endpoints = buildEndpoints(front?.endpoint ?? dynamo.endpoint, aws);
   const getCredentialsEnv = (arn: string): Record<string, string> =>
     credentialsEnv(aws.principal(arn));
   const slackEnv = options.slack ? { LOCAL_SLACK_URL: options.slack.url } : {};

@@ -36,9 +36,9 @@ export interface MachineRecord extends Site {
 
 export interface Machines {
   get(nodeId: string): LocalMachine | undefined;
-  recordOf?(nodeId: string): MachineRecord | undefined;
+  getRecord?(nodeId: string): MachineRecord | undefined;
 }
 
 /** By default, a machine is in the home site and has the stack's tag. */
 export const getMachineRecord = (machines: Machines, nodeId: string): MachineRecord =>
-  machines.recordOf?.(nodeId) ?? { account, region, tag: stack };
+  machines.getRecord?.(nodeId) ?? { account, region, tag: stack };

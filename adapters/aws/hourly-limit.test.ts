@@ -67,7 +67,7 @@ describe('the count of a chain', () => {
 test('lets only one of two concurrent callers notify operators', async () => {
   const world = new FakeLimits();
   const markNotified = (id: string) =>
-    world.make(() => undefined).markNotified('hub', { telling: { id, by: 'limit' }, nowMs });
+    world.make(() => undefined).markNotified('hub', { notification: { id, by: 'limit' }, nowMs });
   expect(
     (await Promise.all(['one', 'two', 'three'].map(markNotified))).filter(Boolean),
   ).toHaveLength(1);

@@ -116,7 +116,7 @@ export class Limits extends LimitRecords {
     await this.#change(
       chain,
       (record) => {
-        const found = countStarts(record, executions, { most: this.#max, nowMs });
+        const found = countStarts(record, executions, { maxPerHour: this.#max, nowMs });
         slots = found.slots;
         return found.next;
       },
@@ -141,7 +141,7 @@ export class Limits extends LimitRecords {
         uncountStart(
           record,
           { execution: options.execution, alerted: options.calls },
-          { most: this.#max, nowMs: options.nowMs },
+          { maxPerHour: this.#max, nowMs: options.nowMs },
         ),
       signal,
     );
@@ -150,12 +150,13 @@ export class Limits extends LimitRecords {
   /** Returns true for the one caller that should notify operators that failovers are held back. */
   markNotified(
     chain: string,
-    options: { readonly telling: Notification; readonly nowMs: EpochMs },
+    options: { readonly notification: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<boolean> {
     return this.#change(
       chain,
-      (record) => markNotified(record, options.telling, { most: this.#max, nowMs: options.nowMs }),
+      (record) =>
+        markNotified(record, options.notification, { maxPerHour: this.#max, nowMs: options.nowMs }),
       signal,
     );
   }
@@ -163,13 +164,16 @@ export class Limits extends LimitRecords {
   /** Undoes `markNotified` after the notification failed. */
   async unmarkNotified(
     chain: string,
-    options: { readonly telling: Notification; readonly nowMs: EpochMs },
+    options: { readonly notification: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<void> {
     await this.#change(
       chain,
       (record) =>
-        unmarkNotified(record, options.telling, { most: this.#max, nowMs: options.nowMs }),
+        unmarkNotified(record, options.notification, {
+          maxPerHour: this.#max,
+          nowMs: options.nowMs,
+        }),
       signal,
     );
   }

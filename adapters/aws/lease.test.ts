@@ -284,7 +284,7 @@ test('every read is a consistent GetItem of one key', async () => {
 describe('a wake-up signal to the guards', () => {
   test('sets a single field of an existing lease', async () => {
     const { client, sent } = recordingClient();
-    expect(await new LeaseStore({ client, table: 'baton' }).call(v, 'ab')).toBe(true);
+    expect(await new LeaseStore({ client, table: 'baton' }).sendWakeSignal(v, 'ab')).toBe(true);
     expect(sent.map(({ input }) => input)).toEqual([
       {
         TableName: 'baton',
@@ -302,9 +302,9 @@ describe('a wake-up signal to the guards', () => {
     const logFailure = vi.fn();
     for (const error of [outage, noLease]) {
       const client = { send: () => Promise.reject(error) } as unknown as DynamoDBClient;
-      expect(await new LeaseStore({ client, table: 'baton' }, logFailure).call(v, 'ab')).toBe(
-        false,
-      );
+      expect(
+        await new LeaseStore({ client, table: 'baton' }, logFailure).sendWakeSignal(v, 'ab'),
+      ).toBe(false);
     }
     expect(logFailure.mock.calls).toEqual([['Could not wake the guards of hub-1.', outage]]);
   });

@@ -102,7 +102,7 @@ export class LeaseStore {
   readonly #table: Table;
   readonly #logFailure: LogFailure | undefined;
 
-  /** @param logFailure receives the failures of `call`, which never throws. */
+  /** @param logFailure receives the failures of `sendWakeSignal`, which never throws. */
   constructor(table: Table, logFailure?: LogFailure) {
     this.#table = table;
     this.#logFailure = logFailure;
@@ -130,7 +130,7 @@ export class LeaseStore {
    * @param id 16 hex digits, different each time.
    * @returns whether it was written.
    */
-  async call(validator: ValidatorId, id: string, signal?: AbortSignal): Promise<boolean> {
+  async sendWakeSignal(validator: ValidatorId, id: string, signal?: AbortSignal): Promise<boolean> {
     const sent = new UpdateItemCommand({
       TableName: this.#table.table,
       Key: { pk: { S: itemKeys.lease(validator) } },

@@ -109,7 +109,7 @@ export class Workflow {
     this.#stateMachine = options.stateMachine;
   }
 
-  #arnOf(name: ExecutionName): string {
+  #toArn(name: ExecutionName): string {
     return `${this.#stateMachine.replace(':stateMachine:', ':execution:')}:${name}`;
   }
 
@@ -148,7 +148,7 @@ export class Workflow {
         startDate,
         stopDate,
       } = await this.#client.send(
-        new DescribeExecutionCommand({ executionArn: this.#arnOf(name) }),
+        new DescribeExecutionCommand({ executionArn: this.#toArn(name) }),
         withSignal(signal),
       );
       const sentence = parseOutputMessage(output);
@@ -222,7 +222,7 @@ export class Workflow {
       try {
         const response = await this.#client.send(
           new GetExecutionHistoryCommand({
-            executionArn: this.#arnOf(name),
+            executionArn: this.#toArn(name),
             maxResults: 1_000,
             includeExecutionData: true,
             nextToken: next,

@@ -77,7 +77,7 @@ export const restart = async (clock: Clock, log: Log): Promise<Sample> => {
     net.startPeers();
     await sandbox.prepare();
     const [home = 0] = net.own;
-    sandbox.unit(nodeUnit, { argv: net.argvOf(home) });
+    sandbox.unit(nodeUnit, { argv: net.getArgv(home) });
     await sandbox.powerOn();
     await sandbox.systemctl('start', nodeUnit);
     const state = join(net.homes[home]?.dir ?? '', 'data', 'priv_validator_state.json');

@@ -15,7 +15,7 @@ import { LocalKms } from '../../local/aws/kms.ts';
 import { LocalSigning } from '../../local/aws/kms-signing.ts';
 import { startAwsServer } from '../../local/aws/server.ts';
 import { localSts } from '../../local/aws/small.ts';
-import { endpointsOf, nodePrincipal, people } from '../../local/cloud.ts';
+import { buildEndpoints, nodePrincipal, operatorArns } from '../../local/cloud.ts';
 import type { Deployment } from '../../local/deployment.ts';
 import { drillTiming, createSilentOutput } from '../../cli/drill/enrol.ts';
 import { startDynamo } from '../../local/dynamo.ts';
@@ -74,7 +74,7 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
   const kms = new LocalKms({
     clock,
     keyId: deployment.custodyKey,
-    policy: { [people.custodian]: custodianActions },
+    policy: { [operatorArns.custodian]: custodianActions },
     grantDelayMs: 300_000,
     signing,
   });
@@ -85,7 +85,7 @@ const startServices = async (clock: Clock, deployment: Deployment, signMs: numbe
   };
   return {
     aws,
-    endpoints: endpointsOf(dynamo.endpoint, aws),
+    endpoints: buildEndpoints(dynamo.endpoint, aws),
     writes: () => writes,
     reads: () => reads,
     signing,
@@ -114,7 +114,7 @@ const setUpNode = async (options: {
     ...argv,
   ];
   sandbox.unit(nodeUnit, {
-    argv: wrapped('broken-node', `rm -f ${net.homes[home]?.socket ?? ''};`, net.argvOf(home)),
+    argv: wrapped('broken-node', `rm -f ${net.homes[home]?.socket ?? ''};`, net.getArgv(home)),
     restart: 'always',
   });
   await sandbox.powerOn();
@@ -171,7 +171,7 @@ const importKey = (net: Testnet, signing: LocalSigning): string => {
   const nodes = names.map((name) => [nodePrincipal(ids[name]), nodeActions] as const);
   return signing.importEd25519(plaintext, {
     ...Object.fromEntries(nodes),
-    [people.custodian]: ['GetPublicKey'],
+    [operatorArns.custodian]: ['GetPublicKey'],
   });
 };
 
@@ -184,7 +184,7 @@ const enrol = async (world: {
   const { context, net, dir, kmsKey } = world;
   const files = { yaml: join(dir, 'validators.yaml'), key: join(dir, 'key') };
   const nodes = names.map((name) => ({ name, id: ids[name], principal: nodePrincipal(ids[name]) }));
-  const vantages = [1, 2].map((peer) => ({ name: `peer-${peer}`, url: net.rpcOf(peer) }));
+  const vantages = [1, 2].map((peer) => ({ name: `peer-${peer}`, url: net.getRpcUrl(peer) }));
   const chain = { kind: 'cometbft', chainId: net.chainId, publicKey: net.publicKey };
   const keyLocation = kmsKey === null ? {} : { kmsKey };
   const validatorEntry = {
@@ -288,7 +288,7 @@ export const startWorld = async (
       });
     }
     await net.waitHeight(2);
-    const custodian = services.aws.principal(people.custodian);
+    const custodian = services.aws.principal(operatorArns.custodian);
     const context = createLocalContext(services.endpoints, custodian, {
       deployment,
       approvalsUrl: services.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',

@@ -364,7 +364,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   }
   const before = { ...counts.reads };
   const shownMs = nowMs;
-  await readPage(deps, { page: 'fleet', asked: defaultFilter }, signal);
+  await readPage(deps, { page: 'fleet', filter: defaultFilter }, signal);
   const page: Record<string, number> = {};
   for (const [pk, units] of Object.entries(counts.reads)) page[pk] = units - (before[pk] ?? 0);
   const validatorMetrics = [...metrics].filter((name) =>

@@ -48,8 +48,8 @@ export const createCometbftView = (
 ): ChainView => ({
   config: { kind: 'cometbft', chainId: net.chainId, publicKey: net.publicKey },
   vantages: [
-    { name: 'peer-1', url: net.rpcOf(1) },
-    { name: 'peer-2', url: net.rpcOf(2) },
+    { name: 'peer-1', url: net.getRpcUrl(1) },
+    { name: 'peer-2', url: net.getRpcUrl(2) },
   ],
   keyFile: net.key,
   unitName,
@@ -113,7 +113,7 @@ export const createCometbftChain = async (options: {
             '-c',
             `rm -f ${home?.socket ?? ''}; test ! -e ${brokenFile(node)} && exec "$@"`,
             'cometbft',
-            ...net.argvOf(homeIndex),
+            ...net.getArgv(homeIndex),
           ],
           restart: 'always',
           stopMs: 2_000,

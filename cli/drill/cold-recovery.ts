@@ -3,7 +3,7 @@ import type { Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import { nodePrincipal, type people } from '../../local/cloud.ts';
+import { nodePrincipal, type operatorArns } from '../../local/cloud.ts';
 import { ids, validator, validatorsFilePath } from './enrol.ts';
 import { until } from '../../local/until.ts';
 import type { World } from './world.ts';
@@ -32,7 +32,7 @@ export const recoverCold = async (
   clock: Clock,
   report: (message: string) => void,
 ): Promise<void> => {
-  const createReportingContext = (role: keyof typeof people, name: string): Context => {
+  const createReportingContext = (role: keyof typeof operatorArns, name: string): Context => {
     const context = world.getContext(role);
     const progress = (line: string): void => {
       report(`${name}: ${line.trim()}`);

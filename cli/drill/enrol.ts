@@ -6,7 +6,7 @@ import { seal } from '../seal/seal.ts';
 import type { Context } from '../shared/context.ts';
 import type { Output } from '../shared/output.ts';
 import { nodeId } from '../../core/safety/ids.ts';
-import { nodePrincipal, type people } from '../../local/cloud.ts';
+import { nodePrincipal, type operatorArns } from '../../local/cloud.ts';
 import { approverEntries } from '../../local/slack/people.ts';
 import type { ChainView } from './chain.ts';
 import type { Scenario } from './scenarios.ts';
@@ -102,7 +102,7 @@ type EnrolledChain = Pick<ChainView, 'config' | 'vantages' | 'keyFile'>;
 /** Seals the key and applies validators.yaml. */
 export const enrol = async (
   world: {
-    readonly getContext: (role: keyof typeof people) => Context;
+    readonly getContext: (role: keyof typeof operatorArns) => Context;
     readonly chain: EnrolledChain;
     readonly dir: string;
   },

@@ -9,7 +9,7 @@ import { timing } from '../../core/safety/timing.ts';
 import { programFile } from '../../adapters/os/installation.ts';
 import { buildArtifacts, loadSamBuild } from '../../infra/build/artifacts.ts';
 import type { OnCall } from '../../local/aws/server.ts';
-import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
+import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../local/cloud.ts';
 import type { Deployment } from '../../local/deployment.ts';
 import { formatFacts } from '../../local/node/facts.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
@@ -30,7 +30,7 @@ export interface World {
   readonly dir: string;
   /** Null unless the drill runs with Slack. */
   readonly slack: DrillSlack | null;
-  readonly getContext: (role: keyof typeof people) => Context;
+  readonly getContext: (role: keyof typeof operatorArns) => Context;
   close(): Promise<void>;
 }
 
@@ -200,8 +200,8 @@ export const startWorld = async (options: WorldOptions): Promise<World> => {
       });
     }
     await chain.start();
-    const getContext = (role: keyof typeof people): Context =>
-      cloudContext(cloud, people[role], createSilentOutput(progress));
+    const getContext = (role: keyof typeof operatorArns): Context =>
+      cloudContext(cloud, operatorArns[role], createSilentOutput(progress));
     const scenario =
       options.defaults === true ? withDefaultTiming(options.scenario) : options.scenario;
     if (guarded) await enrol({ getContext, chain, dir }, scenario, options.withSlack);

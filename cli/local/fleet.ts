@@ -9,7 +9,7 @@ import type { Context } from '../shared/context.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { buildArtifacts } from '../../infra/build/artifacts.ts';
-import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
+import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../local/cloud.ts';
 import type { DrillChain } from '../drill/chain.ts';
 import { createCometbftChain } from '../drill/chain-cometbft.ts';
 import { createTickerChain } from '../drill/chain-ticker.ts';
@@ -171,13 +171,13 @@ export const startFleet = async (
   }
 
   progress('The nodes are up. Enrolling the fleet.');
-  const custodian = cloudContext(cloud, people.custodian, createSilentOutput(progress));
+  const custodian = cloudContext(cloud, operatorArns.custodian, createSilentOutput(progress));
   await enrolAll(custodian, validators, dir);
   for (const validator of validators) await untilSigning(custodian, validator);
   await cloud.startSchedules();
   const web = await startWeb(
     toConsoleDeps(
-      cloudContext(cloud, people.requester, createSilentOutput(progress)),
+      cloudContext(cloud, operatorArns.requester, createSilentOutput(progress)),
       cloud.deployment,
     ),
   );

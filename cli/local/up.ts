@@ -5,7 +5,7 @@ import type { CommandResult, Output } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { people } from '../../local/cloud.ts';
+import { operatorArns } from '../../local/cloud.ts';
 import { region, stack } from '../../local/deployment.ts';
 import { validatorsFilePath } from '../drill/enrol.ts';
 import { serveLocal, type LocalRequest } from './control.ts';
@@ -38,7 +38,7 @@ const toMessageResult = (sentence: string): CommandResult<'local'> => ({
 
 /** Each operator gets an AWS profile. */
 const buildEnvironment = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => {
-  const profiles = Object.values(people).map((arn) => {
+  const profiles = Object.values(operatorArns).map((arn) => {
     const { accessKeyId, secretAccessKey } = cloud.credentials(arn);
     return `[${getPrincipalName(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
   });
@@ -49,7 +49,7 @@ const buildEnvironment = ({ cloud, dir }: RunningFleet): CommandResult<'local'> 
     ...cloud.endpoints,
     AWS_ENDPOINT_URL: cloud.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
     AWS_REGION: region,
-    AWS_PROFILE: getPrincipalName(people.requester),
+    AWS_PROFILE: getPrincipalName(operatorArns.requester),
     AWS_SHARED_CREDENTIALS_FILE: credentials,
     AWS_CONFIG_FILE: '/dev/null',
     AWS_EC2_METADATA_DISABLED: 'true',

@@ -96,8 +96,8 @@ export class Ejected {
    * the one from nodejs.org.
    */
   async #packNode(arch: string | undefined): Promise<Buffer> {
-    const byHand = 'Install Node 22 or later on the machine.';
-    if (arch === undefined) throw setupFailed('Baton has Node for x64 and arm64 only', byHand);
+    const fix = 'Install Node 22 or later on the machine.';
+    if (arch === undefined) throw setupFailed('Baton has Node for x64 and arm64 only', fix);
     const cwd = mkdtempSync(join(tmpdir(), 'baton-node-'));
     try {
       const name = `node-linux-${arch}@${this.runtime.replace('node-v', '')}`;
@@ -110,7 +110,7 @@ export class Ejected {
       await extract({ file, cwd }, ['package/bin/node']);
       const sum = sha256Hex(readFileSync(join(cwd, 'package/bin/node')));
       if (!this.#read('node-sums.txt').includes(`${sum}  ${this.runtime}-linux-${arch}`)) {
-        throw setupFailed(`${name} from npm does not match its checksum in node-sums.txt`, byHand);
+        throw setupFailed(`${name} from npm does not match its checksum in node-sums.txt`, fix);
       }
       return readFileSync(file);
     } finally {

@@ -137,7 +137,7 @@ export const status = async (
     signal,
   );
   // The fleet lists this validator, but its configuration is missing.
-  const unconfigured = snapshots.find(({ config, trouble }) => !config && !trouble.error);
+  const unconfigured = snapshots.find(({ config, readErrors }) => !config && !readErrors.error);
   if (unconfigured) await requireConfig(context, unconfigured.validator);
   const [entries, held] = await Promise.all([
     Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot))),
@@ -152,7 +152,7 @@ export const status = async (
   const lines = [...restored, ...formatFrozen(frozen), ...held, ...formatStatus(entries, all)];
 
   // The text shows everything that could be read. JSON gets only the error, never a partial result.
-  const [error] = snapshots.flatMap(({ trouble }) => trouble.error ?? []);
+  const [error] = snapshots.flatMap(({ readErrors }) => readErrors.error ?? []);
   if (!error) {
     const configured = entries.flatMap((entry) =>
       entry.snapshot.config ? [toJson(entry, entry.snapshot.config)] : [],

@@ -31,7 +31,7 @@ const message = 'robin stopped all failovers (1970-01-01 00:00:00 UTC): A wrong 
 test('freezes the fleet with its own message, and allows no exception', () => {
   const frozen = findFreeze(after(none, stop));
   expect(frozen).toMatchObject({ last: 1, sentence: message });
-  expect(frozen && mayFenceWhileFrozen(frozen, { validator: v, byHand: true })).toBe(false);
+  expect(frozen && mayFenceWhileFrozen(frozen, { validator: v, isManual: true })).toBe(false);
 });
 
 test('is listed next to suspicions, and hides none of them', () => {

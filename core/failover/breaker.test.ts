@@ -146,6 +146,6 @@ describe('taking a term while the fleet is frozen', () => {
     ],
     ['while the record is unreadable', { open: [], last: null, sentence: '' }, v, true, false],
   ])('%s', (_, by, validator, byHand, expected) => {
-    expect(mayFenceWhileFrozen(by, { validator, byHand })).toBe(expected);
+    expect(mayFenceWhileFrozen(by, { validator, isManual: byHand })).toBe(expected);
   });
 });

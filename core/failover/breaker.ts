@@ -160,9 +160,9 @@ export const addClearance = (record: BreakerRecord, entry: ClearanceEntry): Clea
  */
 export const mayFenceWhileFrozen = (
   frozen: Frozen,
-  options: { readonly validator: ValidatorId; readonly byHand: boolean },
+  options: { readonly validator: ValidatorId; readonly isManual: boolean },
 ): boolean =>
-  options.byHand &&
+  options.isManual &&
   frozen.open.some(
     ({ kind, validator }) => kind === 'two-signers' && validator === options.validator,
   );

@@ -80,13 +80,13 @@ export const formatFailoverCount = (count: number): string =>
   `${count} ${count === 1 ? 'failover' : 'failovers'}`;
 
 interface LimitContext {
-  readonly most: number;
+  readonly maxPerHour: number;
   readonly nowMs: EpochMs;
 }
 
 const applyChange = (
   record: Starts | undefined,
-  { most: limit, nowMs }: LimitContext,
+  { maxPerHour: limit, nowMs }: LimitContext,
   change: Partial<Pick<Starts, 'started' | 'told'>>,
 ): Starts => ({
   version: (record?.version ?? 0) + 1,
@@ -121,7 +121,8 @@ export const countStarts = (
   const before = listRecentStarts(record, context.nowMs);
   const known = before.filter(({ execution }) => requested.includes(execution));
   const refused = before.filter((entry) => entry.refused).length;
-  const room = refused >= maxRefused ? 0 : Math.max(0, context.most - (before.length - refused));
+  const room =
+    refused >= maxRefused ? 0 : Math.max(0, context.maxPerHour - (before.length - refused));
   const unknown = [...new Set(requested)].filter(
     (name) => !known.some(({ execution }) => execution === name),
   );

@@ -201,7 +201,7 @@ const checkChain = ({
 export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResult[] => {
   const { config, paused } = input;
   const { mode } = config.policy;
-  const byHand = input.request.cause.kind === 'operator';
+  const isManual = input.request.cause.kind === 'operator';
   const pause = paused
     ? refuse(
         'Paused',
@@ -211,7 +211,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     : null;
   const { frozen } = input;
   const fenceOnly =
-    frozen !== null && mayFenceWhileFrozen(frozen, { validator: config.id, byHand });
+    frozen !== null && mayFenceWhileFrozen(frozen, { validator: config.id, isManual });
   const frozenRefusal = frozen ? refuse('FleetFrozen', frozen.sentence, 'baton breaker') : null;
   const watching = refuse(
     'Watching',
@@ -254,7 +254,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
       'mode',
       mode,
       'approve or auto, or a person who asks',
-      mode === 'watch' && !byHand ? watching : null,
+      mode === 'watch' && !isManual ? watching : null,
     ),
     toResult(
       'claim',

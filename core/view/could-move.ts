@@ -58,10 +58,11 @@ export const checkCouldMove = (
   health: DisplayHealth,
   nodes: readonly NodeView[],
 ): CouldMove => {
-  const { validator, config, pause, trouble } = snapshot;
+  const { validator, config, pause, readErrors } = snapshot;
   const doctor = `baton doctor ${validator}`;
-  if (trouble.broken !== null) return no(`It cannot be read: ${trouble.broken}.`, doctor);
-  if (trouble.unseen || !config) return unknown('Not everything could be read.');
+  if (readErrors.malformed !== null)
+    return no(`It cannot be read: ${readErrors.malformed}.`, doctor);
+  if (readErrors.unreachable || !config) return unknown('Not everything could be read.');
   if (snapshot.restored) {
     return no('The table is a restored copy.', 'baton adopt-table validators.yaml');
   }

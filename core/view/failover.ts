@@ -77,7 +77,7 @@ export interface FailoverView {
   readonly startedMs: number | null;
   readonly lengthMs: number;
   readonly steps: readonly StepView[];
-  readonly marks: readonly Milestone[];
+  readonly milestones: readonly Milestone[];
   readonly evidence: EvidenceKind | null;
 }
 

@@ -144,7 +144,7 @@ const healthConcerns = {
 const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding | null => {
   const {
     validator,
-    trouble,
+    readErrors,
     lease,
     running: [running],
   } = snapshot;
@@ -152,8 +152,12 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
   if (waits) {
     return act('waiting for an answer', `${waits.sentence} ${waits.deadline}`, waits.command);
   }
-  if (trouble.broken !== null) {
-    return act('unreadable', `Cannot be read: ${trouble.broken}.`, `baton doctor ${validator}`);
+  if (readErrors.malformed !== null) {
+    return act(
+      'unreadable',
+      `Cannot be read: ${readErrors.malformed}.`,
+      `baton doctor ${validator}`,
+    );
   }
   if (snapshot.restored) {
     return act(
@@ -245,7 +249,7 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
         `baton resume ${validator}`,
       ),
     );
-  } else if (!snapshot.trouble.unseen && !snapshot.restored) {
+  } else if (!snapshot.readErrors.unreachable && !snapshot.restored) {
     all.push(...nodes.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {

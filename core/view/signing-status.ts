@@ -27,7 +27,7 @@ export interface SignerFacts {
   readonly claimRunning?: boolean;
   /** True if the table was restored from a backup and has not been adopted. */
   readonly restored?: boolean;
-  readonly trouble?: { readonly broken: string | null; readonly unseen: boolean };
+  readonly readErrors?: { readonly malformed: string | null; readonly unreachable: boolean };
 }
 
 /** The state machine uses the same text if Conclude does not respond. */
@@ -36,10 +36,12 @@ export const signerLabel = 'Who may sign now';
 
 /** The text that follows `signerLabel`, from the current lease. */
 export const describeSigner = (facts: SignerFacts): string => {
-  const { config, lease, trouble, claimRunning = true } = facts;
+  const { config, lease, readErrors, claimRunning = true } = facts;
   if (config?.custody === 'gate') return 'every member; the arbiter decides each signature';
   if (!lease) {
-    return trouble?.unseen || trouble?.broken ? signerUnknown : 'nobody; it is not enrolled';
+    return readErrors?.unreachable || readErrors?.malformed
+      ? signerUnknown
+      : 'nobody; it is not enrolled';
   }
   const holder = getNodeName(facts, lease.holder);
   if (facts.restored) return `not known; the table is a restored copy, which names ${holder}`;

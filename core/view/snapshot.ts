@@ -46,9 +46,9 @@ export interface ValidatorSnapshot {
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
 
-  readonly trouble: {
-    readonly broken: string | null;
-    readonly unseen: boolean;
+  readonly readErrors: {
+    readonly malformed: string | null;
+    readonly unreachable: boolean;
     readonly error?: BatonError;
   };
 }

@@ -209,7 +209,7 @@ test.each<SnapshotOverrides>([
   { watchAlive: false },
   { watchAlive: null },
   { verdict: null },
-  { trouble: { broken: null, unseen: true } },
+  { readErrors: { malformed: null, unreachable: true } },
 ])('an unknown state is never shown as healthy: %j', (change) => {
   expect(viewWith(change)).toMatchObject({ health: 'unknown', level: 'look' });
 });

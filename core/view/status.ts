@@ -50,15 +50,15 @@ const verdictDescriptions: Readonly<Record<VerdictState, string>> = {
 
 const getHealth = ({
   verdict,
-  trouble,
+  readErrors,
   watchAlive,
   outage,
 }: ValidatorSnapshot): Pick<Evaluation, 'health' | 'healthWhy'> => {
   const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
-  if (trouble.unseen) return unknown('DynamoDB or Step Functions did not answer.');
+  if (readErrors.unreachable) return unknown('DynamoDB or Step Functions did not answer.');
   if (watchAlive === null) return unknown('There is no record of the last watch round.');
   if (!watchAlive) return unknown('The watch is not running.');
-  if (verdict === null || trouble.broken !== null) {
+  if (verdict === null || readErrors.malformed !== null) {
     return unknown('One of its items cannot be read.');
   }
   // The recorded outage is more stable than one round's verdict.

@@ -27,7 +27,7 @@ describe('a failover', () => {
     });
   });
   test('has milestones in order: evidence, release, first signature', () => {
-    expect(ended().marks.map(({ name: mark, atMs }) => [mark, atMs])).toEqual([
+    expect(ended().milestones.map(({ name: mark, atMs }) => [mark, atMs])).toEqual([
       ['evidence', 25_870],
       ['release', 26_110],
       ['first signature', 29_010],
@@ -83,7 +83,7 @@ describe('a failover', () => {
       one.output === undefined ? one : { ...one, output: '{' },
     );
     expect(
-      buildFailoverView(name, { status: 'SUCCEEDED' }, events, nowMs).marks.map(
+      buildFailoverView(name, { status: 'SUCCEEDED' }, events, nowMs).milestones.map(
         ({ name: mark }) => mark,
       ),
     ).toEqual(['release']);

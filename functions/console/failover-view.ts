@@ -17,7 +17,7 @@ import type { FailoverView, Milestone, StepView } from '../../core/view/failover
 
 const findMilestones = (
   events: readonly HistoryEvent[],
-): { marks: Milestone[]; evidence: EvidenceKind | null } => {
+): { milestones: Milestone[]; evidence: EvidenceKind | null } => {
   const firstMs = events[0]?.atMs ?? 0;
   const [proof] = findFenceProofs(events);
   const [released] = [
@@ -25,7 +25,7 @@ const findMilestones = (
     ...findStateExits(events, 'Reinstate'),
   ];
   const signed = findFirstSignature(events);
-  const marks: Milestone[] = [
+  const milestones: Milestone[] = [
     ...(proof
       ? [
           {
@@ -54,7 +54,7 @@ const findMilestones = (
         ]
       : []),
   ];
-  return { marks, evidence: proof?.kind ?? null };
+  return { milestones, evidence: proof?.kind ?? null };
 };
 
 /** States in which the workflow waits for approvers. */
@@ -102,7 +102,7 @@ export const buildFailoverView = (
   const status = described?.status ?? 'UNKNOWN';
   const running = status === 'RUNNING';
   const steps = listOperatorSteps(events, { nowMs: running ? atMs : undefined });
-  const { marks, evidence } = findMilestones(events);
+  const { milestones, evidence } = findMilestones(events);
   const startedMs = events[0]?.atMs ?? described?.startedMs ?? null;
   const lengthMs = steps.reduce((max, step) => Math.max(max, step.startedMs + step.tookMs), 0);
   const validator = validatorId.safeParse(execution.split('.')[0]);
@@ -120,7 +120,7 @@ export const buildFailoverView = (
     startedMs,
     lengthMs,
     steps,
-    marks,
+    milestones,
     evidence,
   };
 };

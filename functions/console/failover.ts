@@ -59,10 +59,10 @@ const renderSteps = (view: FailoverView): Html =>
   </table>`;
 
 const renderMilestones = (view: FailoverView): Html | null =>
-  view.marks.length === 0
+  view.milestones.length === 0
     ? null
     : html`<dl class="sum">
-        ${view.marks.map(
+        ${view.milestones.map(
           ({ name, atMs, text }) =>
             html`<div>
               <dt>${name}</dt>

@@ -24,7 +24,7 @@ const fleet = (
 ): PageView => ({
   page: 'fleet',
   view: buildFleetView(snapshots, of),
-  asked: { ...defaultFilter, ...filter },
+  filter: { ...defaultFilter, ...filter },
 });
 const one = (snapshots: ValidatorSnapshot): PageView => ({
   page: 'validator',
@@ -98,7 +98,7 @@ describe('hostile text', () => {
     pause: { by: hostile, reason: hostile, atMs: nowMs },
     open: record,
     history: [{ execution: hostile, atMs: nowMs }],
-    trouble: { broken: hostile, unseen: false },
+    readErrors: { malformed: hostile, unreachable: false },
   };
   const view = buildFailoverView(
     hostile,

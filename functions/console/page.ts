@@ -28,7 +28,7 @@ export interface ErrorView {
 }
 
 export type PageView =
-  | { readonly page: 'fleet'; readonly view: FleetView; readonly asked?: FleetFilter }
+  | { readonly page: 'fleet'; readonly view: FleetView; readonly filter?: FleetFilter }
   | { readonly page: 'validator'; readonly view: ValidatorView }
   | { readonly page: 'failover'; readonly view: FailoverView }
   | { readonly page: 'trouble'; readonly view: ErrorView };
@@ -55,7 +55,7 @@ const getPageParts = (mode: Mode, pageView: PageView): PageParts => {
         headline: view.headline,
         level: getWorstLevel(view.rows),
         trail: null,
-        body: renderFleetBody(mode, view, pageView.asked ?? defaultFilter),
+        body: renderFleetBody(mode, view, pageView.filter ?? defaultFilter),
       };
     }
     case 'validator': {

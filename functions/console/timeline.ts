@@ -74,7 +74,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
   const lanes = buildLanes(view.steps, lengthMs);
   if (lanes.length === 0) return null;
   const toPercent = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
-  const top = 10 + markHeight * view.marks.length;
+  const top = 10 + markHeight * view.milestones.length;
   const bottom = top + lanes.length * laneHeight;
   const height = bottom + axisHeight;
   const renderBars = (lane: TimelineRow, index: number): Html[] =>
@@ -137,7 +137,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
       <title id="bt-time-t">Timeline of ${view.execution}</title>
       <desc id="bt-time-d">
         ${lanes.map(describeLane).join('; ')}.
-        ${view.marks.map(({ name, atMs }) => `${name} after ${formatSeconds(atMs)}`).join(', ')}.
+        ${view.milestones.map(({ name, atMs }) => `${name} after ${formatSeconds(atMs)}`).join(', ')}.
         The table below says the same.
       </desc>
       <defs>
@@ -152,9 +152,9 @@ export const renderTimeline = (view: FailoverView): Html | null => {
           <rect class="h2" width="3" height="7" />
         </pattern>
       </defs>
-      ${getTicks(lengthMs).map(renderTick)} ${view.marks.map(renderMarkLine)}
+      ${getTicks(lengthMs).map(renderTick)} ${view.milestones.map(renderMarkLine)}
       ${lanes.map((lane, index) => html`${renderBars(lane, index)}<text class="l" x="0" y="${top + index * laneHeight + 12}">${describeLane(lane)}</text>`)}
-      ${view.marks.map(renderMark)}
+      ${view.milestones.map(renderMark)}
     </svg>
   </div>`;
 };

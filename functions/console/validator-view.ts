@@ -167,7 +167,7 @@ export const buildValidatorView = (
     pause: pauseFacts(snapshot),
     // Assess cannot be predicted unless every item was read.
     supposed:
-      config && !snapshot.trouble.unseen && snapshot.trouble.broken === null
+      config && !snapshot.readErrors.unreachable && snapshot.readErrors.malformed === null
         ? previewAssessments(snapshot, config, row)
         : [],
     attempts: snapshot.attempts,

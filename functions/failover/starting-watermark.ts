@@ -51,7 +51,7 @@ const recentHeights = 3;
 interface ClaimedWatermark {
   readonly config: ValidatorConfig;
   /** The last duty according to the proof. */
-  readonly mark: Watermark;
+  readonly lastDuty: Watermark;
   readonly before: Watermark | null;
   readonly head: number | null;
 }
@@ -63,16 +63,16 @@ interface ClaimedWatermark {
  */
 const verifyAgainstChain = async (
   { chains }: Pick<Deps, 'chains'>,
-  { config, mark, before, head }: ClaimedWatermark,
+  { config, lastDuty, before, head }: ClaimedWatermark,
   signal: AbortSignal,
 ): Promise<Watermark | undefined> => {
   const duty = getDutyNumbering(config);
-  const end = getLastCoveredHeight(mark, duty);
+  const end = getLastCoveredHeight(lastDuty, duty);
   const signedAbove = await chains.hasSignedAbove(config, end, signal);
-  const verified = validateLastDuty({ lastDuty: mark, before, signedAbove });
+  const verified = validateLastDuty({ lastDuty, before, signedAbove });
   if (signedAbove !== null || head === null || duty.kind !== 'consensus') return verified;
   const recent = await chains.hasSignedAbove(config, Math.max(end, head - recentHeights), signal);
-  const confirmed = validateLastDuty({ lastDuty: mark, before, signedAbove: recent });
+  const confirmed = validateLastDuty({ lastDuty, before, signedAbove: recent });
   return confirmed && (maxWatermark(confirmed, estimateWatermark(head, duty)) ?? undefined);
 };
 
@@ -80,7 +80,7 @@ const verifyAgainstChain = async (
  * An operator may have accepted a high watermark at enrolment, so the term's starting watermark
  * counts as a known height, like the head.
  */
-const isNearHead = ({ config, mark, before, head }: ClaimedWatermark): boolean => {
+const isNearHead = ({ config, lastDuty, before, head }: ClaimedWatermark): boolean => {
   const duty = getDutyNumbering(config);
   const { maxLag, watermarkMargin } = config.policy;
   const knownHeight = Math.max(
@@ -88,7 +88,7 @@ const isNearHead = ({ config, mark, before, head }: ClaimedWatermark): boolean =
     before === null ? 0 : getBlockedUntilHeight(before, duty),
   );
   return (
-    getBlockedUntilHeight(mark, duty) <=
+    getBlockedUntilHeight(lastDuty, duty) <=
     knownHeight + Math.max(maxLeadOverHead, maxLag) + watermarkMargin
   );
 };
@@ -105,9 +105,9 @@ const raiseToVotes = (
   const before = lease.watermark ?? null;
   const { kind } = getDutyNumbering(config);
   return votes
-    .filter(({ node, watermark: mark }) => node === lease.holder && mark.kind === kind)
-    .map(({ watermark: mark }) => mark)
-    .filter((mark) => isNearHead({ config, mark, before, head }))
+    .filter(({ node, watermark: lastDuty }) => node === lease.holder && lastDuty.kind === kind)
+    .map(({ watermark: lastDuty }) => lastDuty)
+    .filter((lastDuty) => isNearHead({ config, lastDuty, before, head }))
     .reduce<Watermark | null>(maxWatermark, before);
 };
 
@@ -117,10 +117,10 @@ const raiseToVotes = (
  */
 const requireNearHead = (claimed: ClaimedWatermark): void => {
   if (isNearHead(claimed)) return;
-  const { mark, head } = claimed;
+  const { lastDuty, head } = claimed;
   throw new BatonError(
     'WatermarkUnknown',
-    `the fenced node's record ends at ${formatDuty(mark)}, far above the head (${head ?? 'not seen'}): see docs/far-record.md`,
+    `the fenced node's record ends at ${formatDuty(lastDuty)}, far above the head (${head ?? 'not seen'}): see docs/far-record.md`,
     { field: 'watermark', fix: 'Read docs/far-record.md before you fail over again.' },
   );
 };
@@ -155,15 +155,17 @@ export const requireStartingWatermark = async (
     maxLag: policy.maxLag,
   };
   const proofWatermark = lease.evidence?.watermark;
-  const mark = proofWatermark?.kind === duty.kind ? proofWatermark : undefined;
+  const lastDuty = proofWatermark?.kind === duty.kind ? proofWatermark : undefined;
   const knownHead = head ?? options.candidate?.height ?? null;
-  if (mark) requireNearHead({ config, mark, before: lease.watermark ?? null, head: knownHead });
+  if (lastDuty)
+    requireNearHead({ config, lastDuty, before: lease.watermark ?? null, head: knownHead });
   const votes = [...loggedVotes, ...findVotes({}, [fencedReport])];
   const before = raiseToVotes({ config, lease, head: knownHead }, votes);
-  const verified = mark && (await verifyAgainstChain(deps, { config, mark, before, head }, signal));
+  const verified =
+    lastDuty && (await verifyAgainstChain(deps, { config, lastDuty, before, head }, signal));
   const evidence = verified === undefined ? {} : { watermark: verified };
   // The node's record may be too low but never too high, so it is a lower bound.
-  const lowerBound = maxWatermark(before, mark ?? null);
+  const lowerBound = maxWatermark(before, lastDuty ?? null);
   const hasPromised = getPromisedSource(fencedReport, lease) !== undefined;
   const startingWatermark = computeStartingWatermark({
     promised: hasPromised ? await readPromisedSource(deps, lease, signal) : undefined,

@@ -32,7 +32,7 @@ const wakeGuards = async (
   { id, timing }: Pick<ValidatorConfig, 'id' | 'timing'>,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (await lease.call(id, randomHex(8), signal)) {
+  if (await lease.sendWakeSignal(id, randomHex(8), signal)) {
     await clock.sleep(
       durationMs(Math.min(timing.pollMs, maxWakeWaitMs) + responseMarginMs),
       signal,
@@ -132,8 +132,7 @@ export const takeTerm: Task<
   await requireClosedBreaker(
     deps,
     {
-      allow: (frozen) =>
-        mayFenceWhileFrozen(frozen, { validator: plan.validator, byHand: isManual }),
+      allow: (frozen) => mayFenceWhileFrozen(frozen, { validator: plan.validator, isManual }),
     },
     signal,
   );

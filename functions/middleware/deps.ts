@@ -33,7 +33,7 @@ export interface Deps {
   readonly randomHex: (bytes: number) => string;
   readonly settings: Settings;
   readonly measure: MetricsRecorder;
-  readonly lease: Pick<LeaseStore, 'read' | 'write' | 'mustWrite' | 'call'>;
+  readonly lease: Pick<LeaseStore, 'read' | 'write' | 'mustWrite' | 'sendWakeSignal'>;
   readonly records: Records;
   /** Counts automatic failovers per chain. */
   readonly limits: Limits;

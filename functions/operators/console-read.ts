@@ -18,7 +18,7 @@ import { maxConcurrentValidators, type SurveyDeps } from '../watch/survey-read.t
 export type ConsoleDeps = SurveyDeps | 'executions' | 'settings' | 'watchShards' | 'tableCheck';
 
 export type PageRequest =
-  | { readonly page: 'fleet'; readonly asked: FleetFilter }
+  | { readonly page: 'fleet'; readonly filter: FleetFilter }
   | { readonly page: 'validator'; readonly validator: ValidatorId }
   | { readonly page: 'failover'; readonly execution: ExecutionName };
 
@@ -54,7 +54,7 @@ export const readPage = async (
       atMs: clock.epochMs(),
       dryRun: settings.dryRun,
     });
-    return { page: 'fleet', view, asked: request.asked };
+    return { page: 'fleet', view, filter: request.filter };
   }
   const { validator } = request;
   if (!fleet.includes(validator)) {

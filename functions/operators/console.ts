@@ -43,7 +43,7 @@ const toPageRequest = (input: ConsoleInput): PageRequest => {
   const form = input.widgetContext?.forms?.all;
   return {
     page: 'fleet',
-    asked: {
+    filter: {
       find: form?.find ?? input.find,
       show: form?.show ?? input.show,
       sort: form?.sort ?? input.sort,

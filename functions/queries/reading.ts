@@ -36,14 +36,14 @@ export interface Reading {
   readonly polls: ReportSnapshot[];
   /** Nodes that were fenced and have not rejoined. */
   readonly quarantined: readonly NodeId[];
-  readonly trouble: ReadErrors;
+  readonly readErrors: ReadErrors;
 }
 
 interface ReadErrors {
   /** Describes an item that is malformed or missing. Only an operator can fix it. */
-  broken: string | null;
+  malformed: string | null;
   /** A read failed, and may succeed in the next survey. */
-  unseen: boolean;
+  unreachable: boolean;
   /** The first error from the table. */
   error?: BatonError;
 }
@@ -59,9 +59,9 @@ const tryRead = async <T>(
   } catch (error) {
     if (error instanceof BatonError && error.code !== 'WorkflowFailed') errors.error ??= error;
     if (error instanceof BatonError && error.code === 'LeaseInvalid') {
-      errors.broken ??= error.message;
+      errors.malformed ??= error.message;
     } else {
-      errors.unseen = true;
+      errors.unreachable = true;
       logFailure?.('Could not read the state of a validator.', error);
     }
     return undefined;
@@ -79,7 +79,7 @@ export const pollReports = async (
 ): Promise<void> => {
   const reports = await tryRead(
     deps,
-    reading.trouble,
+    reading.readErrors,
     readReports(deps, reading.validator, getNodeIds(reading), signal),
   );
   if (reports) reading.polls.push(reports);
@@ -95,7 +95,7 @@ export const readValidator = async (
   signal: AbortSignal,
 ): Promise<Reading> => {
   const { validator } = options;
-  const errors: ReadErrors = { broken: null, unseen: false };
+  const errors: ReadErrors = { malformed: null, unreachable: false };
   // This read is not batched. The others do not wait for it, so that the reads of a whole fleet
   // stay in the same batches.
   const openRequest = tryRead(deps, errors, deps.approvals.waiting(validator, signal));
@@ -109,8 +109,8 @@ export const readValidator = async (
   ]);
   // The validator is listed in the fleet, so it was enrolled and these items should exist.
   const needsLease = stored?.config.custody !== 'gate';
-  if (!errors.unseen && (!stored || (needsLease && !lease))) {
-    errors.broken ??= stored ? 'it has no lease' : 'it has no configuration';
+  if (!errors.unreachable && (!stored || (needsLease && !lease))) {
+    errors.malformed ??= stored ? 'it has no lease' : 'it has no configuration';
   }
   const nodes = getNodeIds({ config: stored?.config });
   const atMs = deps.clock.epochMs();
@@ -135,6 +135,6 @@ export const readValidator = async (
     before: options.before,
     polls: reports ? [reports] : [],
     quarantined: quarantined ?? [],
-    trouble: errors,
+    readErrors: errors,
   };
 };

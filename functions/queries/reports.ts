@@ -87,7 +87,7 @@ export const wakeAndWaitForReports = async (
   const before = await readReports(deps, validator, nodes, signal);
   // Read the reports before sending the wake-up signal, so that a higher sequence number proves
   // that a guard is alive. A lost signal only costs time.
-  await deps.lease.call(validator, deps.randomHex(8), signal);
+  await deps.lease.sendWakeSignal(validator, deps.randomHex(8), signal);
   const pollMs = durationMs(Math.min(timing.fencePollMs, Math.ceil(timing.movingPollMs / 2)));
   return waitForNewReports(
     deps,

@@ -13,7 +13,7 @@ import type { LogFailure } from '../../core/errors.ts';
 export interface Sources {
   readonly clock: Clock;
   readonly randomHex: (bytes: number) => string;
-  readonly lease: Pick<LeaseStore, 'read' | 'call'>;
+  readonly lease: Pick<LeaseStore, 'read' | 'sendWakeSignal'>;
   readonly records: Records;
   readonly approvals: Pick<Approvals, 'waiting'>;
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;

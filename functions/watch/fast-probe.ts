@@ -88,7 +88,8 @@ export const runFastProbe = async (
   // Read the report before sending the wake-up signal, so that a higher sequence number proves that
   // the guard is alive.
   const before = await records.readReport(config.id, lease.holder, signal);
-  if (!before || !(await deps.lease.call(config.id, deps.randomHex(8), signal))) return null;
+  if (!before || !(await deps.lease.sendWakeSignal(config.id, deps.randomHex(8), signal)))
+    return null;
   const wokenMs = clock.monotonicMs();
   const controller = new AbortController();
   const loop = new FastProbeLoop();

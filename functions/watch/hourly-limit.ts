@@ -97,7 +97,7 @@ export const notifyHeldBack = async (
   const chain = chainLabel(config.chain);
   const nowMs = deps.clock.epochMs();
   const notification = { id: deps.randomHex(8), by: held.by };
-  if (!(await limits.markNotified(chain, { telling: notification, nowMs }, signal))) return;
+  if (!(await limits.markNotified(chain, { notification, nowMs }, signal))) return;
   const record = await limits.read(chain, signal);
   const started = listRecentStarts(record, nowMs);
   const moved = started.filter((entry) => !entry.refused);
@@ -131,7 +131,7 @@ export const notifyHeldBack = async (
   if (
     !(await deps.notify.send({ kind: 'trouble', subject, message: message.join('\n') }, signal))
   ) {
-    await limits.unmarkNotified(chain, { telling: notification, nowMs }, signal);
+    await limits.unmarkNotified(chain, { notification, nowMs }, signal);
   }
 };
 

@@ -70,7 +70,7 @@ export const recordAndPage = async (
   for (const [validator, note] of before) {
     if (!fleet.has(validator)) after.set(validator, { ...note, problems: {} });
   }
-  const reachable = readings.filter(({ trouble }) => !trouble.unseen);
+  const reachable = readings.filter(({ readErrors }) => !readErrors.unreachable);
   const results = await mapConcurrently(reachable, maxConcurrentValidators, async (reading) => {
     const snapshot = await buildSnapshot(deps, { reading, facts, withHistory: false }, signal);
     const { validator, reports, lease, atMs } = snapshot;

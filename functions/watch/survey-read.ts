@@ -77,18 +77,18 @@ export const pollGuards = async (
 
 /** Returns null if the validator could not be read, or has not been observed for long enough. */
 export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult | null => {
-  const { validator, paused, config, lease, before, polls, trouble } = reading;
-  if (trouble.broken !== null) {
+  const { validator, paused, config, lease, before, polls, readErrors } = reading;
+  if (readErrors.malformed !== null) {
     return evaluateBroken({
       validator,
       paused,
-      reason: trouble.broken,
+      reason: readErrors.malformed,
       nodes: getNodeIds(reading),
       polls,
     });
   }
   if (
-    trouble.unseen ||
+    readErrors.unreachable ||
     !config ||
     polls.length === 0 ||
     isLivenessUnknown(getNodeIds(reading), reading)
@@ -101,13 +101,13 @@ export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult 
 
 export const emitValidatorMetrics = (
   measure: Deps['measure'],
-  { validator, lease, verdict, trouble }: Reading,
+  { validator, lease, verdict, readErrors }: Reading,
 ): void => {
   if (!lease) return;
   measure.split('LeaseTerm', validator, lease.term);
   measure.split('LeasePhase', validator, phases.indexOf(lease.phase));
   // No stored verdict means healthy, but a failed read means unknown.
-  if (trouble.broken === null && !trouble.unseen) {
+  if (readErrors.malformed === null && !readErrors.unreachable) {
     measure.split('Verdict', validator, verdictStates.indexOf(verdict));
   }
 };

@@ -266,7 +266,7 @@ const wakeGuardsIfDue = async (
   if (!changed && before.wokenMs !== null && elapsedMs(before.wokenMs, nowMs) < wakeIntervalMs) {
     return before.wokenMs;
   }
-  await lease.call(validator, randomHex(8), signal);
+  await lease.sendWakeSignal(validator, randomHex(8), signal);
   return nowMs;
 };
 

@@ -16,7 +16,7 @@ export interface DynamoFront {
 
 interface FrontOptions {
   readonly upstream: string;
-  readonly callerOf: (request: IncomingMessage) => Caller;
+  readonly identifyCaller: (request: IncomingMessage) => Caller;
   readonly onCall: OnCall;
 }
 
@@ -31,11 +31,11 @@ const forwardedHeaders = [
 const forward = async (
   request: IncomingMessage,
   response: ServerResponse,
-  { upstream, callerOf, onCall }: FrontOptions,
+  { upstream, identifyCaller, onCall }: FrontOptions,
 ): Promise<void> => {
   const body = await readBody(request);
   const [target = '', action = ''] = String(request.headers['x-amz-target'] ?? '').split('.');
-  const caller = callerOf(request);
+  const caller = identifyCaller(request);
   requireHome(caller);
   await onCall({ caller, target, action, input: JSON.parse(body) as Record<string, unknown> });
   const headers = Object.fromEntries(

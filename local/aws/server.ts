@@ -57,7 +57,7 @@ export interface AwsServer {
   /** Credentials that identify their caller as `arn`. */
   principal(arn: string): { accessKeyId: string; secretAccessKey: string };
   /** Identifies who signed a request. @throws ServiceError if the access key is unknown. */
-  callerOf(request: IncomingMessage): Caller;
+  identifyCaller(request: IncomingMessage): Caller;
   /** Looks up the owner of an access key. */
   holder(accessKeyId: string): { arn: string; secretAccessKey: string } | undefined;
   close(): Promise<void>;
@@ -103,7 +103,7 @@ const sendXml = (response: ServerResponse, status: number, xml: string): void =>
 };
 
 /** The registry of access keys and their owners. */
-const createPrincipals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'> => {
+const createPrincipals = (): Pick<AwsServer, 'principal' | 'identifyCaller' | 'holder'> => {
   const arnsByKey = new Map<string, string>([['AKLOCALROOT', rootArn]]);
   return {
     principal: (arn) => {
@@ -112,7 +112,7 @@ const createPrincipals = (): Pick<AwsServer, 'principal' | 'callerOf' | 'holder'
       arnsByKey.set(accessKeyId, arn);
       return { accessKeyId, secretAccessKey: 'local' };
     },
-    callerOf: ({ headers }) => {
+    identifyCaller: ({ headers }) => {
       const [, accessKeyId = '', region] =
         /Credential=([^/]+)\/(?:\d+\/([^/]+))?/.exec(headers.authorization ?? '') ?? [];
       const arn = arnsByKey.get(accessKeyId);
@@ -140,7 +140,7 @@ export const startAwsServer = async (
     action: string,
     input: Record<string, unknown>,
   ): Promise<unknown> => {
-    const caller = callers.callerOf(request);
+    const caller = callers.identifyCaller(request);
     await onCall?.({ caller, target: service.target, action, input });
     return service.handle(action, input, caller);
   };

@@ -45,7 +45,7 @@ export const perSite = (
     const machines: Machines = {
       get: (id) =>
         isSameSite(getMachineRecord(allMachines, id), site) ? allMachines.get(id) : undefined,
-      recordOf: (id) => getMachineRecord(allMachines, id),
+      getRecord: (id) => getMachineRecord(allMachines, id),
     };
     const service = services.get(siteName(site)) ?? createService(machines, site);
     services.set(siteName(site), service);

@@ -132,11 +132,11 @@ export class Testnet {
     return toAddress(this.publicKey);
   }
 
-  argvOf(node: number): string[] {
+  getArgv(node: number): string[] {
     return [this.#binary, 'start', '--home', this.homes[node]?.dir ?? ''];
   }
 
-  rpcOf(node: number): string {
+  getRpcUrl(node: number): string {
     return this.homes[node]?.rpc ?? '';
   }
 
@@ -239,7 +239,7 @@ export class Testnet {
   startPeers(): void {
     for (const node of [1, 2, 3]) {
       const log = openSync(join(this.#dir, `node${node}.log`), 'a');
-      const child = spawn('sh', ['-c', keeper, 'keeper', ...this.argvOf(node)], {
+      const child = spawn('sh', ['-c', keeper, 'keeper', ...this.getArgv(node)], {
         stdio: ['pipe', log, log],
       });
       child.stdin?.on('error', () => undefined);
@@ -260,7 +260,7 @@ export class Testnet {
   async #get(path: string): Promise<unknown> {
     for (let tries = 1; ; tries += 1) {
       try {
-        return await getJson(this.rpcOf(1), path, this.#clock.timeout(durationMs(5_000)));
+        return await getJson(this.getRpcUrl(1), path, this.#clock.timeout(durationMs(5_000)));
       } catch (error) {
         if (tries >= maxTries) throw error;
         await this.#clock.sleep(retryDelayMs);
@@ -272,7 +272,7 @@ export class Testnet {
   async head(): Promise<number> {
     try {
       return headSchema.parse(
-        await getJson(this.rpcOf(1), '/status', this.#clock.timeout(durationMs(2_000))),
+        await getJson(this.getRpcUrl(1), '/status', this.#clock.timeout(durationMs(2_000))),
       ).result.sync_info.latest_block_height;
     } catch {
       return 0;

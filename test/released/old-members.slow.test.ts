@@ -8,7 +8,7 @@ import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { delimited } from '../../chains/cometbft/privval/write.ts';
 import { validatorId, type NodeId } from '../../core/safety/ids.ts';
 import { rootArn, type AwsServer } from '../../local/aws/server.ts';
-import { endpointsOf } from '../../local/cloud.ts';
+import { buildEndpoints } from '../../local/cloud.ts';
 import { drillTiming, ids } from '../../cli/drill/enrol.ts';
 import { until } from '../../local/until.ts';
 import { guardMain, guardUnitName } from '../../cli/drill/world.ts';
@@ -68,7 +68,7 @@ const startMember = async (
   const sandbox = new NodeSandbox({
     root,
     clock: systemClock,
-    endpoints: endpointsOf(dynamo.endpoint, aws),
+    endpoints: buildEndpoints(dynamo.endpoint, aws),
     env: {
       AWS_ACCESS_KEY_ID: accessKeyId,
       AWS_SECRET_ACCESS_KEY: secretAccessKey,

@@ -95,7 +95,7 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
     ],
     quarantined: [],
     frozen: null,
-    trouble: { broken: null, unseen: false },
+    readErrors: { malformed: null, unreachable: false },
     ...rest,
   };
 };
@@ -135,7 +135,7 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
     makeSnapshot({
       validator,
       verdict: null,
-      trouble: { broken: null, unseen: true },
+      readErrors: { malformed: null, unreachable: true },
       lease: undefined,
       config: undefined,
       history: [],
@@ -177,9 +177,9 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
     makeSnapshot({
       validator,
       lease: undefined,
-      trouble: {
-        broken: `lease#${validator}: it holds a value that cannot be read`,
-        unseen: false,
+      readErrors: {
+        malformed: `lease#${validator}: it holds a value that cannot be read`,
+        unreachable: false,
       },
     }),
   never: (validator) =>

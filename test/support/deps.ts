@@ -261,7 +261,7 @@ export class FakeWorld {
         },
         write: async (write) => this.write(write),
         mustWrite: async (write) => this.#mustWrite(write),
-        call: async (validator) => {
+        sendWakeSignal: async (validator) => {
           this.wakeUps.push(validator);
           return true;
         },

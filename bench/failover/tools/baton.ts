@@ -10,7 +10,7 @@ import { alertMs } from '../../../core/guard/pace.ts';
 import { executionName } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
-import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
+import { operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
 import {
   drillTiming,
   enrol,
@@ -161,8 +161,8 @@ const createTool = (variant: Variant): Tool => ({
     const log = (line: string): void => {
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
-    const contextFor = (person: keyof typeof people): Context =>
-      cloudContext(cloud, people[person], createSilentOutput(log));
+    const contextFor = (person: keyof typeof operatorArns): Context =>
+      cloudContext(cloud, operatorArns[person], createSilentOutput(log));
     const chain = {
       config: { kind: 'cometbft', chainId, publicKey: key.publicKey },
       vantages: urls.map((url, index) => ({ name: `vantage-${index + 1}`, url })),

@@ -138,7 +138,7 @@ const dynamo: Tool = {
     const onCall = createDelay(bench.profile, bench.clock);
     const { endpoint } = await startDynamoFront({
       upstream: table.endpoint,
-      callerOf: () => ({ arn: `arn:aws:iam::${homeSite.account}:role/node` }),
+      identifyCaller: () => ({ arn: `arn:aws:iam::${homeSite.account}:role/node` }),
       onCall,
     });
     const environment = {

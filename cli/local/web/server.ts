@@ -67,7 +67,7 @@ export const parsePageRequest = (address: URL): PageRequest => {
   if (address.pathname === '/') {
     return {
       page: 'fleet',
-      asked: parseWith(fleetFilter, Object.fromEntries(address.searchParams), invalid('address')),
+      filter: parseWith(fleetFilter, Object.fromEntries(address.searchParams), invalid('address')),
     };
   }
   const decoded = decodeURIComponent(name);

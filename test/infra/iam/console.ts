@@ -53,7 +53,7 @@ export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
     tableCheck: new TableCheck(table),
   };
   const pages: readonly PageRequest[] = [
-    { page: 'fleet', asked: defaultFilter },
+    { page: 'fleet', filter: defaultFilter },
     { page: 'validator', validator },
     { page: 'failover', execution: run('hub-1.t1.by-hand-1') },
   ];

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { loadSamBuild } from '../../../infra/build/artifacts.ts';
 import { type Service, ServiceError, getText } from '../../../local/aws/server.ts';
 import { findResourcesByType } from '../../../local/aws/sites.ts';
-import { type Cloud, people, startCloud } from '../../../local/cloud.ts';
+import { type Cloud, operatorArns, startCloud } from '../../../local/cloud.ts';
 import { account, loadDeployment, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { runSchedules } from '../../../local/schedules.ts';
@@ -100,7 +100,7 @@ export const startEmptyAccount = async (
     clock,
     artifacts,
     stacks,
-    machines: { get: (id) => getRecord(id) && getMachine(id), recordOf: getRecord },
+    machines: { get: (id) => getRecord(id) && getMachine(id), getRecord },
     onCall: (call) => court.authorize(call),
     extend: (own) => [
       ...own,
@@ -112,7 +112,7 @@ export const startEmptyAccount = async (
   writeFileSync(
     join(dir, 'credentials'),
     credentialsFile(cloud, {
-      ...people,
+      ...operatorArns,
       default: administrator(account),
       other: administrator(otherAccount),
     }),

@@ -11,7 +11,7 @@ import { failover } from '../../../cli/failover/failover.ts';
 import { seal } from '../../../cli/seal/seal.ts';
 import { executionName, nodeId, validatorId } from '../../../core/safety/ids.ts';
 import { buildArtifacts } from '../../../infra/build/artifacts.ts';
-import { nodePrincipal, people, startCloud } from '../../../local/cloud.ts';
+import { nodePrincipal, operatorArns, startCloud } from '../../../local/cloud.ts';
 import { account } from '../../../local/deployment.ts';
 import { createCometbftChain } from '../../../cli/drill/chain-cometbft.ts';
 import { createTickerChain } from '../../../cli/drill/chain-ticker.ts';
@@ -76,7 +76,7 @@ const startCloudWithNodes = async (dir: string, nodes: Node[]) => {
     clock,
     artifacts,
     stacks: sites.stacks,
-    machines: { get: (id) => sandboxes.get(id), recordOf: sites.recordOf },
+    machines: { get: (id) => sandboxes.get(id), getRecord: sites.recordOf },
     onCall: (call) => court.authorize(call),
   });
   cleanups.push(() => cloud.close());
@@ -118,10 +118,10 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
     );
   }
   await chain.start();
-  const as = (role: keyof typeof people) =>
+  const as = (role: keyof typeof operatorArns) =>
     cloudContext(
       cloud,
-      people[role],
+      operatorArns[role],
       createSilentOutput(() => undefined),
     );
   const requester = as('requester');

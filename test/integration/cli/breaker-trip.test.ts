@@ -123,7 +123,10 @@ describe('failovers that are held back', () => {
   test('are shown by chain, with the results of those that started', async () => {
     await enrolled();
     await limits().count('cometbft hub', { execution, nowMs });
-    await limits().markNotified('cometbft hub', { telling: { id: 'one', by: 'limit' }, nowMs });
+    await limits().markNotified('cometbft hub', {
+      notification: { id: 'one', by: 'limit' },
+      nowMs,
+    });
     executions.set(execution, { found: { status: 'SUCCEEDED' }, events: [] });
     await batonText('breaker');
     expect(text.split('\n').slice(1, 5)).toEqual([

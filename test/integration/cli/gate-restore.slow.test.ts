@@ -24,7 +24,7 @@ import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/small.ts';
-import { endpointsOf, people } from '../../../local/cloud.ts';
+import { buildEndpoints, operatorArns } from '../../../local/cloud.ts';
 import { drillTiming, createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
@@ -71,7 +71,7 @@ const prevoteRequest = (height: number, block: number): Buffer => {
 const startFixture = async (label: string) => {
   const keyId = loadLocalDeployment().custodyKey;
   const policy = {
-    [people.custodian]: ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'],
+    [operatorArns.custodian]: ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'],
   };
   const kms = new LocalKms({ clock, keyId, policy, grantDelayMs: 0 });
   const aws = await startAwsServer([kms, localSts()]);
@@ -85,7 +85,7 @@ const startFixture = async (label: string) => {
     await recorder.close();
     await aws.close();
   });
-  const credentials = aws.principal(people.custodian);
+  const credentials = aws.principal(operatorArns.custodian);
   const keys = new Keys({
     client: new KMSClient({ region, credentials, endpoint: aws.endpoint }),
     keyId,
@@ -112,7 +112,7 @@ const startFixture = async (label: string) => {
       AWS_SECRET_ACCESS_KEY: role.secretAccessKey,
       AWS_REGION: region,
     };
-    const endpoints = endpointsOf(dynamo.endpoint, aws);
+    const endpoints = buildEndpoints(dynamo.endpoint, aws);
     const sandbox = new NodeSandbox({ root, clock, endpoints, env });
     await sandbox.prepare();
     await sandbox.powerOn();

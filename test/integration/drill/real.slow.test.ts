@@ -16,7 +16,7 @@ import type { Context } from '../../../cli/shared/context.ts';
 import type { Output } from '../../../cli/shared/output.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { people } from '../../../local/cloud.ts';
+import { operatorArns } from '../../../local/cloud.ts';
 import { validator } from '../../../cli/drill/enrol.ts';
 import { scenarios } from '../../../cli/drill/scenarios.ts';
 import { until } from '../../../local/until.ts';
@@ -129,7 +129,7 @@ const collectSecrets = async (
 };
 
 test('there and back with timings; each move leaves a valid bundle without secrets', async () => {
-  const requester: Context = cloudContext(world.cloud, people.requester, output);
+  const requester: Context = cloudContext(world.cloud, operatorArns.requester, output);
   const stop = new AbortController();
   const approving = approveAll(stop.signal);
   const from = await world.chain.head();

@@ -6,7 +6,7 @@ import { alertTest } from '../../../cli/alert-test.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/relay.ts';
-import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
+import { operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { loadDeployment } from '../../../local/deployment.ts';
 import { templateFile } from '../../../infra/build/built.ts';
 import { bundleFunctions } from '../../../infra/build/bundle.ts';
@@ -67,7 +67,11 @@ const streams = {
   terminal: false,
 };
 const context = () =>
-  cloudContext(cloud, people.requester, createOutput({ json: true, verbose: false }, streams));
+  cloudContext(
+    cloud,
+    operatorArns.requester,
+    createOutput({ json: true, verbose: false }, streams),
+  );
 
 test('baton alert-test --wait reports the result at each destination', async () => {
   const result = await alertTest(context(), { wait: true });
@@ -80,7 +84,7 @@ test('baton alert-test --wait reports the result at each destination', async () 
   const [body = ''] = [...receivers.hooks.values()];
   const [, code = ''] = /--ack ([a-f0-9]{8})/.exec(body) ?? [];
   expect(await alertTest(context(), { ack: code })).toMatchObject({
-    json: { acknowledged: true, by: people.requester },
+    json: { acknowledged: true, by: operatorArns.requester },
   });
 });
 

@@ -169,7 +169,7 @@ const wakeUpTests = (): void => {
     const validator = newValidatorId();
     const before = makeLease({ validator });
     await putLease(validator, before);
-    expect(await store.call(validator, '0123456789abcdef')).toBe(true);
+    expect(await store.sendWakeSignal(validator, '0123456789abcdef')).toBe(true);
     expect(await store.read(validator)).toEqual({ ...before, call: '0123456789abcdef' });
     expect(await store.peek(validator)).toEqual({ ...before, call: '0123456789abcdef' });
     expect(await store.write(makeTakeTerm(validator, 'one'))).toMatchObject({
@@ -179,7 +179,7 @@ const wakeUpTests = (): void => {
   });
   test('a wake-up signal does not create a lease', async () => {
     const validator = newValidatorId();
-    expect(await store.call(validator, '0123456789abcdef')).toBe(false);
+    expect(await store.sendWakeSignal(validator, '0123456789abcdef')).toBe(false);
     expect(await store.read(validator)).toBeUndefined();
   });
 };

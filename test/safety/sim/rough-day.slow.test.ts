@@ -69,7 +69,7 @@ const runDay = async (of: { seed: number; forMs: number; guardAnswers: boolean }
   };
   let respondedAtMs: number[] = [];
   let responses = 0;
-  deps.lease.call = async (validator) => {
+  deps.lease.sendWakeSignal = async (validator) => {
     world.wakeUps.push(validator);
     respondedAtMs.push(clock.monotonicMs() + between(0, config.timing.pollMs) + between(20, 250));
     return true;

@@ -36,7 +36,7 @@ export const makeFailoverPage = (running: boolean): PageView => ({
 export const buildPage = (snapshots: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = parsePageRequest(address);
   if (wanted.page === 'fleet') {
-    return { page: 'fleet', view: buildFleetView(snapshots, fleetFacts), asked: wanted.asked };
+    return { page: 'fleet', view: buildFleetView(snapshots, fleetFacts), filter: wanted.filter };
   }
   if (wanted.page === 'failover') return makeFailoverPage(wanted.execution.endsWith('9c2e'));
   const [found] = snapshots.filter(({ validator }) => validator === wanted.validator);

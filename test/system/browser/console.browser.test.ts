@@ -166,7 +166,7 @@ test('hostile text is inert', async () => {
   const snapshots = makeSnapshot({
     config: { ...makeConfig(), chain: { kind: 'cometbft', chainId: hostileText, publicKey: '' } },
     pause: { by: hostileText, reason: hostileText, atMs: nowMs },
-    trouble: { broken: hostileText, unseen: false },
+    readErrors: { malformed: hostileText, unreachable: false },
   });
   const { page, pageErrors, context } = await openTab(browser, [snapshots]);
   for (const path of [

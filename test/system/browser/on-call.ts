@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 import { expect, vi } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
-import type { people } from '../../../local/cloud.ts';
+import type { operatorArns } from '../../../local/cloud.ts';
 import type { Scenario } from '../../../cli/drill/scenarios.ts';
 import { startWorld, type World } from '../../../cli/drill/world.ts';
 import { toConsoleDeps } from '../../../cli/local/web/deps.ts';
@@ -65,7 +65,11 @@ export class OnCall {
   }
 
   /** Runs a command line, and responds to its prompts with `answers`. */
-  async type(role: keyof typeof people, line: string, answers: string[] = []): Promise<string> {
+  async type(
+    role: keyof typeof operatorArns,
+    line: string,
+    answers: string[] = [],
+  ): Promise<string> {
     let output = '';
     const note = (text: string): void => void (output += text);
     const streams = { out: note, err: note, setExitCode: () => undefined, terminal: false };

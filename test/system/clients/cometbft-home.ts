@@ -39,7 +39,7 @@ export class CometbftHome {
     this.#unit = createProcessUnit(() => {
       // CometBFT leaves its socket behind when it is killed, and does not start while it is there.
       rmSync(place.socket, { force: true });
-      return startSupervised(join(place.dir, '..'), `node${node}`, net.argvOf(node));
+      return startSupervised(join(place.dir, '..'), `node${node}`, net.getArgv(node));
     }, 'KILL');
   }
 

@@ -61,7 +61,7 @@ class Validator {
   };
 
   /** Waits until Baton's readers find the scene at a node, and records that node's responses. */
-  async shows(scene: Scene, rpc = this.net.rpcOf(1)): Promise<void> {
+  async shows(scene: Scene, rpc = this.net.getRpcUrl(1)): Promise<void> {
     const found = await soon(`${scene} at ${rpc}`, () =>
       recordScene(scene, this.net, proxyTo(rpc)),
     );

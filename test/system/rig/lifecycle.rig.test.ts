@@ -19,7 +19,7 @@ import { aliasedFunctions } from '../../../adapters/aws/stable-alias.ts';
 import { cliJson } from '../../../cli/json/index.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
-import { people } from '../../../local/cloud.ts';
+import { operatorArns } from '../../../local/cloud.ts';
 import { type TickerView, createTickerView } from '../../../cli/drill/chain-ticker.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { until } from '../../../local/until.ts';
@@ -78,7 +78,7 @@ const on = async (name: Name, script: string): Promise<string> =>
 const reader = () =>
   cloudContext(
     aws.cloud,
-    people.approver,
+    operatorArns.approver,
     createSilentOutput(() => undefined),
   );
 const parameters = () =>

@@ -7,7 +7,7 @@ import type { Context } from '../../../cli/shared/context.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { Artifacts } from '../../../local/deployment.ts';
 import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
-import { nodePrincipal, people, startCloud, type Cloud } from '../../../local/cloud.ts';
+import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../../local/cloud.ts';
 import type { ChainView } from '../../../cli/drill/chain.ts';
 import { createCometbftView, readLastSignedHeight } from '../../../cli/drill/chain-cometbft.ts';
 import { createTickerView } from '../../../cli/drill/chain-ticker.ts';
@@ -52,7 +52,7 @@ export interface RigWorld {
   /** False in the control where both nodes have the key and no guard. */
   readonly guarded: boolean;
   readonly guardUnit: string;
-  readonly contextOf: (person: keyof typeof people) => Context;
+  readonly contextOf: (person: keyof typeof operatorArns) => Context;
   close(): Promise<void>;
 }
 
@@ -332,8 +332,8 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
   const log = (line: string): void => {
     writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
   };
-  const contextOf = (person: keyof typeof people): Context =>
-    cloudContext(cloud, people[person], createSilentOutput(log));
+  const contextOf = (person: keyof typeof operatorArns): Context =>
+    cloudContext(cloud, operatorArns[person], createSilentOutput(log));
   if (guarded) await enrol({ getContext: contextOf, chain: view, dir }, scenario, false);
   return {
     clock,
