@@ -19,6 +19,7 @@ const subfolders = {
     '',
     'config',
     'guard',
+    'compat',
     'watch',
     'approvals',
     'slack',
@@ -84,7 +85,7 @@ export default {
     forbid(
       'core-is-pure',
       { path: '^core/' },
-      { pathNot: ['^core/', '^node_modules/zod/', '^(node:)?crypto$'] },
+      { pathNot: ['^core/', '^node_modules/(zod|@slack/types)/', '^(node:)?crypto$'] },
     ),
     forbid(
       'safety-kernel-stands-alone',

@@ -1,6 +1,3 @@
-import type { Attempt } from './failover/attempts.ts';
-import type { Ending } from './failover/history.ts';
-import type { NamedNode } from './failover/plan.ts';
 import { noProofPrefix, type ClientInfo } from './guard/client.ts';
 import { formatDistress, unitDead, type DistressCode } from './guard/distress.ts';
 import type { ApprovalRecord } from './safety/approval.ts';
@@ -50,15 +47,20 @@ export const parseAttestedNode = ({
 };
 
 /** The code of the refusal or error that ended an attempt. Older items have it only in `what`. */
-export const parseEndCode = ({ code, what }: NonNullable<Attempt['end']>): string | null =>
-  code === undefined ? parseCode(what) : code;
+export const parseEndCode = ({
+  code,
+  what,
+}: {
+  readonly code?: string | null | undefined;
+  readonly what: string;
+}): string | null => (code === undefined ? parseCode(what) : code);
 
 /** The words of a `next` that is a command line. Empty if it is advice in prose. */
 export const parseCommand = (next: string): readonly string[] =>
   /^(baton|sudo) /.test(next) ? next.split(' ') : [];
 
 /** The nodes in the message of an Assess that did not return `nodes` yet. */
-export const parsePlanNodes = (message: string): NamedNode[] => {
+export const parsePlanNodes = (message: string): { name: string; id: NodeId }[] => {
   const plan = /^Plan: .*?(?= Reason: |$)/s.exec(message)?.[0] ?? '';
   return [...plan.matchAll(/([a-z0-9-]+) \(([\w-]+)\)/g)].flatMap(([, name = '', text]) => {
     const id = nodeId.safeParse(text).data;
@@ -67,7 +69,9 @@ export const parsePlanNodes = (message: string): NamedNode[] => {
 };
 
 /** The parts of an execution's final message, for a history that lacks the output of Conclude. */
-export const parseEnding = (message: string): Ending => {
+export const parseEnding = (
+  message: string,
+): { what: string; who: string | null; next: string | null } => {
   const [, what = message, who = null, next = null] =
     /^(.*) Who may sign now: (.*)\. Next: (.*) \(execution [\w.-]+\)$/s.exec(message) ?? [];
   return { what, who, next };

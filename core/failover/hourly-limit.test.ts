@@ -16,7 +16,7 @@ import {
   type Starts,
 } from './hourly-limit.ts';
 
-const at = (nowMs: number, limit = 2) => ({ most: limit, nowMs: epochMs(nowMs) });
+const at = (nowMs: number, limit = 2) => ({ maxPerHour: limit, nowMs: epochMs(nowMs) });
 const begin = 10 * hourMs;
 const names = (count: number): ExecutionName[] =>
   Array.from({ length: count }, (_, index) => run(`run-${index}`));

@@ -66,7 +66,7 @@ describe('a failover', () => {
     expect(view).toMatchObject({
       headline: 'It ended as Denied after 22 s.',
       end: { what: 'alex said no.' },
-      marks: [],
+      milestones: [],
       evidence: null,
     });
   });

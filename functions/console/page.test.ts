@@ -160,7 +160,7 @@ describe('the fleet', () => {
     const long = 'x'.repeat(1_000);
     const worst = Array.from({ length: 1_000 }, (_, index) => ({
       ...states['broken']!(`validator-with-a-long-name-${index}`),
-      trouble: { broken: long, unseen: false },
+      readErrors: { malformed: long, unreachable: false },
     }));
     expect(Buffer.byteLength(renderWidget(fleet(makeFleet(1_000)), mode))).toBeLessThan(1_300_000);
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);

@@ -147,7 +147,7 @@ test('a URL is parsed into a page request', () => {
   const at = (path: string) => parsePageRequest(new URL(path, 'http://127.0.0.1:1'));
   expect(at('/?find=hub&sort=name')).toEqual({
     page: 'fleet',
-    asked: { find: 'hub', show: 'all', sort: 'name' },
+    filter: { find: 'hub', show: 'all', sort: 'name' },
   });
   expect(at('/validator/hub-1')).toEqual({ page: 'validator', validator: 'hub-1' });
   expect(at('/failover/hub-1.t1.e')).toEqual({ page: 'failover', execution: 'hub-1.t1.e' });

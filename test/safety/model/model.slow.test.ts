@@ -75,7 +75,7 @@ describe.each(quickScopes)('$name: $about', ({ model, maxStates, heal }) => {
       if (heal && index % livenessSampleEvery === 0 && heal(state) === null) stuck += 1;
     });
     expect(result.counterexample && formatCounterexample(result.counterexample)).toBe(null);
-    expect(result.complete || result.states === most).toBe(true);
+    expect(result.complete || result.states === maxStates).toBe(true);
     expect(stuck).toBe(0);
   });
 });
