@@ -1,9 +1,9 @@
-import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { makeConfig } from '../test/support/core.ts';
+import { after, unsearched } from '../test/support/probe.ts';
+import { closeServer, listen } from '../local/loopback.ts';
 import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
 import type { PreviousProbe, ProbeReading } from './probe.ts';
@@ -78,10 +78,9 @@ beforeAll(async () => {
     response
       .setHeader('content-type', 'application/json')
       .end(JSON.stringify(reply(pathname, searchParams)));
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
+  });
+  const url = await listen(server);
   config = makeConfig((one) => {
-    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     one['vantages'] = [
       { name: 'east', url },
       { name: 'west', url: `${url}/` },
@@ -89,10 +88,7 @@ beforeAll(async () => {
     ];
   });
 });
-afterAll(() => {
-  server.closeAllConnections();
-  server.close();
-});
+afterAll(() => closeServer(server));
 beforeEach(() => {
   Object.assign(world, {
     head: 10,
@@ -111,10 +107,6 @@ const probe = (
   previous: PreviousProbe | null = null,
   vantage = 'east',
 ): Promise<ProbeReading> => chains.probe(of, vantage, previous, signal);
-const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: reading.memory,
-  agoMs,
-});
 
 test('the address matches CometBFT’s', () => {
   expect(ownAddress).toMatch(/^[0-9A-F]{40}$/);
@@ -300,11 +292,7 @@ describe('cometbft', () => {
       head: 10,
       whole: true,
     });
-    expect(await chains.findSignature(config, 'gone', 9, signal)).toEqual({
-      signed: false,
-      head: null,
-      whole: false,
-    });
+    expect(await chains.findSignature(config, 'gone', 9, signal)).toEqual(unsearched);
   });
   test('the head needs a majority of vantages', async () => {
     expect(await chains.getHead(config, signal)).toBe(10);

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
@@ -118,12 +117,8 @@ test('a validator of another chain does not use this chain’s responses', async
 
 test('a hanging endpoint does not delay another', async () => {
   const open: (() => void)[] = [];
-  const hole = createServer((_, response) => open.push(() => response.end())).listen(
-    0,
-    '127.0.0.1',
-  );
-  await once(hole, 'listening');
-  const url = `http://127.0.0.1:${(hole.address() as { port: number }).port}`;
+  const hole = createServer((_, response) => open.push(() => response.end()));
+  const url = await listen(hole);
   const stuck = makeConfig({
     chain: {
       kind: 'systemd',

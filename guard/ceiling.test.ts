@@ -4,7 +4,7 @@ import { t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-harness.ts';
 
 test("a report carries the driver's current ceiling, and only the table acknowledges it", async () => {
-  await withGuard(async (harness) => {
+  await withGuard({}, async (harness) => {
     const driver: Driver = harness.driver;
     const ceiling = { term: t(1), source: 40 };
     let hasCeiling = true;

@@ -9,7 +9,7 @@ const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && may
 
 describe('opening', () => {
   test('demotes first, then opens for the holder once its declaration is stored', async () => {
-    const ended = await withGuard(async (harness) => {
+    const ended = await withGuard({}, async (harness) => {
       await harness.during(100);
       expect(signs(harness)).toBe(true);
       expect(harness.driver.log).toEqual(['demote', 'ready', 'key', 'prepare', 'activate']);
@@ -24,7 +24,7 @@ describe('opening', () => {
     expect(ended.driver.log.at(-1)).toBe('demote');
   });
   test('declares the term before it lets anything sign', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       const declared: unknown[] = [];
       harness.driver.onActivate = () => declared.push(harness.stored?.armedTerm);
       await harness.during(100);
@@ -35,7 +35,7 @@ describe('opening', () => {
     'closes immediately when its loop "%s" fails, stays closed, and exits with that error',
     async (dies) => {
       const seen: boolean[] = [];
-      const ended = withGuard(async (harness) => {
+      const ended = withGuard({}, async (harness) => {
         await harness.during(100);
         seen.push(signs(harness));
         harness.onCycle = (loop) => {
@@ -51,15 +51,15 @@ describe('opening', () => {
     },
   );
   test('a standby never opens a key', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.lease = makeLease({ holder: birch });
       await harness.during(5_000);
       expect(harness.opens).toBe(0);
       expect(signs(harness)).toBe(false);
-    }, {});
+    });
   });
   test('a standby expects the key while the lease names it as the candidate, and opens nothing', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       const expected: (number | null)[] = [];
       for (const candidate of [birch, amber, birch]) {
         const version = 7 + expected.length;
@@ -72,7 +72,7 @@ describe('opening', () => {
     });
   });
   test('does not open while its report cannot be written', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.writable = false;
       await harness.during(5_000);
       expect(signs(harness)).toBe(false);
@@ -82,7 +82,7 @@ describe('opening', () => {
     });
   });
   test('a signer that stalled is closed, reported, and opened again in the same term', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       await harness.during(1_000);
       harness.driver.failActivate = true;
       harness.driver.stalled = true;
@@ -96,20 +96,16 @@ describe('opening', () => {
     });
   });
   test('a declaration that is stored only after the deadline opens nothing, and the next read tries again', async () => {
-    await withGuard(
-      async (harness) => {
-        harness.writeMs = 13_000;
-        await harness.during(100);
-        harness.readMs = 13_500;
-        await harness.during(13_500);
-        [harness.writeMs, harness.readMs] = [0, 0];
-        expect(signs(harness)).toBe(false);
-        await harness.during(30_000);
-        expect(signs(harness)).toBe(true);
-      },
-      // So that only the open action itself checks the deadline.
-      { deadlineTickMs: 600_000 },
-    );
+    await withGuard({ deadlineTickMs: 600_000 }, async (harness) => {
+      harness.writeMs = 13_000;
+      await harness.during(100);
+      harness.readMs = 13_500;
+      await harness.during(13_500);
+      [harness.writeMs, harness.readMs] = [0, 0];
+      expect(signs(harness)).toBe(false);
+      await harness.during(30_000);
+      expect(signs(harness)).toBe(true);
+    });
   });
   test('does not open in a term that was declared with other timing', async () => {
     const stored: NodeReport = {
@@ -128,22 +124,19 @@ describe('opening', () => {
       distress: null,
       diskFreeBytes: 1,
     };
-    await withGuard(
-      async (harness) => {
-        await harness.during(5_000);
-        expect(signs(harness)).toBe(false);
-        expect(harness.stored?.distress).toContain(
-          'GuardRefused: term 1 was declared with other timing',
-        );
-        harness.lease = makeLease({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
-        await harness.during(3_000);
-        expect(signs(harness)).toBe(true);
-      },
-      { stored },
-    );
+    await withGuard({ stored }, async (harness) => {
+      await harness.during(5_000);
+      expect(signs(harness)).toBe(false);
+      expect(harness.stored?.distress).toContain(
+        'GuardRefused: term 1 was declared with other timing',
+      );
+      harness.lease = makeLease({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
+      await harness.during(3_000);
+      expect(signs(harness)).toBe(true);
+    });
   });
   test('does not open again in a term whose watermark is gone', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       await harness.during(100);
       harness.driver.lost = true;
       harness.reachable = false;
@@ -156,7 +149,7 @@ describe('opening', () => {
     });
   });
   test('a lease without a watermark does not open', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       const { watermark: _, ...rest } = makeLease();
       harness.lease = rest;
       await harness.during(3_000);
@@ -164,7 +157,7 @@ describe('opening', () => {
     });
   });
   test('a failed activation is retried and leaves nothing open', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.driver.failActivate = true;
       await harness.during(3_000);
       expect(signs(harness)).toBe(false);
@@ -179,7 +172,7 @@ describe('opening', () => {
 
 describe('closing', () => {
   test('without reads it closes within lease − stop of sending the last good read, and reopens with the next', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       await harness.during(100);
       harness.reachable = false;
       await harness.during(10_900);
@@ -194,7 +187,7 @@ describe('closing', () => {
     });
   });
   test('the deadline counts from when the read was sent, however long the response took', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.readMs = 1_500;
       await harness.during(1_600);
       expect(signs(harness)).toBe(true);
@@ -206,28 +199,25 @@ describe('closing', () => {
     });
   });
   test('under policy hold it is unarmed and an outage does not close it, but another holder does', async () => {
-    await withGuard(
-      async (harness) => {
-        await harness.during(100);
-        expect(harness.stored).toMatchObject({ armed: false });
-        harness.reachable = false;
-        await harness.during(60_000);
-        expect(signs(harness)).toBe(true);
-        harness.reachable = true;
-        harness.lease = makeLease({
-          term: t(2),
-          holder: birch,
-          phase: 'RELEASED',
-          releasedTerm: t(2),
-        });
-        await harness.during(2_000);
-        expect(signs(harness)).toBe(false);
-      },
-      { config: { onControlPlaneLoss: 'hold' } },
-    );
+    await withGuard({ config: { onControlPlaneLoss: 'hold' } }, async (harness) => {
+      await harness.during(100);
+      expect(harness.stored).toMatchObject({ armed: false });
+      harness.reachable = false;
+      await harness.during(60_000);
+      expect(signs(harness)).toBe(true);
+      harness.reachable = true;
+      harness.lease = makeLease({
+        term: t(2),
+        holder: birch,
+        phase: 'RELEASED',
+        releasedTerm: t(2),
+      });
+      await harness.during(2_000);
+      expect(signs(harness)).toBe(false);
+    });
   });
   test('a fenced term is relinquished with the watermark, only after the stop is verified', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       await harness.during(100);
       harness.driver.failDemote = true;
       harness.lease = fencing({ claim: run('one') });
@@ -244,7 +234,7 @@ describe('closing', () => {
     });
   });
   test("the relinquished watermark is never below the lease's", async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.driver.mark = { kind: 'consensus', height: 2, round: 0, step: 3 };
       harness.lease = fencing();
       await harness.during(3_000);
@@ -258,7 +248,7 @@ describe('closing', () => {
   });
   test("the relinquish carries the driver's handover, unless the disk is stale or the handover is too large", async () => {
     const handed = async (bytes: number, lost = false): Promise<unknown> => {
-      const finished = await withGuard(async (running) => {
+      const finished = await withGuard({}, async (running) => {
         await running.during(3_000);
         running.driver.handed = { term: t(1), bytes: Buffer.alloc(bytes, 1) };
         if (lost && running.reporter) {
@@ -278,7 +268,7 @@ describe('closing', () => {
   test('the driver receives the term and the handover that came with the key', async () => {
     const sealed = { node: amber, term: t(1), box: 'x', dataKey: 'x', grantToken: 'x' };
     const activations = async (of: object): Promise<unknown> => {
-      const finished = await withGuard(async (running) => {
+      const finished = await withGuard({}, async (running) => {
         running.lease = makeLease({ sealed: { ...sealed, ...of } });
         await running.during(3_000);
       });
@@ -291,29 +281,26 @@ describe('closing', () => {
     expect(await activations({ handover: 'dG93ZXI=' })).toEqual([{ term: 1, handover: 'tower' }]);
   });
   test('a relinquished term is never opened again, even after a restart, but a reinstated one is', async () => {
-    const first = await withGuard(async (harness) => {
+    const first = await withGuard({}, async (harness) => {
       await harness.during(100);
       harness.lease = fencing();
       await harness.during(2_000);
     });
     const stored = first.stored as NodeReport;
     expect(stored.relinquished?.term).toBe(2);
-    await withGuard(
-      async (harness) => {
-        harness.lease = makeLease({ term: t(2), phase: 'HELD' });
-        await harness.during(3_000);
-        expect(signs(harness)).toBe(false);
-        harness.lease = makeLease({ term: t(3), phase: 'RELEASED', releasedTerm: t(3) });
-        await harness.during(3_000);
-        expect(signs(harness)).toBe(true);
-      },
-      { stored },
-    );
+    await withGuard({ stored }, async (harness) => {
+      harness.lease = makeLease({ term: t(2), phase: 'HELD' });
+      await harness.during(3_000);
+      expect(signs(harness)).toBe(false);
+      harness.lease = makeLease({ term: t(3), phase: 'RELEASED', releasedTerm: t(3) });
+      await harness.during(3_000);
+      expect(signs(harness)).toBe(true);
+    });
   });
 });
 
 test("it opens nothing until it has read its node's last report", async () => {
-  await withGuard(async (harness) => {
+  await withGuard({}, async (harness) => {
     harness.reachable = false;
     await harness.during(5_000);
     expect(harness.opens).toBe(0);

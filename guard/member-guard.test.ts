@@ -9,6 +9,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { timing } from '../core/safety/timing.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
+import { runDuring } from '../test/support/guard-harness.ts';
 import { MemberGuard } from './member-guard.ts';
 import type { ReportFields } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
@@ -133,15 +134,7 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
     onCycle: (loop) => harness.loops.add(loop),
     onDemoted: () => driver.log.push('ready'),
   });
-  const stop = new AbortController();
-  const running = guard.run(stop.signal);
-  running.catch(() => undefined);
-  await clock.run(
-    act(harness).finally(() => {
-      stop.abort();
-    }),
-  );
-  await clock.run(running);
+  await runDuring(clock, guard, () => act(harness));
   return harness;
 };
 const signs = ({ driver, maySign }: Harness): boolean => driver.open && maySign();

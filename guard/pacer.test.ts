@@ -8,7 +8,7 @@ const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && may
 
 describe('pace', () => {
   test('a quiet standby peeks, and confirms any change with a consistent read', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.lease = makeLease({ holder: birch });
       await harness.during(31_000);
       const { reads, peeks } = harness;
@@ -22,19 +22,19 @@ describe('pace', () => {
       harness.peeked = undefined;
       await harness.during(3_500);
       expect(signs(harness)).toBe(true);
-    }, {});
+    });
   });
   test('a peek never takes away or grants a right to sign', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.lease = makeLease({ holder: birch });
       await harness.during(31_000);
       harness.peeked = makeLease({ version: 9 });
       await harness.during(60_000);
       expect(harness.opens).toBe(0);
-    }, {});
+    });
   });
   test('a wake-up signal makes it read and report immediately, and then often', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.lease = makeLease({ holder: birch });
       await harness.during(40_500);
       const before = [harness.reads, harness.stored?.sequence ?? 0];
@@ -50,7 +50,7 @@ describe('pace', () => {
       await harness.during(60_000);
       expect((harness.stored?.sequence ?? 0) - (later[1] ?? 0)).toBe(2);
       expect(harness.reads - (later[0] ?? 0)).toBeLessThan(4);
-    }, {});
+    });
   });
   test('responds to a wake-up signal with its next read, and is the proven writer whenever a key may arrive, even under a short lease', async () => {
     const timing = {
@@ -61,29 +61,26 @@ describe('pace', () => {
       movingPollMs: 50,
       readTimeoutMs: 500,
     };
-    await withGuard(
-      async (harness) => {
-        harness.lease = makeLease({ holder: birch });
-        await harness.during(40_010);
-        const before = harness.stored?.sequence ?? 0;
-        harness.lease = makeLease({ holder: birch, call: '0123456789abcdef' });
-        await harness.during(250);
-        expect(harness.stored?.sequence).toBe(before + 1);
-        // The second report shows that no other guard wrote in between.
-        await harness.during(400);
-        for (let tenth = 0; tenth < 30; tenth += 1) {
-          await harness.during(100);
-          expect(harness.reporter?.explainUnproven()).toBe(null);
-        }
-        harness.lease = makeLease({ phase: 'RELEASED', version: 9 });
-        await harness.during(60);
-        expect(signs(harness)).toBe(true);
-      },
-      { config: { timing } },
-    );
+    await withGuard({ config: { timing } }, async (harness) => {
+      harness.lease = makeLease({ holder: birch });
+      await harness.during(40_010);
+      const before = harness.stored?.sequence ?? 0;
+      harness.lease = makeLease({ holder: birch, call: '0123456789abcdef' });
+      await harness.during(250);
+      expect(harness.stored?.sequence).toBe(before + 1);
+      // The second report shows that no other guard wrote in between.
+      await harness.during(400);
+      for (let tenth = 0; tenth < 30; tenth += 1) {
+        await harness.during(100);
+        expect(harness.reporter?.explainUnproven()).toBe(null);
+      }
+      harness.lease = makeLease({ phase: 'RELEASED', version: 9 });
+      await harness.during(60);
+      expect(signs(harness)).toBe(true);
+    });
   });
   test('a holder whose report is lost retries before it would have to close', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       await harness.during(40_000);
       expect(signs(harness)).toBe(true);
       harness.writable = false;
@@ -98,7 +95,7 @@ describe('pace', () => {
 
 describe('waking Watch', () => {
   test('a suspicious standby speeds up immediately, and signals three times if Watch does not respond', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.lease = makeLease({ holder: birch });
       await harness.during(40_000);
       const { reads } = harness;
@@ -110,7 +107,7 @@ describe('waking Watch', () => {
     });
   });
   test('a holder reports its distress first, signals until Watch responds, and keeps signing', async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       await harness.during(40_000);
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await harness.during(600);
@@ -121,7 +118,7 @@ describe('waking Watch', () => {
     });
   });
   test("a standby's distress does not wake Watch", async () => {
-    await withGuard(async (harness) => {
+    await withGuard({}, async (harness) => {
       harness.lease = makeLease({ holder: birch });
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await harness.during(10_000);

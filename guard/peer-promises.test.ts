@@ -60,20 +60,17 @@ const stored = (of: Partial<NodeReport> = {}): NodeReport =>
 describe('a holder', () => {
   test('declares its peers before it opens, and declares none under another policy', async () => {
     const peers = new TestPeers([birch, cedar]);
-    await withGuard(
-      async (harness) => {
-        await harness.during(100);
-        expect(signs(harness)).toBe(true);
-        expect(harness.stored).toMatchObject({
-          armedTerm: 1,
-          armed: true,
-          asks: [birch, cedar],
-          promised: true,
-        });
-      },
-      { config, peers },
-    );
-    await withGuard(async (harness) => {
+    await withGuard({ config, peers }, async (harness) => {
+      await harness.during(100);
+      expect(signs(harness)).toBe(true);
+      expect(harness.stored).toMatchObject({
+        armedTerm: 1,
+        armed: true,
+        asks: [birch, cedar],
+        promised: true,
+      });
+    });
+    await withGuard({}, async (harness) => {
       await harness.during(100);
       expect(harness.stored?.asks).toBe(undefined);
       expect(harness.stored?.promised).toBe(undefined);
@@ -81,6 +78,7 @@ describe('a holder', () => {
   });
   test('that declared other peers for this term does not open', async () => {
     await withGuard(
+      { config, peers: new TestPeers(), stored: stored({ asks: [cedar] }) },
       async (harness) => {
         await harness.during(3_000);
         expect(signs(harness)).toBe(false);
@@ -88,58 +86,48 @@ describe('a holder', () => {
           'GuardRefused: term 1 was declared with other timing or peers',
         );
       },
-      { config, peers: new TestPeers(), stored: stored({ asks: [cedar] }) },
     );
   });
   test('that is cut off from the table keeps signing while all peers promise, and stops when they do not', async () => {
     const peers = new TestPeers();
-    await withGuard(
-      async (harness) => {
+    await withGuard({ config, peers }, async (harness) => {
+      await harness.during(1_000);
+      expect(peers.view?.readFailed()).toBe(false);
+      harness.reachable = false;
+      for (let second = 0; second < 60; second += 1) {
         await harness.during(1_000);
-        expect(peers.view?.readFailed()).toBe(false);
-        harness.reachable = false;
-        for (let second = 0; second < 60; second += 1) {
-          await harness.during(1_000);
-          peers.promise(harness);
-          expect(signs(harness)).toBe(true);
-        }
-        expect(peers.view?.readFailed()).toBe(true);
-        await harness.during(8_500);
-        expect(signs(harness)).toBe(true);
-        await harness.during(100);
-        expect(signs(harness)).toBe(false);
-        // An expired deadline is not extended.
         peers.promise(harness);
-        await harness.during(1_000);
-        expect(signs(harness)).toBe(false);
-      },
-      { config, peers },
-    );
+        expect(signs(harness)).toBe(true);
+      }
+      expect(peers.view?.readFailed()).toBe(true);
+      await harness.during(8_500);
+      expect(signs(harness)).toBe(true);
+      await harness.during(100);
+      expect(signs(harness)).toBe(false);
+      // An expired deadline is not extended.
+      peers.promise(harness);
+      await harness.during(1_000);
+      expect(signs(harness)).toBe(false);
+    });
   });
   test('without a promise stops at its deadline', async () => {
-    await withGuard(
-      async (harness) => {
-        await harness.during(1_000);
-        harness.reachable = false;
-        await harness.during(12_500);
-        expect(signs(harness)).toBe(false);
-      },
-      { config, peers: new TestPeers() },
-    );
+    await withGuard({ config, peers: new TestPeers() }, async (harness) => {
+      await harness.during(1_000);
+      harness.reachable = false;
+      await harness.during(12_500);
+      expect(signs(harness)).toBe(false);
+    });
   });
   test('closes immediately on reading a higher term, despite any promises', async () => {
     const peers = new TestPeers();
-    await withGuard(
-      async (harness) => {
-        await harness.during(1_000);
-        peers.promise(harness);
-        harness.lease = fencing();
-        await harness.during(1_500);
-        expect(signs(harness)).toBe(false);
-        expect(harness.stored?.relinquished?.term).toBe(2);
-      },
-      { config, peers },
-    );
+    await withGuard({ config, peers }, async (harness) => {
+      await harness.during(1_000);
+      peers.promise(harness);
+      harness.lease = fencing();
+      await harness.during(1_500);
+      expect(signs(harness)).toBe(false);
+      expect(harness.stored?.relinquished?.term).toBe(2);
+    });
   });
 });
 
@@ -152,13 +140,10 @@ describe('a standby', () => {
     const peers = new TestPeers();
     const { before = stored({ armedTerm: undefined, armed: false }), ended = true } = of;
     const memory = new TestMemory(before, ended ? {} : { place: 'another boot' });
-    return withGuard(
-      async (harness) => {
-        harness.lease = lease;
-        await act(harness, peers);
-      },
-      { config, peers, stored: before, memory },
-    );
+    return withGuard({ config, peers, stored: before, memory }, async (harness) => {
+      harness.lease = lease;
+      await act(harness, peers);
+    });
   };
   test('reports for a minute after its start that a promise may be live, and then that none is', async () => {
     await standby(async (harness) => {

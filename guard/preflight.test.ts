@@ -2,7 +2,8 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { tempDirForTest } from '../test/support/temp-dir.ts';
-import { guardConfig, type GuardConfig } from './config.ts';
+import { makeGuardConfig } from '../test/support/guard-harness.ts';
+import type { GuardConfig } from './config.ts';
 import {
   findMount,
   parseDiskSwaps,
@@ -16,23 +17,8 @@ import { isDrill, preflight, requireSafeMachine, type PreflightInput } from './p
 /** What keeps a guard from starting on a machine. */
 
 const buildConfig = (paths: Record<string, unknown> = {}): GuardConfig =>
-  guardConfig.parse({
-    ...{
-      validator: 'hub-1',
-      node: 'i-0a1b2c3d4e5f60718',
-      table: 'baton',
-      keyId: 'k',
-      unit: 'x.service',
-      build: 'b1',
-    },
+  makeGuardConfig({
     paths: { keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1', ...paths },
-    chain: {
-      kind: 'systemd',
-      healthCommand: ['h'],
-      readinessCommand: ['r'],
-      watermarkCommand: null,
-      stateCheckCommand: null,
-    },
   });
 
 const folder = (mode = 0o755, uid = 0): FileFacts => ({ kind: 'folder', mode, uid });

@@ -13,6 +13,9 @@ const recordAgainFlags = async (
 ): Promise<(boolean | undefined)[]> => {
   const flags: (boolean | undefined)[] = [];
   await withGuard(
+    stored === null
+      ? {}
+      : { stored: makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
     async (harness) => {
       const activate = harness.driver.activate.bind(harness.driver);
       harness.driver.activate = async (of) => {
@@ -24,9 +27,6 @@ const recordAgainFlags = async (
       if (reopens) harness.driver.stalled = true;
       await harness.during(10_000);
     },
-    stored === null
-      ? {}
-      : { stored: makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
   );
   return flags;
 };

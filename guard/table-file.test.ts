@@ -103,58 +103,46 @@ describe('a guard in a table that its disk has not used', () => {
       commit: async () => void settled.push(settledOn?.stored?.relinquished?.term),
     };
     let settledOn: GuardHarness | undefined;
-    await withGuard(
-      async (harness) => {
-        settledOn = harness;
-        await harness.during(30_000);
-        expect(signs(harness)).toBe(false);
-        expect(harness.opens).toBe(0);
-        expect(harness.stored?.relinquished).toEqual({ term: 1, watermark: null });
-        expect(harness.driver.log).not.toContain('forget');
-        // It publishes its table only after it has given up the restored term.
-        expect(settled[0]).toBe(1);
-        harness.lease = makeLease({ term: t(5), releasedTerm: t(5) });
-        await harness.during(3_000);
-        expect(signs(harness)).toBe(true);
-      },
-      { stored, home, highestTermSeen: 4 },
-    );
+    await withGuard({ stored, home, highestTermSeen: 4 }, async (harness) => {
+      settledOn = harness;
+      await harness.during(30_000);
+      expect(signs(harness)).toBe(false);
+      expect(harness.opens).toBe(0);
+      expect(harness.stored?.relinquished).toEqual({ term: 1, watermark: null });
+      expect(harness.driver.log).not.toContain('forget');
+      // It publishes its table only after it has given up the restored term.
+      expect(settled[0]).toBe(1);
+      harness.lease = makeLease({ term: t(5), releasedTerm: t(5) });
+      await harness.during(3_000);
+      expect(signs(harness)).toBe(true);
+    });
   });
   test("gives up the lease's term even if its own report does not mention it", async () => {
-    await withGuard(
-      async (harness) => {
-        await harness.during(5_000);
-        expect(signs(harness)).toBe(false);
-        expect(harness.stored?.relinquished?.term).toBe(1);
-      },
-      { home: { moved: true } },
-    );
+    await withGuard({ home: { moved: true } }, async (harness) => {
+      await harness.during(5_000);
+      expect(signs(harness)).toBe(false);
+      expect(harness.stored?.relinquished?.term).toBe(1);
+    });
   });
   test('does not report a rival that the restored table names', async () => {
     const marked = { ...stored, rival: 'c'.repeat(32) };
-    await withGuard(
-      async (harness) => {
-        await harness.during(30_000);
-        expect(harness.stored?.writer).toBe('a'.repeat(32));
-        expect(harness.stored?.distress).not.toContain('NodeCloned');
-      },
-      { stored: marked, home: { moved: true } },
-    );
+    await withGuard({ stored: marked, home: { moved: true } }, async (harness) => {
+      await harness.during(30_000);
+      expect(harness.stored?.writer).toBe('a'.repeat(32));
+      expect(harness.stored?.distress).not.toContain('NodeCloned');
+    });
   });
 });
 
 test('a guard that starts under a lease older than what it has seen gives up its term', async () => {
   const newer = makeReport({ ...stored, armedTerm: t(3), floor: 3 });
-  await withGuard(
-    async (harness) => {
-      await harness.during(3_000);
-      expect(harness.stored?.relinquished).toEqual({ term: 3, watermark: null });
-      harness.lease = makeLease({ term: t(4), holder: birch });
-      await harness.during(3_000);
-      expect(signs(harness)).toBe(false);
-    },
-    { stored: newer },
-  );
+  await withGuard({ stored: newer }, async (harness) => {
+    await harness.during(3_000);
+    expect(harness.stored?.relinquished).toEqual({ term: 3, watermark: null });
+    harness.lease = makeLease({ term: t(4), holder: birch });
+    await harness.during(3_000);
+    expect(signs(harness)).toBe(false);
+  });
 });
 
 describe('a table that is restored while a guard runs', () => {
@@ -164,22 +152,19 @@ describe('a table that is restored while a guard runs', () => {
   ])(
     '%s closes the gate and makes the guard exit, without reporting a clone',
     async (_, rollBack) => {
-      await withGuard(
-        async (harness) => {
-          await harness.during(20_000);
-          expect(signs(harness)).toBe(true);
-          harness.stored = rollBack(harness);
-          await harness.during(20_000);
-          expect(signs(harness)).toBe(false);
-          expect(harness.rollbackExits).toBe(1);
-          expect(harness.rivalMarks).toEqual([]);
-          expect(harness.logLines.join(' ')).toContain(
-            'TableReplaced: the table was put back to an earlier state',
-          );
-          expect(harness.logLines.join(' ')).not.toContain('NodeCloned');
-        },
-        { stored },
-      );
+      await withGuard({ stored }, async (harness) => {
+        await harness.during(20_000);
+        expect(signs(harness)).toBe(true);
+        harness.stored = rollBack(harness);
+        await harness.during(20_000);
+        expect(signs(harness)).toBe(false);
+        expect(harness.rollbackExits).toBe(1);
+        expect(harness.rivalMarks).toEqual([]);
+        expect(harness.logLines.join(' ')).toContain(
+          'TableReplaced: the table was put back to an earlier state',
+        );
+        expect(harness.logLines.join(' ')).not.toContain('NodeCloned');
+      });
     },
   );
 });

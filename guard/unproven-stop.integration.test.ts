@@ -20,38 +20,28 @@ const unprovenUnit = () => {
 
 test('signs and closes as usual, and relinquishes only once the stop is confirmed', async () => {
   const { state, unit } = unprovenUnit();
-  await withGuard(
-    async (harness) => {
-      await harness.during(1_000);
-      expect([harness.driver.open, harness.stored?.distress, state.audits]).toEqual([
-        true,
-        null,
-        1,
-      ]);
-      harness.lease = fencing();
-      await harness.during(20_000);
-      expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
-      expect(harness.logLines).toContain('relinquish failed: vc may run');
-      state.confirmed = true;
-      await harness.during(5_000);
-      expect(harness.stored?.relinquished?.term).toBe(2);
-    },
-    { unit },
-  );
+  await withGuard({ unit }, async (harness) => {
+    await harness.during(1_000);
+    expect([harness.driver.open, harness.stored?.distress, state.audits]).toEqual([true, null, 1]);
+    harness.lease = fencing();
+    await harness.during(20_000);
+    expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
+    expect(harness.logLines).toContain('relinquish failed: vc may run');
+    state.confirmed = true;
+    await harness.during(5_000);
+    expect(harness.stored?.relinquished?.term).toBe(2);
+  });
 });
 
 test('gives up the term of a lost record only once the stop is confirmed', async () => {
   const { state, unit } = unprovenUnit();
   const stored = makeReport({ armedTerm: t(1), writer: 'b'.repeat(32) });
-  await withGuard(
-    async (harness) => {
-      await harness.during(600_000);
-      expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
-      expect(harness.logLines).toContain('vc may run');
-      state.confirmed = true;
-      await harness.during(60_000);
-      expect([harness.driver.open, harness.stored?.relinquished?.term]).toEqual([false, 1]);
-    },
-    { unit, stored, memory: new TestMemory(undefined) },
-  );
+  await withGuard({ unit, stored, memory: new TestMemory(undefined) }, async (harness) => {
+    await harness.during(600_000);
+    expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
+    expect(harness.logLines).toContain('vc may run');
+    state.confirmed = true;
+    await harness.during(60_000);
+    expect([harness.driver.open, harness.stored?.relinquished?.term]).toEqual([false, 1]);
+  });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { monotonicMs } from '../core/safety/time.ts';
 import { birch, makeLease, t } from '../test/support/core.ts';
-import { withGuard } from '../test/support/guard-harness.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 
 /** systemd's watchdog is fed only while all loops make progress. */
@@ -70,26 +70,20 @@ describe('the watchdog', () => {
 });
 
 describe('the guard sends a heartbeat', () => {
-  type Change = (
-    harness: Parameters<Parameters<typeof withGuard>[0]>[0],
-    until: Promise<void>,
-  ) => void;
+  type Change = (harness: GuardHarness, until: Promise<void>) => void;
   const loopsAfter = async (change: Change, afterMs = 4_000): Promise<string[]> => {
     const seen = new Set<Loop>();
-    await withGuard(
-      async (harness) => {
-        await harness.during(500);
-        let end = (): void => undefined;
-        const until = new Promise<void>((resolve) => (end = resolve));
-        change(harness, until);
-        await harness.during(afterMs);
-        harness.onCycle = (loop) => seen.add(loop);
-        await harness.during(4_000);
-        harness.onCycle = () => undefined;
-        end();
-      },
-      { deadlineTickMs: 500 },
-    );
+    await withGuard({ deadlineTickMs: 500 }, async (harness) => {
+      await harness.during(500);
+      let end = (): void => undefined;
+      const until = new Promise<void>((resolve) => (end = resolve));
+      change(harness, until);
+      await harness.during(afterMs);
+      harness.onCycle = (loop) => seen.add(loop);
+      await harness.during(4_000);
+      harness.onCycle = () => undefined;
+      end();
+    });
     return [...seen].sort();
   };
   test('for each loop, even while the table is unreachable', async () => {

@@ -32,6 +32,7 @@ const waiting = toAlert(
   ),
   'baton',
 );
+const notTaken = (how: string) => ({ taken: false, how });
 
 beforeEach(async () => {
   [slept, tryMs] = [[], 5_000];
@@ -132,10 +133,9 @@ describe('each service', () => {
       'refused it (status 401)',
     ],
   ])('rejects wrong credentials %#, and is not retried', async (wrong, reason) => {
-    expect(await send({ ...destinationFor(wrong.kind), ...wrong } as Destination)).toMatchObject({
-      taken: false,
-      how: reason,
-    });
+    expect(await send({ ...destinationFor(wrong.kind), ...wrong } as Destination)).toMatchObject(
+      notTaken(reason),
+    );
     expect([receivers.received.length, slept, requestCounts()]).toEqual([1, [], [0, 0, 0, 0]]);
   });
 });
@@ -148,10 +148,7 @@ describe('transient errors', () => {
   });
   test.each(kinds)('%s: gives up after three attempts', async (kind) => {
     script(kind, { status: 500 }, { status: 502 }, { status: 504 }, { status: 504 });
-    expect(await send(destinationFor(kind))).toMatchObject({
-      taken: false,
-      how: 'refused it (status 504)',
-    });
+    expect(await send(destinationFor(kind))).toMatchObject(notTaken('refused it (status 504)'));
     expect(receivers.received.length).toBe(3);
   });
   test.each([
@@ -167,10 +164,9 @@ describe('transient errors', () => {
   });
   test('a longer retry delay is left to the next invocation', async () => {
     script('pagerduty', { status: 429, headers: { 'retry-after': '6' } });
-    expect(await send(destinationFor('pagerduty'))).toMatchObject({
-      taken: false,
-      how: 'refused it (status 429)',
-    });
+    expect(await send(destinationFor('pagerduty'))).toMatchObject(
+      notTaken('refused it (status 429)'),
+    );
     expect([receivers.received.length, slept]).toEqual([1, []]);
   });
   test('repeated 429s end after three attempts', async () => {
@@ -183,38 +179,30 @@ describe('transient errors', () => {
 describe('a hostile server', () => {
   test.each([301, 302, 303, 307, 308])('a redirect %i is not followed', async (status) => {
     script('webhook', { status, headers: { location: `${receivers.url}/hook/elsewhere` } });
-    expect(await send(destinationFor('webhook'))).toMatchObject({
-      taken: false,
-      how: `answered with a redirect, which is not followed (status ${status})`,
-    });
+    expect(await send(destinationFor('webhook'))).toMatchObject(
+      notTaken(`answered with a redirect, which is not followed (status ${status})`),
+    );
     expect(receivers.received.map(({ path }) => path)).toEqual(['/hook/hookpathSECRET']);
   });
   test.each(['silent', 'drip'] as const)('a %s server times out', async (how) => {
     tryMs = 60;
     script('telegram', how, how, how, how);
-    expect(await send(destinationFor('telegram'))).toMatchObject({
-      taken: false,
-      how: 'no answer in time',
-    });
+    expect(await send(destinationFor('telegram'))).toMatchObject(notTaken('no answer in time'));
     expect(receivers.received.length).toBe(3);
   });
   test('an endless response is cut off, and does not count as accepted', async () => {
     script('telegram', 'flood', 'flood', 'flood');
     const before = process.memoryUsage().arrayBuffers;
-    expect(await send(destinationFor('telegram'))).toMatchObject({
-      taken: false,
-      how: 'answered what it does not answer to a message that it takes (status 200)',
-    });
+    expect(await send(destinationFor('telegram'))).toMatchObject(
+      notTaken('answered what it does not answer to a message that it takes (status 200)'),
+    );
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8_000_000);
     expect(receivers.received.length).toBe(1);
   });
   test('endless headers are rejected', async () => {
     const headers = { 'x-long': 'a'.repeat(20_000) };
     script('webhook', { status: 200, headers }, { status: 200, headers }, { status: 200, headers });
-    expect(await send(destinationFor('webhook'))).toMatchObject({
-      taken: false,
-      how: 'HPE_HEADER_OVERFLOW',
-    });
+    expect(await send(destinationFor('webhook'))).toMatchObject(notTaken('HPE_HEADER_OVERFLOW'));
   });
   test('a refusal that quotes the secret is reported without its body', async () => {
     script('pagerduty', {
@@ -230,10 +218,9 @@ describe('a hostile server', () => {
     });
   });
   test('nothing is sent when no time is left', async () => {
-    expect(await send(destinationFor('webhook'), waiting, AbortSignal.abort())).toMatchObject({
-      taken: false,
-      how: 'no time was left',
-    });
+    expect(await send(destinationFor('webhook'), waiting, AbortSignal.abort())).toMatchObject(
+      notTaken('no time was left'),
+    );
     expect(receivers.received).toEqual([]);
   });
 });

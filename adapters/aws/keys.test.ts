@@ -41,6 +41,12 @@ const keysWith = (answer: (sent: Sent) => FakeResponse) => {
   return { sent, plain, keys: new Keys({ client, keyId: 'key-1' }) };
 };
 const zeros = new Uint8Array(32);
+const serviceFailed = (message: string, cause: unknown) => ({
+  code: 'KeyServiceFailed',
+  message,
+  fix: failedFix,
+  cause,
+});
 
 describe('sealing', () => {
   const made = { Plaintext: plainKey, CiphertextBlob: base64('data key at rest') };
@@ -115,12 +121,9 @@ describe('sealing', () => {
       { message: 'the answer holds no encrypted data key' },
     ],
   ])('%s is reported', async (_, answer, name, cause) => {
-    await expect(sealed(answer).box).rejects.toMatchObject({
-      code: 'KeyServiceFailed',
-      message: `KMS did not make a data key: ${name}`,
-      fix: failedFix,
-      cause,
-    });
+    await expect(sealed(answer).box).rejects.toMatchObject(
+      serviceFailed(`KMS did not make a data key: ${name}`, cause),
+    );
   });
 });
 
@@ -206,12 +209,9 @@ describe('releasing', () => {
       { message: 'the answer holds no encrypted data key' },
     ],
   ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name, cause) => {
-    await expect(released(reEncrypt, createGrant).keys.releaseTo(of)).rejects.toMatchObject({
-      code: 'KeyServiceFailed',
-      message: `KMS did not seal the key for the node: ${name}`,
-      fix: failedFix,
-      cause,
-    });
+    await expect(released(reEncrypt, createGrant).keys.releaseTo(of)).rejects.toMatchObject(
+      serviceFailed(`KMS did not seal the key for the node: ${name}`, cause),
+    );
   });
 });
 
@@ -262,12 +262,7 @@ describe('opening', () => {
   ])('%s is reported', async (_, response, name, cause) => {
     await expect(
       keysWith(() => response).keys.open({ sealed, validator: v }),
-    ).rejects.toMatchObject({
-      code: 'KeyServiceFailed',
-      message: `KMS did not open the sealed key: ${name}`,
-      fix: failedFix,
-      cause,
-    });
+    ).rejects.toMatchObject(serviceFailed(`KMS did not open the sealed key: ${name}`, cause));
   });
   test.each([
     ['the box of another validator', { box: boxOfHub2 }],

@@ -25,6 +25,9 @@ const written = (sent: readonly { action: string; input: unknown }[]): unknown[]
   sent.flatMap(({ action, input }) =>
     action === 'PutItem' ? [(input as { Item: unknown }).Item] : [],
   );
+/** The stored item after one write. */
+const updated = (of: { messages: unknown[]; said: string[] }) =>
+  stored({ ...of, version: 4, attempt: '0000000000000001' });
 
 describe("an execution's thread record", () => {
   test('has its messages and dedupe keys', async () => {
@@ -110,9 +113,7 @@ describe('a message', () => {
       { ...at, ts: '0.1', closed: true },
       { ...at, closed: false },
     ];
-    expect(written(sent)).toEqual([
-      toItem({ pk, messages, said: ['x'], version: 4, attempt: '0000000000000001' }),
-    ]);
+    expect(written(sent)).toEqual([updated({ messages, said: ['x'] })]);
     expect(sent[1]?.input).toMatchObject({
       ConditionExpression: '#version = :seen',
       ExpressionAttributeValues: { ':seen': { N: '3' } },
@@ -132,13 +133,7 @@ describe('a message', () => {
     const { sent, threads } = holding(stored({ messages }));
     await threads.add(execution, at);
     expect(written(sent)).toMatchObject([
-      toItem({
-        pk,
-        messages: [...messages.slice(1), { ...at, closed: false }],
-        said: [],
-        version: 4,
-        attempt: '0000000000000001',
-      }),
+      updated({ messages: [...messages.slice(1), { ...at, closed: false }], said: [] }),
     ]);
   });
   test('is closed once, without affecting the others', async () => {
@@ -148,13 +143,7 @@ describe('a message', () => {
     );
     await threads.close(execution, '1.1');
     expect(written(sent)).toEqual([
-      toItem({
-        pk,
-        messages: [{ ...at, closed: true }, other],
-        said: ['x'],
-        version: 4,
-        attempt: '0000000000000001',
-      }),
+      updated({ messages: [{ ...at, closed: true }, other], said: ['x'] }),
     ]);
     const before = holding(stored({ messages: [{ ...at, closed: true }, other] }));
     await before.threads.close(execution, '1.1');
@@ -206,15 +195,7 @@ describe('a dedupe key', () => {
     const said = Array.from({ length: 100 }, (_, index) => `sns/${index}`);
     const { sent, threads } = holding(stored({ said }));
     expect(await threads.claim(execution, 'sns/new')).toBe(true);
-    expect(written(sent)).toEqual([
-      toItem({
-        pk,
-        messages: [],
-        said: [...said.slice(1), 'sns/new'],
-        version: 4,
-        attempt: '0000000000000001',
-      }),
-    ]);
+    expect(written(sent)).toEqual([updated({ messages: [], said: [...said.slice(1), 'sns/new'] })]);
   });
   test('is released if the message was not posted, without affecting the others', async () => {
     const { sent, threads } = holding(
@@ -223,13 +204,7 @@ describe('a dedupe key', () => {
     await threads.forget(execution, 'sns/1');
     await threads.forget(execution, 'sns/3');
     expect(written(sent)).toEqual([
-      toItem({
-        pk,
-        messages: [{ ...at, closed: false }],
-        said: ['sns/2'],
-        version: 4,
-        attempt: '0000000000000001',
-      }),
+      updated({ messages: [{ ...at, closed: false }], said: ['sns/2'] }),
     ]);
   });
   test('is given up under constant contention', async () => {

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff, type Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
-import { amber, fencing, t, v } from '../../test/support/core.ts';
+import { amber, fencing, noProof, t, v } from '../../test/support/core.ts';
 import { ec2Switch, type Ec2Power } from './ec2.ts';
 
 /** EC2 as a power switch: the stop order, EC2's response to it, and the described state. */
@@ -134,10 +134,9 @@ describe('the state stopped', () => {
     const { power, orders } = ec2With({ answers: ['stopping'], views: ['stopped'] });
     await ec2Switch(power, clock).off(request, signal);
     for (nowMs = 0; nowMs < 3_000; nowMs += 250) {
-      expect(await pollProof(power)).toEqual({
-        outcome: 'none',
-        reason: 'EC2 shows the instance as stopped, but answered the order with stopping',
-      });
+      expect(await pollProof(power)).toEqual(
+        noProof('EC2 shows the instance as stopped, but answered the order with stopping'),
+      );
     }
     // One per second, plus the first confirmation.
     expect(orders()).toBe(4);
@@ -154,10 +153,9 @@ describe('the state stopped', () => {
     });
     await ec2Switch(power, clock).off(request, signal);
     nowMs = 2_000;
-    expect(await pollProof(power)).toEqual({
-      outcome: 'none',
-      reason: 'EC2 shows the instance as stopped, but refused the order to stop it',
-    });
+    expect(await pollProof(power)).toEqual(
+      noProof('EC2 shows the instance as stopped, but refused the order to stop it'),
+    );
   });
   test('stays proof for its term, even if the instance was started since', async () => {
     const { power, orders } = ec2With({ answers: ['stopped', 'stopping'], views: ['stopped'] });

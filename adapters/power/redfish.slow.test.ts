@@ -5,7 +5,7 @@ import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { Bmc, chassisPath, uuid } from '../../test/support/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
-import { cedar, fencing, makeReport, t, v } from '../../test/support/core.ts';
+import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
@@ -35,6 +35,8 @@ const clock: Clock = {
 };
 const never = new AbortController().signal;
 let sightings = new FakePowerOnLog();
+const unknownState = (reason: string) => ({ kind: 'unknown', reason });
+const unusable = (how: string) => ({ works: false, code: 'PowerUnusable', how });
 
 beforeEach(async () => {
   sightings = new FakePowerOnLog();
@@ -95,14 +97,8 @@ describe('a fence', () => {
   };
   test('passes through PoweringOff, and is proof only at Off', async () => {
     const redfish = client();
-    expect(await pass(redfish)).toEqual({
-      outcome: 'none',
-      reason: 'Redfish says PoweringOff; only Off counts',
-    });
-    expect(await pass(redfish)).toEqual({
-      outcome: 'none',
-      reason: 'Redfish says PoweringOff; only Off counts',
-    });
+    expect(await pass(redfish)).toEqual(noProof('Redfish says PoweringOff; only Off counts'));
+    expect(await pass(redfish)).toEqual(noProof('Redfish says PoweringOff; only Off counts'));
     const host = new URL(bmc.power().url).host;
     expect(await pass(redfish)).toEqual({
       outcome: 'proof',
@@ -123,10 +119,7 @@ describe('a fence', () => {
     const redfish = client();
     bmc.afterOrder = ['On'];
     for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
-      expect(await pass(redfish)).toEqual({
-        outcome: 'none',
-        reason: 'Redfish says On; only Off counts',
-      });
+      expect(await pass(redfish)).toEqual(noProof('Redfish says On; only Off counts'));
     }
     expect(bmc.heard.filter((one) => one === order)).toHaveLength(4);
   });
@@ -139,10 +132,7 @@ describe('a fence', () => {
   });
   test('Off from before the order is no proof, so the order is still sent', async () => {
     [bmc.states, bmc.afterOrder] = [['Off'], ['PoweringOn', 'On']];
-    expect(await pass(client())).toEqual({
-      outcome: 'none',
-      reason: 'Redfish says PoweringOn; only Off counts',
-    });
+    expect(await pass(client())).toEqual(noProof('Redfish says PoweringOn; only Off counts'));
     expect(bmc.heard).toContain(order);
   });
   test.each([
@@ -173,10 +163,9 @@ describe('a fence', () => {
       bmc.chassis = 'On';
       for (const status of [204, 409]) {
         bmc.resetStatus = status;
-        expect(await pass(client())).toEqual({
-          outcome: 'none',
-          reason: 'Redfish said Off before the power was cut, and its chassis is On',
-        });
+        expect(await pass(client())).toEqual(
+          noProof('Redfish said Off before the power was cut, and its chassis is On'),
+        );
       }
     });
     test('is no proof while its guard reports', async () => {
@@ -200,10 +189,11 @@ describe('a fence', () => {
       ['is not there', () => bmc.instead.set(`GET ${chassisPath}`, { status: 404 })],
     ])('is no proof when the chassis %s', async (_, change) => {
       change();
-      expect(await pass(client())).toEqual({
-        outcome: 'none',
-        reason: 'Redfish said Off before the power was cut, and its chassis is not known to be off',
-      });
+      expect(await pass(client())).toEqual(
+        noProof(
+          'Redfish said Off before the power was cut, and its chassis is not known to be off',
+        ),
+      );
     });
     test('is proof if its chassis goes off after the order, even though its guard has reported', async () => {
       const [redfish, report] = [client(), makeReport({ node: cedar, floor: 2 })];
@@ -274,10 +264,7 @@ describe('a fence', () => {
   test('Off is read twice, a second apart', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off', 'On'];
-    expect(await pass(redfish)).toEqual({
-      outcome: 'none',
-      reason: 'Redfish says On; only Off counts',
-    });
+    expect(await pass(redfish)).toEqual(noProof('Redfish says On; only Off counts'));
     expect(slept).toEqual([1_000]);
   });
 });
@@ -289,10 +276,9 @@ describe('the state is unknown', () => {
     ['another Id', { Id: '1' }],
   ])('%s', async (_, change) => {
     [bmc.system, bmc.states] = [change, ['Off']];
-    expect(await state()).toEqual({
-      kind: 'unknown',
-      reason: `Redfish: the system there is another one than 437XR1138R2 with UUID ${uuid}`,
-    });
+    expect(await state()).toEqual(
+      unknownState(`Redfish: the system there is another one than 437XR1138R2 with UUID ${uuid}`),
+    );
     await expect(client().off(powerRequest(), never)).rejects.toThrow('another one');
     expect(bmc.heard).not.toContain(order);
   });
@@ -332,53 +318,42 @@ describe('the state is unknown', () => {
     bmc.states = ['Off'];
     bmc.instead.set(getSystem, reply);
     const reported = await state();
-    expect(reported).toEqual({
-      kind: 'unknown',
-      reason: expect.stringContaining(reason) as string,
-    });
+    expect(reported).toEqual(unknownState(expect.stringContaining(reason) as string));
     expect(bmc.tokens.size).toBe(0);
   });
   test('after a timeout, at login or at the read', async () => {
-    expect(await state(powerRequest(), silent(getSystem))).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: the controller gives no answer: no answer in time',
-    });
+    expect(await state(powerRequest(), silent(getSystem))).toEqual(
+      unknownState('Redfish: the controller gives no answer: no answer in time'),
+    );
     bmc.instead.clear();
     const reported = await state(powerRequest(), silent(`POST ${sessions}`));
-    expect(reported).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: the controller gives no answer: no answer in time',
-    });
+    expect(reported).toEqual(
+      unknownState('Redfish: the controller gives no answer: no answer in time'),
+    );
   });
   test('after a broken connection', async () => {
     bmc.instead.set(getSystem, 'hang up');
-    expect(await state()).toEqual({
-      kind: 'unknown',
-      reason: expect.stringContaining('Redfish: the controller gives no answer: ') as string,
-    });
+    expect(await state()).toEqual(
+      unknownState(expect.stringContaining('Redfish: the controller gives no answer: ') as string),
+    );
   });
   test('after a refused login, or when the controller has no free session', async () => {
     secret = { password: 'wrong password' };
-    expect(await state()).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: the controller refuses the login (status 401)',
-    });
+    expect(await state()).toEqual(
+      unknownState('Redfish: the controller refuses the login (status 401)'),
+    );
     [secret, bmc.mostSessions] = [{}, 0];
-    expect(await state()).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: the controller answers the login with status 503',
-    });
+    expect(await state()).toEqual(
+      unknownState('Redfish: the controller answers the login with status 503'),
+    );
   });
   test('after a login without a token', async () => {
     bmc.instead.set(`POST ${sessions}`, { status: 201, body: {} });
-    expect(await state()).toEqual({ kind: 'unknown', reason: 'Redfish: the login gives no token' });
+    expect(await state()).toEqual(unknownState('Redfish: the login gives no token'));
   });
   test('if the parameter is missing', async () => {
     secret = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
-    expect(await state()).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: /baton/power/amber is not there',
-    });
+    expect(await state()).toEqual(unknownState('Redfish: /baton/power/amber is not there'));
     expect(bmc.heard).toEqual([]);
   });
 });
@@ -448,10 +423,11 @@ describe('a redirect', () => {
   ])('to %s never receives the password', async (_, status, location) => {
     bmc.instead.set(`POST ${sessions}`, { status, headers: { location } });
     const reported = await client().state(powerRequest(), never);
-    expect(reported).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: the controller answers the login with a redirect, which is not followed',
-    });
+    expect(reported).toEqual(
+      unknownState(
+        'Redfish: the controller answers the login with a redirect, which is not followed',
+      ),
+    );
     expect(bmc.heard).toEqual([`POST ${sessions}`]);
   });
 });
@@ -462,29 +438,28 @@ describe('the server', () => {
       powerRequest({ fingerprint: createSelfSigned().fingerprint }),
       never,
     );
-    expect(reported).toEqual({
-      kind: 'unknown',
-      reason:
+    expect(reported).toEqual(
+      unknownState(
         'Redfish: the controller gives no answer: it shows another certificate than the configured one',
-    });
+      ),
+    );
     expect(bmc.heard).toEqual([]);
   });
   test('without a fingerprint needs a certificate from a trusted CA', async () => {
     const reported = await client().state(powerRequest({ fingerprint: undefined }), never);
-    expect(reported).toEqual({
-      kind: 'unknown',
-      reason: 'Redfish: the controller gives no answer: DEPTH_ZERO_SELF_SIGNED_CERT',
-    });
+    expect(reported).toEqual(
+      unknownState('Redfish: the controller gives no answer: DEPTH_ZERO_SELF_SIGNED_CERT'),
+    );
     expect(bmc.heard).toEqual([]);
   });
   test('at a disallowed address is not called', async () => {
     loopback = false;
     for (const power of [{}, { allowPrivate: true }]) {
-      expect(await client().state(powerRequest(power), never)).toEqual({
-        kind: 'unknown',
-        reason:
+      expect(await client().state(powerRequest(power), never)).toEqual(
+        unknownState(
           'Redfish: the controller gives no answer: it leads to an address that may not be called',
-      });
+        ),
+      );
     }
     expect(bmc.heard).toEqual([]);
   });
@@ -520,11 +495,7 @@ describe('the fence test', () => {
     bmc.instead.set(`GET ${info}`, listing(['On', 'ForceOff']));
     expect((await runTest()).code).toBe('works');
     bmc.instead.set(`GET ${info}`, listing(['On']));
-    expect(await runTest()).toEqual({
-      works: false,
-      code: 'PowerUnusable',
-      how: 'Redfish: it offers no ForceOff.',
-    });
+    expect(await runTest()).toEqual(unusable('Redfish: it offers no ForceOff.'));
   });
   test.each([
     [
@@ -544,11 +515,7 @@ describe('the fence test', () => {
     ],
   ])('fails for %s', async (_, reset, message) => {
     bmc.reset = reset;
-    expect(await runTest()).toEqual({
-      works: false,
-      code: 'PowerUnusable',
-      how: `Redfish: ${message}.`,
-    });
+    expect(await runTest()).toEqual(unusable(`Redfish: ${message}.`));
   });
   test.each<[string, Record<string, unknown>]>([
     ['no list', {}],
@@ -567,11 +534,7 @@ describe('the fence test', () => {
   });
   test('fails for an unknown power state', async () => {
     bmc.states = ['Hibernate'];
-    expect(await runTest()).toEqual({
-      works: false,
-      code: 'PowerUnusable',
-      how: 'Redfish: it knows no state of its power.',
-    });
+    expect(await runTest()).toEqual(unusable('Redfish: it knows no state of its power.'));
   });
   test('reports each error with its code', async () => {
     bmc.system = { UUID: '00000000-7742-3448-3784-823347823834' };

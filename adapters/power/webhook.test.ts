@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { signWebhook } from '../alerts/webhook.ts';
-import { cedar, fencing, makeReport, t, v } from '../../test/support/core.ts';
+import { cedar, fencing, makeReport, noProof, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power-hook.ts';
 import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
@@ -26,6 +26,7 @@ const clock: Clock = {
 };
 const never = new AbortController().signal;
 let sightings = new FakePowerOnLog();
+const unknownState = (reason: string) => ({ kind: 'unknown', reason });
 
 beforeEach(async () => {
   sightings = new FakePowerOnLog();
@@ -97,10 +98,7 @@ describe('a fence', () => {
       ...response,
       state: type === 'fence.off' ? 'off' : 'on',
     });
-    expect(await pass()).toEqual({
-      outcome: 'none',
-      reason: 'the webhook says on; only off counts',
-    });
+    expect(await pass()).toEqual(noProof('the webhook says on; only off counts'));
   });
   test.each(['on', 'unknown'])(
     '%s is no proof, and the order is repeated every five seconds',
@@ -108,21 +106,18 @@ describe('a fence', () => {
       hook.afterOrder = state;
       const webhook = client();
       for (nowMs = 0; nowMs < 10_000; nowMs += 2_500) {
-        expect(await pass(webhook)).toEqual({
-          outcome: 'none',
-          reason: `the webhook says ${state}; only off counts`,
-        });
+        expect(await pass(webhook)).toEqual(noProof(`the webhook says ${state}; only off counts`));
       }
       expect(hook.received.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
     },
   );
   test('a machine reported off before the order counts as off only if its guard is silent', async () => {
     hook.state = 'off';
-    expect(await pass()).toEqual({
-      outcome: 'none',
-      reason:
+    expect(await pass()).toEqual(
+      noProof(
         'the webhook said off before the power was cut, and its guard has reported since this term was taken',
-    });
+      ),
+    );
     expect((await pass(client(), makeReport({ node: cedar, floor: 1 }))).outcome).toBe('proof');
   });
   test('a machine that was on at the order counts as off once it is reported off', async () => {
@@ -206,7 +201,7 @@ describe('the state is unknown', () => {
         (response) => response,
         () => sent,
       ),
-    ).toEqual({ outcome: 'none', reason: `the webhook: ${reason}` });
+    ).toEqual(noProof(`the webhook: ${reason}`));
   });
   test('for a replayed response', async () => {
     hook.state = 'off';
@@ -227,22 +222,19 @@ describe('the state is unknown', () => {
   });
   test('for a refused request, and for a missing secret', async () => {
     secrets = [secretTwo];
-    expect(await client().state(powerRequest(), never)).toEqual({
-      kind: 'unknown',
-      reason: 'the webhook: it refuses the signature (status 401)',
-    });
+    expect(await client().state(powerRequest(), never)).toEqual(
+      unknownState('the webhook: it refuses the signature (status 401)'),
+    );
     broken = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
-    expect(await client().state(powerRequest(), never)).toEqual({
-      kind: 'unknown',
-      reason: 'the webhook: /baton/power/amber is not there',
-    });
+    expect(await client().state(powerRequest(), never)).toEqual(
+      unknownState('the webhook: /baton/power/amber is not there'),
+    );
   });
   test('if nothing is listening', async () => {
     await hook.close();
-    expect(await client().state(powerRequest(), never)).toEqual({
-      kind: 'unknown',
-      reason: 'the webhook: it gives no answer: ECONNREFUSED',
-    });
+    expect(await client().state(powerRequest(), never)).toEqual(
+      unknownState('the webhook: it gives no answer: ECONNREFUSED'),
+    );
     await hook.start();
   });
 });

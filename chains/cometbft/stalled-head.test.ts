@@ -1,6 +1,4 @@
-import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
@@ -11,6 +9,7 @@ import {
 import { makeConfig } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
+import { closeServer, listen } from '../../local/loopback.ts';
 import { toAddress } from './probe.ts';
 
 /** A stalled head, as seen from a vantage that shows the current round. */
@@ -47,17 +46,14 @@ beforeAll(async () => {
       response.end(
         JSON.stringify(isRound && servedRound !== null ? consensusState(servedRound) : status),
       );
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
+  });
+  const url = await listen(server);
   config = makeConfig({
-    vantages: [{ name: 'east', url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }],
+    vantages: [{ name: 'east', url }],
     policy: { verdict: { vantages: 1 }, haltAfterMs: 30_000 },
   });
 });
-afterAll(() => {
-  server.closeAllConnections();
-  server.close();
-});
+afterAll(() => closeServer(server));
 beforeEach(() => {
   requests = 0;
   inSet = true;

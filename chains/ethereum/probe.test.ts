@@ -7,6 +7,7 @@ import { makeConfig } from '../../test/support/core.ts';
 import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
 import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
+import { after, unsearched } from '../../test/support/probe.ts';
 import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**
@@ -45,10 +46,6 @@ beforeEach(() => {
 });
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   chains.probe(config, 'east', previous, signal);
-const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: reading.memory,
-  agoMs,
-});
 /** Probes at each of these heads in turn. */
 const probeHeads = async (...heads: number[]): Promise<ProbeReading> => {
   let reading: ProbeReading | null = null;
@@ -243,7 +240,7 @@ describe('finding a signature above a slot', () => {
   });
   test('is unknown if the response is unreadable', async () => {
     world.syncing = true;
-    expect(await landed(37)).toEqual({ signed: false, head: null, whole: false });
+    expect(await landed(37)).toEqual(unsearched);
   });
 });
 

@@ -6,6 +6,7 @@ import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, rpcError, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
+import { after, unsearched } from '../../test/support/probe.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
@@ -40,9 +41,7 @@ const top = 187_456_272;
 let replies: Replies;
 
 beforeAll(() => world.open());
-afterAll(() => {
-  world.close();
-});
+afterAll(() => world.close());
 beforeEach(() => {
   replies = JSON.parse(
     readFileSync(join(import.meta.dirname, 'fixtures', 'replies.json'), 'utf8'),
@@ -59,10 +58,8 @@ const step = (blocks: number): void => {
 };
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   nearProbe.observe(probeConfig, createEndpoint(world.url, signal), previous);
-const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: reading.memory,
-  agoMs,
-});
+const findAbove = (height: number) =>
+  nearProbe.findSignature(probeConfig, world.url, height, signal);
 
 describe('a probe', () => {
   test('reports signing if the epoch’s work was done', async () => {
@@ -203,64 +200,30 @@ describe('a probe', () => {
   test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await probe()).result.observation).toBe('unobservable');
-    expect(await nearProbe.findSignature(probeConfig, world.url, 1, signal)).toEqual({
-      signed: false,
-      head: null,
-      whole: false,
-    });
+    expect(await findAbove(1)).toEqual(unsearched);
     expect(await nearProbe.getHead(probeConfig, world.url, signal)).toBe(null);
   });
 });
 
 describe('finding a signature', () => {
   test('finds a new chunk or block by the validator', async () => {
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
-      signed: true,
-      head: top,
-      whole: true,
-    });
+    expect(await findAbove(top - 1)).toEqual({ signed: true, head: top, whole: true });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
-      signed: false,
-      head: top,
-      whole: true,
-    });
+    expect(await findAbove(top - 1)).toEqual({ signed: false, head: top, whole: true });
     Object.assign(replies.block as object, { author: account });
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
-      signed: true,
-      head: top,
-      whole: true,
-    });
+    expect(await findAbove(top - 1)).toEqual({ signed: true, head: top, whole: true });
   });
   test('searches only above the height, and is complete only if every author was read', async () => {
-    expect(await nearProbe.findSignature(probeConfig, world.url, top, signal)).toEqual({
-      signed: false,
-      head: top,
-      whole: true,
-    });
+    expect(await findAbove(top)).toEqual({ signed: false, head: top, whole: true });
     replies.chunk = rpcError(-32_000, 'UNKNOWN_CHUNK');
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
-      signed: false,
-      head: top,
-      whole: false,
-    });
+    expect(await findAbove(top - 1)).toEqual({ signed: false, head: top, whole: false });
     replies.block = rpcError(-32_000, 'UNKNOWN_BLOCK');
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
-      signed: false,
-      head: top,
-      whole: false,
-    });
+    expect(await findAbove(top - 1)).toEqual({ signed: false, head: top, whole: false });
   });
   test('rejects a block of another height', async () => {
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 2, signal)).toMatchObject({
-      signed: true,
-    });
+    expect(await findAbove(top - 2)).toMatchObject({ signed: true });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.findSignature(probeConfig, world.url, top - 2, signal)).toEqual({
-      signed: false,
-      head: null,
-      whole: false,
-    });
+    expect(await findAbove(top - 2)).toEqual(unsearched);
   });
 });
 

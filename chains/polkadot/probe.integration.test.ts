@@ -6,6 +6,7 @@ import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
+import { after, unsearched } from '../../test/support/probe.ts';
 import { config } from './config.ts';
 import { polkadotProbe } from './probe.ts';
 import { disabledValidators, sessionValidators } from './storage.ts';
@@ -85,7 +86,7 @@ beforeAll(async () => {
   await bad.open();
 });
 afterAll(async () => {
-  bad.close();
+  await bad.close();
   await endpoint.close();
 });
 beforeEach(() => {
@@ -100,10 +101,8 @@ beforeEach(() => {
 });
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   polkadotProbe.observe(validator, createEndpoint(endpoint.url, signal), previous);
-const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: reading.memory,
-  agoMs,
-});
+const findAbove = (height: number) =>
+  polkadotProbe.findSignature(validator, endpoint.url, height, signal);
 
 describe('a probe', () => {
   test('reports signing for a finalized block by the validator', async () => {
@@ -221,42 +220,18 @@ describe('a probe', () => {
       (await polkadotProbe.observe(validator, createEndpoint(bad.url, signal), null)).result
         .observation,
     ).toBe('unobservable');
-    expect(await polkadotProbe.findSignature(validator, bad.url, 1, signal)).toEqual({
-      signed: false,
-      head: null,
-      whole: false,
-    });
+    expect(await polkadotProbe.findSignature(validator, bad.url, 1, signal)).toEqual(unsearched);
     expect(await polkadotProbe.getHead(validator, bad.url, signal)).toBe(null);
   });
 });
 
 test('a signature is a finalized block above the height, and the search is complete only if every block was read', async () => {
   world.mine.add(real - 3);
-  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 4, signal)).toEqual({
-    signed: true,
-    head: real,
-    whole: true,
-  });
-  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 3, signal)).toEqual({
-    signed: false,
-    head: real,
-    whole: true,
-  });
-  expect(await polkadotProbe.findSignature(validator, endpoint.url, real, signal)).toEqual({
-    signed: false,
-    head: real,
-    whole: true,
-  });
+  expect(await findAbove(real - 4)).toEqual({ signed: true, head: real, whole: true });
+  expect(await findAbove(real - 3)).toEqual({ signed: false, head: real, whole: true });
+  expect(await findAbove(real)).toEqual({ signed: false, head: real, whole: true });
   world.mine.clear();
-  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 8, signal)).toEqual({
-    signed: false,
-    head: real,
-    whole: true,
-  });
-  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 9, signal)).toEqual({
-    signed: false,
-    head: real,
-    whole: false,
-  });
+  expect(await findAbove(real - 8)).toEqual({ signed: false, head: real, whole: true });
+  expect(await findAbove(real - 9)).toEqual({ signed: false, head: real, whole: false });
   expect(await polkadotProbe.getHead(validator, endpoint.url, signal)).toBe(real);
 });

@@ -7,6 +7,7 @@ import { badResponses, rpcError, FakeRpc } from '../../test/support/fake-rpc.ts'
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';
+import { after, unsearched } from '../../test/support/probe.ts';
 import { config } from './config.ts';
 import { fetchIdentity } from './node-rpc.ts';
 import { solanaProbe } from './probe.ts';
@@ -43,9 +44,7 @@ const world = new FakeRpc();
 let replies: Replies;
 
 beforeAll(() => world.open());
-afterAll(() => {
-  world.close();
-});
+afterAll(() => world.close());
 beforeEach(() => {
   replies = read();
   Object.assign(world, { answers: replies, bad: null });
@@ -60,10 +59,8 @@ const becomeDelinquent = (): void => {
 };
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   solanaProbe.observe(validator, createEndpoint(world.url, signal), previous);
-const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: reading.memory,
-  agoMs,
-});
+const findAbove = (height: number) =>
+  solanaProbe.findSignature(validator, world.url, height, signal);
 
 describe('a probe', () => {
   test('reports signing for a fresh vote, and requests only its own account, even if unstaked', async () => {
@@ -189,11 +186,7 @@ describe('a probe', () => {
   test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await probe()).result.observation).toBe('unobservable');
-    expect(await solanaProbe.findSignature(validator, world.url, 1, signal)).toEqual({
-      signed: false,
-      head: null,
-      whole: false,
-    });
+    expect(await findAbove(1)).toEqual(unsearched);
     expect(await solanaProbe.getHead(validator, world.url, signal)).toBe(null);
   });
   test('an unreachable vantage is unobservable', async () => {
@@ -205,22 +198,10 @@ describe('a probe', () => {
 });
 
 test('findSignature finds a vote above the slot, and is inconclusive for a missing account', async () => {
-  expect(await solanaProbe.findSignature(validator, world.url, 146, signal)).toEqual({
-    signed: true,
-    head: 148,
-    whole: true,
-  });
-  expect(await solanaProbe.findSignature(validator, world.url, 147, signal)).toEqual({
-    signed: false,
-    head: 148,
-    whole: true,
-  });
+  expect(await findAbove(146)).toEqual({ signed: true, head: 148, whole: true });
+  expect(await findAbove(147)).toEqual({ signed: false, head: 148, whole: true });
   replies.getVoteAccounts.current = [];
-  expect(await solanaProbe.findSignature(validator, world.url, 147, signal)).toEqual({
-    signed: false,
-    head: null,
-    whole: false,
-  });
+  expect(await findAbove(147)).toEqual(unsearched);
   expect(await solanaProbe.getHead(validator, world.url, signal)).toBe(148);
 });
 test('the identity of a node', async () => {

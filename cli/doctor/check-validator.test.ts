@@ -80,6 +80,14 @@ const diagnosisFor = (of: Partial<ValidatorReading>, check: string, node: string
   findDiagnosis(runValidatorChecks(of), check, node);
 const login = 'Log in (for example: aws sso login) and run it again.';
 const restart = 'On that machine: sudo systemctl restart baton-guard@hub-1.service';
+const fleetOk = (check: string, sentence: string) => ({
+  check,
+  validator: null,
+  node: null,
+  state: 'ok',
+  sentence,
+  next: null,
+});
 
 test('a failed fence test is a failure, and a missing one is a warning', () => {
   const results = [
@@ -101,46 +109,11 @@ test('a failed fence test is a failure, and a missing one is a warning', () => {
 describe('the stack', () => {
   test('passes when it is healthy', () => {
     expect(stack()).toStrictEqual([
-      {
-        check: 'table',
-        validator: null,
-        node: null,
-        state: 'ok',
-        sentence: 'One Region.',
-        next: null,
-      },
-      {
-        check: 'caller',
-        validator: null,
-        node: null,
-        state: 'ok',
-        sentence: `You are ${robin}.`,
-        next: null,
-      },
-      {
-        check: 'fleet',
-        validator: null,
-        node: null,
-        state: 'ok',
-        sentence: 'Validators configured: 1.',
-        next: null,
-      },
-      {
-        check: 'breaker',
-        validator: null,
-        node: null,
-        state: 'ok',
-        sentence: 'The breaker is closed.',
-        next: null,
-      },
-      {
-        check: 'alert-test',
-        validator: null,
-        node: null,
-        state: 'ok',
-        sentence: 'An alert test was acknowledged 3 days ago.',
-        next: null,
-      },
+      fleetOk('table', 'One Region.'),
+      fleetOk('caller', `You are ${robin}.`),
+      fleetOk('fleet', 'Validators configured: 1.'),
+      fleetOk('breaker', 'The breaker is closed.'),
+      fleetOk('alert-test', 'An alert test was acknowledged 3 days ago.'),
     ]);
   });
   test.each([

@@ -81,6 +81,7 @@ const back = {
   reason: `Drill: the way back to ${amber}.`,
   to: amber,
 };
+const noDrill = (sentence: string) => ({ starts: [], sentence });
 
 describe('the first leg of a drill', () => {
   test('is due for a validator that was never moved', () => {
@@ -95,9 +96,7 @@ describe('the first leg of a drill', () => {
   ])('when it %s', (_, of, due) => {
     const found = findDue([subject('hub-1', of)]);
     expect(found).toEqual(
-      due
-        ? { starts: [there], sentence: 'Due: hub-1.' }
-        : { starts: [], sentence: 'No drill is due now.' },
+      due ? { starts: [there], sentence: 'Due: hub-1.' } : noDrill('No drill is due now.'),
     );
   });
   test.each<[string, string, number, string | null]>([
@@ -158,10 +157,9 @@ describe('the return leg', () => {
   });
   test('waits for its window, and blocks every other drill', () => {
     const policy = { drill: { everyDays: 30, window: { from: '12:00', to: '14:00' } } };
-    expect(findDue([subject('hub-2'), away({ policy })])).toEqual({
-      starts: [],
-      sentence: 'The way back waits for its window: hub-1.',
-    });
+    expect(findDue([subject('hub-2'), away({ policy })])).toEqual(
+      noDrill('The way back waits for its window: hub-1.'),
+    );
   });
   const lease = away().lease;
   test.each<[string, Overrides]>([
@@ -175,14 +173,11 @@ describe('the return leg', () => {
     ['the node is gone', { lease: { ...lease, evidence: proof({ node: cedar, term: t(4) }) } }],
     ['its drills are no longer configured', { policy: { drill: undefined } }],
   ])('is not due when %s', (_, of) => {
-    expect(findDue([away(of)])).toEqual({ starts: [], sentence: 'No drill is due now.' });
+    expect(findDue([away(of)])).toEqual(noDrill('No drill is due now.'));
   });
   test("is not due without the first leg's proof", () => {
     const { evidence: _, ...bare } = lease;
-    expect(findDue([away({ lease: bare })])).toEqual({
-      starts: [],
-      sentence: 'No drill is due now.',
-    });
+    expect(findDue([away({ lease: bare })])).toEqual(noDrill('No drill is due now.'));
   });
 });
 
@@ -220,35 +215,27 @@ describe('no drill starts', () => {
     ['a halted chain', { verdict: 'halted' }, 'is halted'],
   ])('next to %s, anywhere in the fleet', (_, of, reason) => {
     for (const other of [subject(), away()]) {
-      const expected = { starts: [], sentence: `No drill: hub-9 ${reason}.` };
+      const expected = noDrill(`No drill: hub-9 ${reason}.`);
       expect(findDue([other, subject('hub-9', of)])).toEqual(expected);
       expect(findDue([subject('hub-9', of), other])).toEqual(expected);
     }
   });
   test('while any execution runs', () => {
     const running = ['a', 'b', 'c', 'd', 'e', 'f'];
-    expect(findDue([subject()], { running: ['one'] })).toEqual({
-      starts: [],
-      sentence: 'No drill: one runs.',
-    });
-    expect(findDue([away()], { running })).toEqual({
-      starts: [],
-      sentence: 'No drill: a, b, c, d, e runs.',
-    });
+    expect(findDue([subject()], { running: ['one'] })).toEqual(noDrill('No drill: one runs.'));
+    expect(findDue([away()], { running })).toEqual(noDrill('No drill: a, b, c, d, e runs.'));
   });
   test('while any validator could not be surveyed', () => {
     const unseen = ['a', 'b', 'c', 'd', 'e', 'f'].map(id);
-    expect(findDue([subject()], { unseen })).toEqual({
-      starts: [],
-      sentence: 'No drill: a, b, c, d, e could not be checked.',
-    });
-    expect(findDue([subject()], { unseen: unseen.slice(5) })).toEqual({
-      starts: [],
-      sentence: 'No drill: f could not be checked.',
-    });
+    expect(findDue([subject()], { unseen })).toEqual(
+      noDrill('No drill: a, b, c, d, e could not be checked.'),
+    );
+    expect(findDue([subject()], { unseen: unseen.slice(5) })).toEqual(
+      noDrill('No drill: f could not be checked.'),
+    );
   });
   test('in an empty fleet', () => {
-    expect(findDue([])).toEqual({ starts: [], sentence: 'No drill is due now.' });
+    expect(findDue([])).toEqual(noDrill('No drill is due now.'));
   });
 });
 

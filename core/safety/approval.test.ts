@@ -36,6 +36,7 @@ const example = refused(
   'ApprovalInvalid',
   'the statement is only the example that Baton shows: say in your own words what you did',
 );
+const countedAs = (state: string) => ({ outcome: 'counted', record: { state } });
 
 describe('counting a decision', () => {
   test('one approval meets a quorum of one', () => {
@@ -46,7 +47,7 @@ describe('counting a decision', () => {
   });
   test('a quorum of two needs two different operators', () => {
     const first = countDecision(makeApproval({ quorum: 2 }), approvalBy(alex));
-    expect(first).toMatchObject({ outcome: 'counted', record: { state: 'pending' } });
+    expect(first).toMatchObject(countedAs('pending'));
     if (first.outcome !== 'counted') throw new Error('refused');
     expect(countDecision(first.record, approvalBy(alex))).toMatchObject({
       outcome: 'refused',
@@ -57,18 +58,12 @@ describe('counting a decision', () => {
     ).toMatchObject({
       outcome: 'refused',
     });
-    expect(countDecision(first.record, approvalBy(sam))).toMatchObject({
-      outcome: 'counted',
-      record: { state: 'approved' },
-    });
+    expect(countDecision(first.record, approvalBy(sam))).toMatchObject(countedAs('approved'));
   });
   test('one denial denies', () => {
     expect(
       countDecision(makeApproval({ quorum: 2 }), approvalBy(sam, { answer: 'deny' })),
-    ).toMatchObject({
-      outcome: 'counted',
-      record: { state: 'denied' },
-    });
+    ).toMatchObject(countedAs('denied'));
   });
   test.each<[string, () => ApprovalRecord, Decision, DecideOutcome]>([
     [
@@ -203,17 +198,13 @@ describe('counting a decision', () => {
   });
   test('the requester may deny, and a denial of an attestation needs no statement', () => {
     const record = makeApproval({ approvers: ['role/requester'], purpose: 'attestation' });
-    expect(countDecision(record, approvalBy(robin, { answer: 'deny' }))).toMatchObject({
-      outcome: 'counted',
-      record: { state: 'denied' },
-    });
+    expect(countDecision(record, approvalBy(robin, { answer: 'deny' }))).toMatchObject(
+      countedAs('denied'),
+    );
   });
   test('an earlier denial does not count towards the quorum', () => {
     const record = makeApproval({ quorum: 2, decisions: [approvalBy(alex, { answer: 'deny' })] });
-    expect(countDecision(record, approvalBy(sam))).toMatchObject({
-      outcome: 'counted',
-      record: { state: 'pending' },
-    });
+    expect(countDecision(record, approvalBy(sam))).toMatchObject(countedAs('pending'));
   });
 });
 
@@ -223,14 +214,10 @@ test('a second attester only needs a statement of their own', () => {
       attestation({ quorum: 2, decisions: [first] }),
       approvalBy(alex, { statement: 'I cut the power of amber at the PDU.' }),
     );
-  expect(after(approvalBy(sam, { statement: 'I saw amber dark.' }))).toMatchObject({
-    outcome: 'counted',
-    record: { state: 'approved' },
-  });
-  expect(after(approvalBy(sam, { answer: 'deny' }))).toMatchObject({
-    outcome: 'counted',
-    record: { state: 'pending' },
-  });
+  expect(after(approvalBy(sam, { statement: 'I saw amber dark.' }))).toMatchObject(
+    countedAs('approved'),
+  );
+  expect(after(approvalBy(sam, { answer: 'deny' }))).toMatchObject(countedAs('pending'));
 });
 
 test('a request from before an upgrade, which names its node only in its text, can still be decided', () => {

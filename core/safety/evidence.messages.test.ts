@@ -3,10 +3,11 @@ import {
   alex,
   amber,
   birch,
-  makeFenceOutput,
   fencing,
   makeApproval,
+  makeFenceOutput,
   makeReport,
+  noProof,
   robin,
   run,
   sam,
@@ -29,10 +30,9 @@ import { durationMs } from './time.ts';
 const lease = fencing();
 const fenced = fencing({ phase: 'FENCED' });
 const otherValidator = fencing({ validator: 'hub-2' as typeof lease.validator });
-const notFencing: Proof = { outcome: 'none', reason: 'the lease is FENCED, not FENCING' };
+const notFencing: Proof = noProof('the lease is FENCED, not FENCING');
 const nonce = 'd4e2f6bc177ef2a37a12beadb6d3903e';
 const lastDuty = { kind: 'consensus' as const, height: 12, round: 1, step: 2 };
-const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
 describe('relinquished', () => {
   const relinquished = { term: t(2), watermark: lastDuty };

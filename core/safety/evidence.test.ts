@@ -3,10 +3,11 @@ import {
   alex,
   amber,
   birch,
-  makeFenceOutput,
   fencing,
   makeApproval,
+  makeFenceOutput,
   makeReport,
+  noProof,
   robin,
   run,
   sam,
@@ -59,10 +60,7 @@ describe('relinquished', () => {
   test('is not proof in any phase but FENCING', () => {
     expect(
       proveRelinquished(fencing({ phase: 'FENCED' }), makeReport({ relinquished }), { atMs: 5 }),
-    ).toEqual({
-      outcome: 'none',
-      reason: 'the lease is FENCED, not FENCING',
-    });
+    ).toEqual(noProof('the lease is FENCED, not FENCING'));
   });
 });
 
@@ -117,14 +115,16 @@ describe('stopped', () => {
         deriveFenceNonce,
       );
     expect(ranOn(mine).outcome).toBe('proof');
-    expect(ranOn(theirs)).toEqual({
-      outcome: 'none',
-      reason: `it stopped a machine whose disk knows guard ${theirs}; guard ${mine} reports as ${amber}: a copy of it?`,
-    });
-    expect(ranOn(null)).toEqual({
-      outcome: 'none',
-      reason: `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
-    });
+    expect(ranOn(theirs)).toEqual(
+      noProof(
+        `it stopped a machine whose disk knows guard ${theirs}; guard ${mine} reports as ${amber}: a copy of it?`,
+      ),
+    );
+    expect(ranOn(null)).toEqual(
+      noProof(
+        `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
+      ),
+    );
     expect(ranOn(theirs, makeReport()).outcome).toBe('proof');
     expect(proveStopped(lease, { ...input, report: undefined }, deriveFenceNonce).outcome).toBe(
       'proof',
@@ -151,10 +151,9 @@ describe('stopped', () => {
         deriveFenceNonce,
       );
     expect(proveWithAttempt(1).outcome).toBe('proof');
-    expect(proveWithAttempt(2)).toEqual({
-      outcome: 'none',
-      reason: 'the command was not sent for this term of this execution',
-    });
+    expect(proveWithAttempt(2)).toEqual(
+      noProof('the command was not sent for this term of this execution'),
+    );
   });
 });
 
@@ -269,10 +268,9 @@ describe('attested', () => {
     expect(proveAttested(lease, two, { atMs: 5 }).outcome).toBe('proof');
   });
   test('a missing record is not proof', () => {
-    expect(proveAttested(lease, undefined, { atMs: 5 })).toEqual({
-      outcome: 'none',
-      reason: 'there is no attestation',
-    });
+    expect(proveAttested(lease, undefined, { atMs: 5 })).toEqual(
+      noProof('there is no attestation'),
+    );
   });
 });
 

@@ -1,6 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, fencing, makeReport, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  makeReport,
+  noProof,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import type { PowerConfig } from '../config/power.ts';
 import {
   provePoweredOff,
@@ -107,10 +116,9 @@ describe('a reading that the power is off', () => {
   });
   test("is not proof before this term's power-off request was accepted", () => {
     for (const reading of [redfishReading, webhookReading]) {
-      expect(prove(reading, { ordered: false })).toEqual({
-        outcome: 'none',
-        reason: 'no order of this term to cut its power was taken yet',
-      });
+      expect(prove(reading, { ordered: false })).toEqual(
+        noProof('no order of this term to cut its power was taken yet'),
+      );
     }
   });
   test('is not proof for another machine, node, validator, term or request', () => {
@@ -139,38 +147,33 @@ describe('a reading that the power is off', () => {
       ],
       [{ kind: 'unknown', reason: 'It gave no answer.' }, 'It gave no answer.'],
     ];
-    for (const [reading, reason] of others)
-      expect(prove(reading)).toEqual({ outcome: 'none', reason });
+    for (const [reading, reason] of others) expect(prove(reading)).toEqual(noProof(reason));
   });
   test("is not proof if the request was not about this term's holder", () => {
     for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
-      expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual({
-        outcome: 'none',
-        reason: `${change.node ?? cedar} was asked about, not the recorded active ${cedar} in this term`,
-      });
+      expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual(
+        noProof(
+          `${change.node ?? cedar} was asked about, not the recorded active ${cedar} in this term`,
+        ),
+      );
     }
   });
   test('is not proof from a source other than the configured one', () => {
-    expect(prove(redfishReading, { power: webhook })).toEqual({
-      outcome: 'none',
-      reason: 'Redfish answered, not the webhook',
-    });
+    expect(prove(redfishReading, { power: webhook })).toEqual(
+      noProof('Redfish answered, not the webhook'),
+    );
     expect(
       prove(
         { ...ec2, node: cedar, instance: stoppedInstance, stopResponse: 'stopped' },
         { power: redfish },
       ),
-    ).toEqual({
-      outcome: 'none',
-      reason: 'EC2 answered, not Redfish',
-    });
+    ).toEqual(noProof('EC2 answered, not Redfish'));
   });
   test('is not proof in any phase but FENCING', () => {
     for (const phase of ['HELD', 'FENCED', 'RELEASED'] as const) {
-      expect(prove(redfishReading, { lease: { ...lease, phase } })).toEqual({
-        outcome: 'none',
-        reason: `the lease is ${phase}, not FENCING`,
-      });
+      expect(prove(redfishReading, { lease: { ...lease, phase } })).toEqual(
+        noProof(`the lease is ${phase}, not FENCING`),
+      );
     }
   });
 });
@@ -196,26 +199,23 @@ describe('EC2', () => {
   test.each(['running', 'pending', 'stopping', 'shutting-down', 'unknown', '', 'Stopped'])(
     '%o is not proof',
     (state) => {
-      expect(proveByEc2({ state })).toEqual({
-        outcome: 'none',
-        reason: `EC2 says ${state}; only stopped and terminated count`,
-      });
+      expect(proveByEc2({ state })).toEqual(
+        noProof(`EC2 says ${state}; only stopped and terminated count`),
+      );
     },
   );
   test.each(['stopping', 'running', 'unknown', ''])(
     'a reading is not proof if the response to the stop request was %o',
     (stopResponse) => {
-      expect(proveByEc2({}, stopResponse)).toEqual({
-        outcome: 'none',
-        reason: `EC2 shows the instance as stopped, but answered the order with ${stopResponse}`,
-      });
+      expect(proveByEc2({}, stopResponse)).toEqual(
+        noProof(`EC2 shows the instance as stopped, but answered the order with ${stopResponse}`),
+      );
     },
   );
   test('a reading after a refused stop request is not proof', () => {
-    expect(proveByEc2({}, null)).toEqual({
-      outcome: 'none',
-      reason: 'EC2 shows the instance as stopped, but refused the order to stop it',
-    });
+    expect(proveByEc2({}, null)).toEqual(
+      noProof('EC2 shows the instance as stopped, but refused the order to stop it'),
+    );
   });
   test.each<[string, Partial<Ec2InstanceState>, string]>([
     [
@@ -239,10 +239,9 @@ describe('EC2', () => {
       'EC2 interrupted this Spot instance by itself (no reason given): its memory may have been kept',
     ],
   ])('an instance %s is not proof', (_, instance, reason) => {
-    expect(proveByEc2(instance)).toEqual({
-      outcome: 'none',
-      reason: `EC2 shows the instance as stopped, but ${reason}`,
-    });
+    expect(proveByEc2(instance)).toEqual(
+      noProof(`EC2 shows the instance as stopped, but ${reason}`),
+    );
   });
   test.each(['', 'Client.InstanceInitiatedShutdown', 'Server.ScheduledStop'])(
     'an on-demand instance that was stopped for %o is off',
@@ -254,10 +253,9 @@ describe('EC2', () => {
     expect(proveByEc2({ spot: true }).outcome).toBe('proof');
   });
   test('the state of another instance is not proof', () => {
-    expect(proveByEc2({}, 'stopped', amber)).toEqual({
-      outcome: 'none',
-      reason: `the state is of ${amber}, not of the recorded active ${cedar}`,
-    });
+    expect(proveByEc2({}, 'stopped', amber)).toEqual(
+      noProof(`the state is of ${amber}, not of the recorded active ${cedar}`),
+    );
   });
 });
 
@@ -275,10 +273,9 @@ describe('a machine that was reported off before its power was cut', () => {
     ['On', 'On'],
     [null, 'not known to be off'],
   ])('is not known to be off while its chassis is %s', (chassis, reason) => {
-    expect(prove({ ...early, chassis }, { report: silent })).toEqual({
-      outcome: 'none',
-      reason: `Redfish said Off before the power was cut, and its chassis is ${reason}`,
-    });
+    expect(prove({ ...early, chassis }, { report: silent })).toEqual(
+      noProof(`Redfish said Off before the power was cut, and its chassis is ${reason}`),
+    );
   });
   test.each<[string, NodeReport | undefined, string]>([
     [
@@ -294,14 +291,12 @@ describe('a machine that was reported off before its power was cut', () => {
       'no report of its guard can be read',
     ],
   ])("is not known to be off if its guard's report %s", (_, report, reason) => {
-    expect(prove(early, { report })).toEqual({
-      outcome: 'none',
-      reason: `Redfish said Off before the power was cut, and ${reason}`,
-    });
-    expect(prove(earlyHook, { report })).toEqual({
-      outcome: 'none',
-      reason: `the webhook said off before the power was cut, and ${reason}`,
-    });
+    expect(prove(early, { report })).toEqual(
+      noProof(`Redfish said Off before the power was cut, and ${reason}`),
+    );
+    expect(prove(earlyHook, { report })).toEqual(
+      noProof(`the webhook said off before the power was cut, and ${reason}`),
+    );
   });
   test('needs neither check if it went off after the request', () => {
     expect(prove(redfishReading, { report: makeReport({ node: cedar, floor: 2 }) }).outcome).toBe(

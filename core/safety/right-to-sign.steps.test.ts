@@ -35,6 +35,13 @@ const holding: HoldState = {
 };
 const read = (state: HoldState, lease: Lease | undefined, sentMs = 5_000): HoldStep =>
   onRead(state, { sentMs: monotonicMs(sentMs), lease }, timing);
+/** A step that relinquishes no term. */
+const step = (state: HoldState, action: HoldStep['action'], message: string): HoldStep => ({
+  state,
+  action,
+  relinquish: null,
+  message,
+});
 
 describe('the initial state', () => {
   test('holds no term and keeps the highest term seen', () => {
@@ -55,67 +62,45 @@ describe('onRead', () => {
       'no lease, while holding: closes',
       holding,
       undefined,
-      {
-        state: idle,
-        action: 'close',
-        relinquish: null,
-        message: 'There is no lease: nobody may sign.',
-      },
+      step(idle, 'close', 'There is no lease: nobody may sign.'),
     ],
     [
       'no lease, while holding nothing: stays closed',
       idle,
       undefined,
-      {
-        state: idle,
-        action: 'stay-closed',
-        relinquish: null,
-        message: 'There is no lease: nobody may sign.',
-      },
+      step(idle, 'stay-closed', 'There is no lease: nobody may sign.'),
     ],
     [
       'an older term: ignored',
       holding,
       makeLease({ term: t(1) }),
-      {
-        state: holding,
-        action: 'ignore',
-        relinquish: null,
-        message: 'A read of term 1 is older than term 2.',
-      },
+      step(holding, 'ignore', 'A read of term 1 is older than term 2.'),
     ],
     [
       'the term it holds: continues, with a later deadline',
       holding,
       makeLease({ term: t(2) }),
-      {
-        state: { ...holding, deadlineMs: monotonicMs(17_000) },
-        action: 'keep',
-        relinquish: null,
-        message: 'Holds term 2.',
-      },
+      step({ ...holding, deadlineMs: monotonicMs(17_000) }, 'keep', 'Holds term 2.'),
     ],
     [
       'a later term of its own: closes first and opens at the next read',
       holding,
       makeLease({ term: t(3), phase: 'RELEASED' }),
-      {
-        state: { ...idle, highestTermSeen: 3 },
-        action: 'close',
-        relinquish: null,
-        message: 'Term 3 is newer than the one held: closes first, then opens for it.',
-      },
+      step(
+        { ...idle, highestTermSeen: 3 },
+        'close',
+        'Term 3 is newer than the one held: closes first, then opens for it.',
+      ),
     ],
     [
       'a term of its own, while holding nothing: opens',
       idle,
       makeLease({ term: t(3), phase: 'RELEASED' }),
-      {
-        state: { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: monotonicMs(17_000) },
-        action: 'open',
-        relinquish: null,
-        message: 'May sign in term 3.',
-      },
+      step(
+        { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: monotonicMs(17_000) },
+        'open',
+        'May sign in term 3.',
+      ),
     ],
     [
       'FENCING, while holding: closes and must relinquish the term',
@@ -143,45 +128,37 @@ describe('onRead', () => {
       'FENCING of the term it gave up already: relinquishes nothing',
       { ...idle, relinquished: 3 },
       fencing({ term: t(3) }),
-      {
-        state: { ...idle, relinquished: 3, highestTermSeen: 3 },
-        action: 'stay-closed',
-        relinquish: null,
-        message: `May not sign: ${amber} is the recorded active of term 3 (FENCING).`,
-      },
+      step(
+        { ...idle, relinquished: 3, highestTermSeen: 3 },
+        'stay-closed',
+        `May not sign: ${amber} is the recorded active of term 3 (FENCING).`,
+      ),
     ],
     [
       'FENCING of another node: relinquishes nothing',
       idle,
       fencing({ term: t(3), holder: birch }),
-      {
-        state: { ...idle, highestTermSeen: 3 },
-        action: 'stay-closed',
-        relinquish: null,
-        message: `May not sign: ${birch} is the recorded active of term 3 (FENCING).`,
-      },
+      step(
+        { ...idle, highestTermSeen: 3 },
+        'stay-closed',
+        `May not sign: ${birch} is the recorded active of term 3 (FENCING).`,
+      ),
     ],
     [
       'another holder, while holding: closes',
       holding,
       makeLease({ term: t(2), holder: birch }),
-      {
-        state: idle,
-        action: 'close',
-        relinquish: null,
-        message: `May not sign: ${birch} is the recorded active of term 2 (HELD).`,
-      },
+      step(idle, 'close', `May not sign: ${birch} is the recorded active of term 2 (HELD).`),
     ],
     [
       'its own term, given up: stays closed and relinquishes nothing',
       { ...idle, relinquished: 2 },
       makeLease({ term: t(2) }),
-      {
-        state: { ...idle, relinquished: 2 },
-        action: 'stay-closed',
-        relinquish: null,
-        message: `May not sign: ${amber} is the recorded active of term 2 (HELD).`,
-      },
+      step(
+        { ...idle, relinquished: 2 },
+        'stay-closed',
+        `May not sign: ${amber} is the recorded active of term 2 (HELD).`,
+      ),
     ],
   ])('%s', (_, state, lease, expected) => {
     expect(read(state, lease)).toStrictEqual(expected);
@@ -204,45 +181,26 @@ describe('maySign', () => {
 
 describe('onDeadline', () => {
   test('stays closed without a term', () => {
-    expect(onDeadline(idle, monotonicMs(0))).toStrictEqual({
-      state: idle,
-      action: 'stay-closed',
-      relinquish: null,
-      message: 'Holds nothing.',
-    });
+    expect(onDeadline(idle, monotonicMs(0))).toStrictEqual(
+      step(idle, 'stay-closed', 'Holds nothing.'),
+    );
   });
   test('keeps the term before the deadline', () => {
-    expect(onDeadline(holding, monotonicMs(12_999))).toStrictEqual({
-      state: holding,
-      action: 'keep',
-      relinquish: null,
-      message: 'Holds term 2.',
-    });
+    expect(onDeadline(holding, monotonicMs(12_999))).toStrictEqual(
+      step(holding, 'keep', 'Holds term 2.'),
+    );
   });
   test('closes after the deadline and relinquishes nothing, because no later term was seen', () => {
-    expect(onDeadline(holding, monotonicMs(13_000))).toStrictEqual({
-      state: idle,
-      action: 'close',
-      relinquish: null,
-      message: 'The lease could not be read in time: closes term 2.',
-    });
+    expect(onDeadline(holding, monotonicMs(13_000))).toStrictEqual(
+      step(idle, 'close', 'The lease could not be read in time: closes term 2.'),
+    );
   });
 });
 
 test('a guard that is not the proven writer closes and relinquishes nothing', () => {
   const reason = 'No report was acknowledged in time.';
-  expect(onUnproven(holding, reason)).toStrictEqual({
-    state: idle,
-    action: 'close',
-    relinquish: null,
-    message: reason,
-  });
-  expect(onUnproven(idle, reason)).toStrictEqual({
-    state: idle,
-    action: 'stay-closed',
-    relinquish: null,
-    message: reason,
-  });
+  expect(onUnproven(holding, reason)).toStrictEqual(step(idle, 'close', reason));
+  expect(onUnproven(idle, reason)).toStrictEqual(step(idle, 'stay-closed', reason));
 });
 
 test('a relinquish raises the highest term seen and the relinquished term, and never lowers either', () => {

@@ -19,6 +19,8 @@ import { never, FakeWorld } from '../../test/support/deps.ts';
 import { call, remaining } from '../../test/support/failover.ts';
 import { fence } from './fence.ts';
 
+const fencedBy = (kind: string) => ({ state: 'fenced', kind });
+
 describe('fence', () => {
   const input = {
     ...driven,
@@ -109,10 +111,9 @@ describe('fence', () => {
     expect(world.sent.length).toBe(1);
     expect(world.powerOffs).toBeGreaterThan(0);
     world.powerState = 'stopped';
-    expect(await call(world, fence, { ...input, waitedMs: 12_000 })).toMatchObject({
-      state: 'fenced',
-      kind: 'powered-off',
-    });
+    expect(await call(world, fence, { ...input, waitedMs: 12_000 })).toMatchObject(
+      fencedBy('powered-off'),
+    );
   });
   test('the power-off is ordered once per pass, however often its state is polled', async () => {
     const world = createWorld();
@@ -124,10 +125,9 @@ describe('fence', () => {
   test('only a verified stop is a proof', async () => {
     const world = createWorld();
     world.commandResult = { outcome: 'done', output: goodOutput() };
-    expect(await call(world, fence, { ...input, waitedMs: 2_000 })).toMatchObject({
-      state: 'fenced',
-      kind: 'stopped',
-    });
+    expect(await call(world, fence, { ...input, waitedMs: 2_000 })).toMatchObject(
+      fencedBy('stopped'),
+    );
     for (const result of [
       { outcome: 'unknown' as const, reason: 'SSM says TimedOut' },
       { outcome: 'unknown' as const, reason: 'SSM says Undeliverable' },
@@ -175,10 +175,9 @@ describe('fence', () => {
     const world = createWorld();
     world.down.add('ssm');
     world.powerState = 'stopped';
-    expect(await call(world, fence, { ...input, waitedMs: 20_000 })).toMatchObject({
-      state: 'fenced',
-      kind: 'powered-off',
-    });
+    expect(await call(world, fence, { ...input, waitedMs: 20_000 })).toMatchObject(
+      fencedBy('powered-off'),
+    );
     const blind = createWorld({ approvers: ['role/approver'], evidence: ['relinquished'] });
     blind.down.add('reports');
     expect((await call(blind, fence, { ...input, waitedMs: 20_000 })).state).toBe('pending');
@@ -199,10 +198,9 @@ describe('fence', () => {
       waitedMs: 18_579,
     });
     world.lease = fencing();
-    expect(await call(world, fence, { ...input, waitedMs: 18_579 })).toMatchObject({
-      state: 'fenced',
-      kind: 'lapsed',
-    });
+    expect(await call(world, fence, { ...input, waitedMs: 18_579 })).toMatchObject(
+      fencedBy('lapsed'),
+    );
   });
   test('the lapse of a holder that asks its peers needs a fresh report from the candidate', async () => {
     const policy = {
@@ -229,7 +227,7 @@ describe('fence', () => {
     expect(await call(world, fence, late, deps)).toMatchObject({
       state: 'pending',
     });
-    expect(await call(world, fence, late)).toMatchObject({ state: 'fenced', kind: 'lapsed' });
+    expect(await call(world, fence, late)).toMatchObject(fencedBy('lapsed'));
   });
   test('at the deadline it reports whether the holder is alive', async () => {
     const silent = createWorld();
@@ -266,10 +264,9 @@ describe('fence', () => {
       decisions: [{ by: alex, answer: 'approve', statement: 'Plug pulled.', atMs: 1 }],
     });
     world.approvals.set(record.id, record);
-    expect(await call(world, fence, { ...input, approvalId: record.id })).toMatchObject({
-      state: 'fenced',
-      kind: 'attested',
-    });
+    expect(await call(world, fence, { ...input, approvalId: record.id })).toMatchObject(
+      fencedBy('attested'),
+    );
   });
   test('another execution’s term is stale', async () => {
     const world = createWorld();
@@ -281,10 +278,7 @@ describe('fence', () => {
     world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
     world.loseReply = true;
     await expect(call(world, fence, input)).rejects.toMatchObject({ name: 'LeaseUnreachable' });
-    expect(await call(world, fence, input)).toMatchObject({
-      state: 'fenced',
-      kind: 'relinquished',
-    });
+    expect(await call(world, fence, input)).toMatchObject(fencedBy('relinquished'));
   });
 });
 
@@ -338,10 +332,7 @@ describe('a power switch outside EC2', () => {
         return off;
       },
     });
-    expect(await call(world, fence, input, deps)).toMatchObject({
-      state: 'fenced',
-      kind: 'powered-off',
-    });
+    expect(await call(world, fence, input, deps)).toMatchObject(fencedBy('powered-off'));
     expect(heard).toEqual([`off ${amber}`, `state ${amber}`]);
     expect([world.powerOffs, world.lease?.evidence?.by]).toEqual([0, 'webhook hooks.example']);
   });
@@ -368,10 +359,7 @@ describe('a power switch outside EC2', () => {
         return false;
       },
     });
-    expect(await call(world, fence, input, deps)).toMatchObject({
-      state: 'fenced',
-      kind: 'relinquished',
-    });
+    expect(await call(world, fence, input, deps)).toMatchObject(fencedBy('relinquished'));
     expect(world.clock.monotonicMs()).toBe(0);
     expect(ended).toBe(true);
   });

@@ -9,6 +9,7 @@ import {
 } from '../../test/support/slack-workspace.ts';
 
 let harness: WorkspaceHarness;
+const slackError = (error: string) => ({ ok: false, error });
 beforeEach(async () => {
   harness = new WorkspaceHarness();
   await harness.start();
@@ -40,17 +41,16 @@ describe('a caller', () => {
     ['a form', { 'content-type': 'application/x-www-form-urlencoded' }, 'invalid_post_type'],
     ['another charset', { 'content-type': 'application/json; charset=utf-16' }, 'invalid_charset'],
   ])('with %s is refused', async (_, headers, error) => {
-    expect(await harness.call('auth.test', {}, headers)).toEqual({ ok: false, error });
+    expect(await harness.call('auth.test', {}, headers)).toEqual(slackError(error));
   });
   test('is refused without a token, with invalid JSON, with an unknown method, or with GET', async () => {
-    expect(JSON.parse((await harness.post('/api/auth.test', {})).text)).toEqual({
-      ok: false,
-      error: 'not_authed',
-    });
-    expect(await harness.call('auth.test', '{')).toEqual({ ok: false, error: 'invalid_json' });
-    expect(await harness.call('auth.test', '[]')).toEqual({ ok: false, error: 'invalid_json' });
-    expect(await harness.call('chat.delete', {})).toEqual({ ok: false, error: 'unknown_method' });
-    expect(await harness.call('toString', {})).toEqual({ ok: false, error: 'unknown_method' });
+    expect(JSON.parse((await harness.post('/api/auth.test', {})).text)).toEqual(
+      slackError('not_authed'),
+    );
+    expect(await harness.call('auth.test', '{')).toEqual(slackError('invalid_json'));
+    expect(await harness.call('auth.test', '[]')).toEqual(slackError('invalid_json'));
+    expect(await harness.call('chat.delete', {})).toEqual(slackError('unknown_method'));
+    expect(await harness.call('toString', {})).toEqual(slackError('unknown_method'));
     expect((await fetch(`${harness.slack.url}/api/auth.test`)).status).toBe(405);
   });
   test('is rate limited separately for each method', async () => {
@@ -122,7 +122,7 @@ describe('a message', () => {
     ['blocks as a text', { blocks: '[]' }, 'invalid_blocks_format'],
     ['a thread that is not there', { thread_ts: '1.1' }, 'cannot_reply_to_message'],
   ])('with %s is refused', async (_, of, error) => {
-    expect(await post(of)).toEqual({ ok: false, error });
+    expect(await post(of)).toEqual(slackError(error));
     expect(harness.slack.workspace.messages.size).toBe(0);
   });
   test('without a channel is refused, naming the field', async () => {
@@ -137,25 +137,20 @@ describe('a message', () => {
   test('that is missing, ephemeral or too long is not edited', async () => {
     await post();
     const at = { channel, ts: '1700000000.000001' };
-    expect(await harness.call('chat.update', { channel, ts: '1.1', text: 'y' })).toEqual({
-      ok: false,
-      error: 'message_not_found',
-    });
-    expect(await harness.call('chat.update', { channel: 'C0OTHER', ts: at.ts, text: 'y' })).toEqual(
-      {
-        ok: false,
-        error: 'channel_not_found',
-      },
+    expect(await harness.call('chat.update', { channel, ts: '1.1', text: 'y' })).toEqual(
+      slackError('message_not_found'),
     );
-    expect(await harness.call('chat.update', at)).toEqual({ ok: false, error: 'no_text' });
-    expect(await harness.call('chat.update', { ...at, text: 'y'.repeat(4_001) })).toEqual({
-      ok: false,
-      error: 'msg_too_long',
-    });
+    expect(await harness.call('chat.update', { channel: 'C0OTHER', ts: at.ts, text: 'y' })).toEqual(
+      slackError('channel_not_found'),
+    );
+    expect(await harness.call('chat.update', at)).toEqual(slackError('no_text'));
+    expect(await harness.call('chat.update', { ...at, text: 'y'.repeat(4_001) })).toEqual(
+      slackError('msg_too_long'),
+    );
     harness.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: 'alone' });
     expect(
       await harness.call('chat.update', { channel, ts: '1700000000.000002', text: 'y' }),
-    ).toEqual({ ok: false, error: 'cant_update_message' });
+    ).toEqual(slackError('cant_update_message'));
   });
 });
 
@@ -325,14 +320,14 @@ describe('a dialog', () => {
       harness.slack.workspace.getTopView('U0ALEX')?.id,
       harness.slack.workspace.getTopView('U0SAM'),
     ]).toEqual([view, undefined]);
-    expect(await open(modal(), id)).toEqual({ ok: false, error: 'exchanged_trigger_id' });
+    expect(await open(modal(), id)).toEqual(slackError('exchanged_trigger_id'));
   });
   test('opens only within three seconds of the press', async () => {
     const [soon, late] = [trigger(), trigger()];
     harness.nowMs = 3_000;
     expect(await open(modal(), soon)).toMatchObject({ ok: true });
     harness.nowMs = 3_001;
-    expect(await open(modal(), late)).toEqual({ ok: false, error: 'expired_trigger_id' });
+    expect(await open(modal(), late)).toEqual(slackError('expired_trigger_id'));
   });
   test('does not open with an unknown trigger', async () => {
     expect(await open(modal(), '1.2.3')).toEqual({
@@ -345,7 +340,7 @@ describe('a dialog', () => {
     for (let count = 0; count < 3; count += 1) {
       expect(await open(modal())).toMatchObject({ ok: true });
     }
-    expect(await open(modal())).toEqual({ ok: false, error: 'push_limit_reached' });
+    expect(await open(modal())).toEqual(slackError('push_limit_reached'));
   });
   test.each<[string, Record<string, unknown>, string]>([
     [
@@ -416,15 +411,11 @@ describe('a dialog', () => {
     });
   });
   test('is refused if it exceeds 250 KB or its name is taken', async () => {
-    expect(await open({ ...modal(), private_metadata: 'x'.repeat(250_000) })).toEqual({
-      ok: false,
-      error: 'view_too_large',
-    });
+    expect(await open({ ...modal(), private_metadata: 'x'.repeat(250_000) })).toEqual(
+      slackError('view_too_large'),
+    );
     await open(modal({ external_id: 'one' }));
-    expect(await open(modal({ external_id: 'one' }))).toEqual({
-      ok: false,
-      error: 'duplicate_external_id',
-    });
+    expect(await open(modal({ external_id: 'one' }))).toEqual(slackError('duplicate_external_id'));
   });
   test('is updated by its id, its name and its hash', async () => {
     const { id, hash } = (await open(modal({ external_id: 'one' })))['view'] as {
@@ -433,15 +424,12 @@ describe('a dialog', () => {
     };
     const update = (of: Readonly<Record<string, unknown>>) =>
       harness.call('views.update', { view: modal({ title: plain('Anew') }), ...of });
-    expect(await update({ view_id: 'V0' })).toEqual({ ok: false, error: 'not_found' });
-    expect(await update({ view_id: id, hash: 'other' })).toEqual({
-      ok: false,
-      error: 'hash_conflict',
-    });
+    expect(await update({ view_id: 'V0' })).toEqual(slackError('not_found'));
+    expect(await update({ view_id: id, hash: 'other' })).toEqual(slackError('hash_conflict'));
     expect(await update({ view_id: id, hash })).toMatchObject({
       ok: true,
       view: { id, title: plain('Anew') },
     });
-    expect(await update({ external_id: 'one' })).toEqual({ ok: false, error: 'not_found' });
+    expect(await update({ external_id: 'one' })).toEqual(slackError('not_found'));
   });
 });

@@ -2,6 +2,7 @@ import { validatorsFile } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
+import type { Proof } from '../../core/safety/proofs.ts';
 import type { AttemptId, ExecutionName, NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { PromiseRequest } from '../../core/safety/peer-promises.ts';
@@ -52,6 +53,8 @@ export const proof = (of: Partial<Evidence> = {}): Evidence => ({
   how: 'It stopped.',
   ...of,
 });
+
+export const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
 export const makeLease = (of: Partial<Lease> = {}): Lease => ({
   validator: v,

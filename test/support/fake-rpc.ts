@@ -1,6 +1,6 @@
-import { once } from 'node:events';
-import { createServer, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer, type ServerResponse } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
+import { closeServer, listen } from '../../local/loopback.ts';
 
 /** A fake JSON-RPC endpoint that can respond correctly, not at all, or with garbage. */
 
@@ -42,26 +42,22 @@ export class FakeRpc {
   bad: ((response: ServerResponse) => void) | null = null;
   readonly asked: { method: string; params: unknown }[] = [];
   url = '';
-  #server: Server | null = null;
+  readonly #server = createServer((request, response) => {
+    if (this.bad) {
+      this.bad(response);
+      return;
+    }
+    void readText(request).then(
+      (text) => {
+        const reply = this.#reply(request.method ?? '', request.url ?? '/', text);
+        response.setHeader('content-type', 'application/json').end(JSON.stringify(reply));
+      },
+      () => response.destroy(),
+    );
+  });
 
   async open(): Promise<void> {
-    this.#server = createServer((request, response) => {
-      if (this.bad) {
-        this.bad(response);
-        return;
-      }
-      let text = '';
-      request.on('data', (chunk: Buffer) => {
-        text += chunk.toString('utf8');
-      });
-      request.on('end', () => {
-        response
-          .setHeader('content-type', 'application/json')
-          .end(JSON.stringify(this.#reply(request.method ?? '', request.url ?? '/', text)));
-      });
-    }).listen(0, '127.0.0.1');
-    await once(this.#server, 'listening');
-    this.url = `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    this.url = await listen(this.#server);
   }
 
   #reply(httpMethod: string, path: string, text: string): unknown {
@@ -79,9 +75,8 @@ export class FakeRpc {
     return { jsonrpc: '2.0', id, result };
   }
 
-  close(): void {
-    this.#server?.closeAllConnections();
-    this.#server?.close();
+  close(): Promise<void> {
+    return closeServer(this.#server);
   }
 }
 

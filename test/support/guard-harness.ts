@@ -19,7 +19,7 @@ import { VirtualClock } from './virtual-clock.ts';
  * fail.
  */
 
-const makeGuardConfig = (of: Record<string, unknown> = {}): GuardConfig =>
+export const makeGuardConfig = (of: Record<string, unknown> = {}): GuardConfig =>
   guardConfig.parse({
     validator: v,
     node: amber,
@@ -37,6 +37,24 @@ const makeGuardConfig = (of: Record<string, unknown> = {}): GuardConfig =>
     },
     ...of,
   });
+
+/** Runs a guard until `act` ends, and waits for it to stop. */
+export const runDuring = async (
+  clock: VirtualClock,
+  guard: { run(signal: AbortSignal): Promise<unknown> },
+  act: () => Promise<void>,
+): Promise<void> => {
+  const stop = new AbortController();
+  const running = guard.run(stop.signal);
+  // A rejection surfaces below, where the promise is awaited.
+  running.catch(() => undefined);
+  await clock.run(
+    act().finally(() => {
+      stop.abort();
+    }),
+  );
+  await clock.run(running);
+};
 
 class TestDriver implements Driver {
   open = false;
@@ -155,7 +173,6 @@ export interface GuardHarness {
 }
 
 export const withGuard = async (
-  act: (harness: GuardHarness) => Promise<void>,
   of: {
     config?: Record<string, unknown>;
     stored?: NodeReport;
@@ -166,7 +183,8 @@ export const withGuard = async (
     highestTermSeen?: number;
     peers?: GuardOptions['peers'];
     unit?: GuardOptions['unit'];
-  } = {},
+  },
+  act: (harness: GuardHarness) => Promise<void>,
 ): Promise<GuardHarness> => {
   const clock = new VirtualClock();
   const driver = new TestDriver();
@@ -272,15 +290,6 @@ export const withGuard = async (
       return driver;
     },
   });
-  const stop = new AbortController();
-  const running = guard.run(stop.signal);
-  // A rejection surfaces below, where the promise is awaited.
-  running.catch(() => undefined);
-  await clock.run(
-    act(harness).finally(() => {
-      stop.abort();
-    }),
-  );
-  await clock.run(running);
+  await runDuring(clock, guard, () => act(harness));
   return harness;
 };

@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { durationMs } from '../../../core/safety/time.ts';
+import { runCommand } from '../../../adapters/os/commands.ts';
+import type { NodeDeps } from '../../../chains/node.ts';
 import { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { SwitchFacts } from './facts.ts';
@@ -29,6 +31,19 @@ export abstract class ChainHarness {
   abstract conflicts(): number;
   abstract head(): number;
   protected abstract end(): Promise<void>;
+
+  /** What every driver needs from its machine. `home` is the node's folder. */
+  protected nodeDeps(home: string, unit: string, units: NodeUnits, stopMs: number): NodeDeps {
+    return {
+      unit,
+      stopMs: durationMs(stopMs),
+      paths: { keyDir: join(home, 'run'), stateDir: join(home, 'state') },
+      clock: systemClock,
+      units,
+      run: runCommand,
+      clearWatermark: () => undefined,
+    };
+  }
 
   floor(margin: number): { kind: 'slot'; slot: number } {
     return { kind: 'slot', slot: this.head() + margin };

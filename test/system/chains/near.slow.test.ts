@@ -7,6 +7,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { NearHarness, nearFacts } from './near.ts';
+import { expectSafeSwitches } from './expect-facts.ts';
 
 /** The NEAR driver against a chain that detects two producers. */
 
@@ -23,17 +24,7 @@ test(
   'planned switch, crash, power cut, old home and their controls',
   { timeout: 120_000 },
   async () => {
-    const { planned, crash, powerCut, oldHome, negative } = await nearFacts();
-    expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
-    expect(crash).toMatchObject({
-      conflicts: 0,
-      newHolder: 'birch',
-      probe: { healthy: 'signing', down: 'failing', after: 'signing' },
-    });
-    expect(crash.first).toBeGreaterThan(crash.floor);
-    expect(negative.conflicts).toBeGreaterThan(0);
-    expect([powerCut.conflicts, oldHome.conflicts]).toEqual([0, 0]);
-    expect(Math.min(powerCut.control, oldHome.control)).toBeGreaterThan(0);
+    expectSafeSwitches(await nearFacts());
   },
 );
 

@@ -3,11 +3,9 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { NearNode } from '../../../chains/near/config.ts';
 import { NearDriver } from '../../../chains/near/driver.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import { FakeNear, fakedClient, type FakeNearNode } from './fakes/near/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
@@ -60,18 +58,9 @@ export class NearHarness extends ChainHarness {
     };
     const units = createUnits(unit, stand, node);
     units.properties['User'] = userInfo().username;
+    const deps = this.nodeDeps(home, unit, units, of.stopMs ?? 3_000);
     const boot = (): NearDriver =>
-      new NearDriver({
-        unit,
-        stopMs: durationMs(of.stopMs ?? 3_000),
-        paths: { keyDir, stateDir: join(home, 'state') },
-        clock: systemClock,
-        units,
-        run: runCommand,
-        clearWatermark: () => undefined,
-        chain: node,
-        hangUp: () => stand.hangUp(),
-      });
+      new NearDriver({ ...deps, chain: node, hangUp: () => stand.hangUp() });
     return { stand, units, driver: boot(), boot, follow, keyDir };
   }
 

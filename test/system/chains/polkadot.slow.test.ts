@@ -9,6 +9,7 @@ import { createSessionKeys } from './fakes/polkadot/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 import { PolkadotHarness, polkadotFacts } from './polkadot.ts';
+import { expectSafeSwitches } from './expect-facts.ts';
 
 /** The Polkadot driver in both modes, against a chain that detects one key on two nodes. */
 
@@ -26,17 +27,9 @@ test(
   'planned switch, crash, power cut, old home and their controls',
   { timeout: 120_000 },
   async () => {
-    const { planned, crash, powerCut, oldHome, negative } = await polkadotFacts();
-    expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch', gap: 3 });
-    expect(crash).toMatchObject({
-      conflicts: 0,
-      newHolder: 'birch',
-      probe: { healthy: 'signing', down: 'failing', after: 'signing' },
-    });
-    expect(crash.first).toBeGreaterThan(crash.floor);
-    expect(negative.conflicts).toBeGreaterThan(0);
-    expect([powerCut.conflicts, oldHome.conflicts]).toEqual([0, 0]);
-    expect(Math.min(powerCut.control, oldHome.control)).toBeGreaterThan(0);
+    const facts = await polkadotFacts();
+    expectSafeSwitches(facts);
+    expect(facts.planned.gap).toBe(3);
   },
 );
 

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
-import { durationMs } from '../../../core/safety/time.ts';
 import {
   FakePolkadot,
   createSessionKeys,
@@ -11,7 +10,6 @@ import {
 } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
@@ -85,17 +83,8 @@ export class PolkadotHarness extends ChainHarness {
     units.properties['ExecStart'] =
       of.execStart ??
       `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
-    const boot = (): PolkadotDriver =>
-      new PolkadotDriver({
-        unit,
-        stopMs: durationMs(of.stopMs ?? 3_000),
-        paths: { keyDir, stateDir: join(this.root, name, 'state') },
-        clock: systemClock,
-        units,
-        run: runCommand,
-        clearWatermark: () => undefined,
-        chain: node,
-      });
+    const deps = this.nodeDeps(join(this.root, name), unit, units, of.stopMs ?? 3_000);
+    const boot = (): PolkadotDriver => new PolkadotDriver({ ...deps, chain: node });
     return { stand, units, driver: boot(), boot, keys, keyDir };
   }
 

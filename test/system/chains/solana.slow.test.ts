@@ -12,6 +12,7 @@ import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
 import { getQuietDelay } from './facts.ts';
 import { SolanaHarness, slotMs, solanaFacts } from './solana.ts';
+import { expectSafeSwitches } from './expect-facts.ts';
 
 /**
  * The Solana driver with the commands of both clients, against a cluster that detects double votes.
@@ -30,19 +31,10 @@ test(
   'planned switch, crash, power cut, old home and their controls',
   { timeout: 120_000 },
   async () => {
-    const { planned, crash, powerCut, oldHome, negative } = await solanaFacts();
-    expect(planned).toMatchObject({ conflicts: 0, newHolder: 'birch' });
-    expect(crash).toMatchObject({
-      conflicts: 0,
-      newHolder: 'birch',
-      probe: { healthy: 'signing', down: 'failing', after: 'signing' },
-    });
-    expect(crash.first).toBeGreaterThan(crash.floor);
-    expect(crash.gap).toBeGreaterThanOrEqual(200);
-    expect(planned.gap).toBeLessThan(crash.gap);
-    expect(negative.conflicts).toBeGreaterThan(0);
-    expect([powerCut.conflicts, oldHome.conflicts]).toEqual([0, 0]);
-    expect(Math.min(powerCut.control, oldHome.control)).toBeGreaterThan(0);
+    const facts = await solanaFacts();
+    expectSafeSwitches(facts);
+    expect(facts.crash.gap).toBeGreaterThanOrEqual(200);
+    expect(facts.planned.gap).toBeLessThan(facts.crash.gap);
   },
 );
 

@@ -1,6 +1,6 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeDeps, RunProgram } from '../../../chains/node.ts';
+import type { RunProgram } from '../../../chains/node.ts';
 import type { SolanaNode } from '../../../chains/solana/config.ts';
 import { SolanaDriver } from '../../../chains/solana/driver.ts';
 import { votesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
@@ -97,16 +97,9 @@ export class SolanaHarness extends ChainHarness {
       rpc: stand.url,
     };
     const units = createUnits(unit, stand, node);
-    const parts: NodeDeps = {
-      unit,
-      stopMs: durationMs(of.stopMs ?? 10_000),
-      paths: { keyDir: join(ledger, 'run'), stateDir: join(ledger, 'state') },
-      clock: systemClock,
-      units,
-      run: of.asProcess === true ? runCommand : runInside,
-      clearWatermark: () => undefined,
-    };
-    const boot = (): SolanaDriver => new SolanaDriver({ ...parts, chain: node });
+    const deps = this.nodeDeps(ledger, unit, units, of.stopMs ?? 10_000);
+    const run = of.asProcess === true ? runCommand : runInside;
+    const boot = (): SolanaDriver => new SolanaDriver({ ...deps, run, chain: node });
     return { stand, units, node, driver: boot(), boot };
   }
 
