@@ -1,5 +1,5 @@
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
@@ -14,7 +14,7 @@ import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { fencing, makeApproval, run } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
-import { directWire, nobody, buildServices } from './operators.ts';
+import { directWire, nobody, buildServices, storeItem } from './operators.ts';
 
 /**
  * Renders each console page against the simulated services, with a pending approval and a failover
@@ -24,13 +24,10 @@ import { directWire, nobody, buildServices } from './operators.ts';
 /** @throws Error unless every page was rendered. */
 export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: getScenario('switchover') });
-  const put = (pk: string, value: Record<string, unknown>): void => {
-    world.table.items.set(pk, toItem({ ...value, pk }));
-  };
   const record = makeApproval({ validator, expiresAtMs: 1e12 });
-  put(itemKeys.approval(record.id), record);
-  put(itemKeys.approvals(validator), { open: record.id });
-  put(itemKeys.lease(validator), fencing({ validator }));
+  storeItem(world, itemKeys.approval(record.id), record);
+  storeItem(world, itemKeys.approvals(validator), { open: record.id });
+  storeItem(world, itemKeys.lease(validator), fencing({ validator }));
   world.table.restore(world.table.copy(), 1);
   const caller = {
     ...nobody,

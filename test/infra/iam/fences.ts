@@ -1,5 +1,5 @@
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { toItem, itemKeys } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { SecretParameter } from '../../../adapters/aws/parameter.ts';
 import { Power } from '../../../adapters/aws/power.ts';
@@ -17,7 +17,7 @@ import { World } from '../../safety/sim/world.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';
 import { PowerHook, secretOne } from '../../support/power-hook.ts';
 import { makeInspectOutput, noRemotePower } from '../../support/remote-power.ts';
-import { clientsOfFunction } from './operators.ts';
+import { clientsOfFunction, storeItem } from './operators.ts';
 
 /**
  * Tests every fence and powers off a machine outside EC2, against the simulated services and a fake
@@ -35,14 +35,10 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
   const [first, ...more] = world.config.nodes.map((node) => ({ ...node, power: true }));
   if (!first) throw new Error('no node');
   const config = { ...world.config, nodes: [{ ...first, power: hook.power() }, ...more] };
-  world.table.items.set(
-    itemKeys.config(config.id),
-    toItem({
-      config: JSON.parse(JSON.stringify(config)) as object,
-      hash: hashJson(config),
-      pk: itemKeys.config(config.id),
-    }),
-  );
+  storeItem(world, itemKeys.config(config.id), {
+    config: JSON.parse(JSON.stringify(config)) as object,
+    hash: hashJson(config),
+  });
   let comment = '';
   const services: Services = {
     ...world.services,

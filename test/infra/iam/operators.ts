@@ -84,6 +84,11 @@ export const directWire = {
   },
 } as unknown as Wire;
 
+/** Writes an item straight into the simulated table, so that no call is recorded. */
+export const storeItem = (world: World, pk: string, value: object): void => {
+  world.table.items.set(pk, toItem({ ...value, pk }));
+};
+
 const blob = Buffer.from('blob');
 
 /** A restored table, so that every command checks whether it was adopted. */
@@ -251,23 +256,17 @@ const runEndLease = async (context: Context, world: World): Promise<void> => {
   const pk = itemKeys.node(validator, node);
   const relinquish = (term: number): void => {
     const relinquished = { term, watermark };
-    world.table.items.set(
-      pk,
-      toItem({ ...makeReport({ node, signing: false }), relinquished, pk }),
-    );
+    storeItem(world, pk, { ...makeReport({ node, signing: false }), relinquished });
   };
   relinquish(1);
   const table = (await context.tableCheck.identity())?.id;
   for (const { id } of world.config.nodes) {
-    const put = (key: string, value: object): void => {
-      world.table.items.set(key, toItem({ ...value, pk: key }));
-    };
     if (id !== node)
-      put(itemKeys.node(validator, id), {
+      storeItem(world, itemKeys.node(validator, id), {
         ...makeReport({ node: id, signing: false }),
         armedTerm: undefined,
       });
-    put(itemKeys.rest(validator, id), { table, term: 1 });
+    storeItem(world, itemKeys.rest(validator, id), { table, term: 1 });
   }
   const clock = { ...context.clock, sleep: async () => relinquish(2) };
   await retire({ ...context, clock }, validator, { yes: true, stop: true });
@@ -327,17 +326,20 @@ export const recordOperatorCalls = async (
   const world = new World({ seed: 1, scenario: getScenario('switchover') });
   await runSeal(new World({ seed: 2, scenario: getScenario('switchover') }), onCall);
   const record = makeApproval({ validator, expiresAtMs: 1e12 });
-  const put = (pk: string, value: Record<string, unknown>): void => {
-    world.table.items.set(pk, toItem({ ...value, pk }));
-  };
-  put(itemKeys.approval(record.id), record);
-  put(itemKeys.approvals(validator), { open: record.id });
-  put(itemKeys.history(validator), { failovers: [{ execution: 'hub-1.t1.by-hand-1', atMs: 1 }] });
+  storeItem(world, itemKeys.approval(record.id), record);
+  storeItem(world, itemKeys.approvals(validator), { open: record.id });
+  storeItem(world, itemKeys.history(validator), {
+    failovers: [{ execution: 'hub-1.t1.by-hand-1', atMs: 1 }],
+  });
   const found = [{ number: 1, kind: 'slashed', validator, what: 'x', by: 'survey', atMs: 1 }];
-  put(itemKeys.breaker('suspicions'), { last: 1, found });
+  storeItem(world, itemKeys.breaker('suspicions'), { last: 1, found });
   const requester = buildContext(world, onCall, robin);
   const [node] = world.config.nodes.map(({ id }) => id);
-  put(itemKeys.quarantine(validator, String(node)), { term: 1, kind: 'stopped', atMs: 1 });
+  storeItem(world, itemKeys.quarantine(validator, String(node)), {
+    term: 1,
+    kind: 'stopped',
+    atMs: 1,
+  });
   await readmit(requester, validator, String(node), { reason: 'Mended.' });
   await breaker(requester, { clear: '1', reason: 'Looked into it.' });
   await breaker(requester, { trip: true });

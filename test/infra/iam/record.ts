@@ -1,4 +1,4 @@
-import { itemKeys, toItem } from '../../../adapters/aws/items.ts';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
@@ -11,7 +11,7 @@ import { makeApproval } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
-import { recordOperatorCalls } from './operators.ts';
+import { recordOperatorCalls, storeItem } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
@@ -219,6 +219,20 @@ export class Recorder {
   }
 }
 
+const boot = (world: World): void => {
+  for (const machine of world.machines.values()) machine.boot();
+  world.chain.start();
+};
+
+const runFor = async (world: World, ms: number): Promise<void> => {
+  await world.scheduler.run(
+    ms,
+    () => false,
+    () => undefined,
+  );
+  world.scheduler.end();
+};
+
 /** A validator that Baton only watches: it notifies operators and starts no failover. */
 const recordWatchOnly = async (onCall: OnCall): Promise<void> => {
   const world = new World({
@@ -226,8 +240,7 @@ const recordWatchOnly = async (onCall: OnCall): Promise<void> => {
     scenario: { ...getScenario('watched'), mode: 'watch' as 'auto' },
     onCall,
   });
-  for (const machine of world.machines.values()) machine.boot();
-  world.chain.start();
+  boot(world);
   world.scenario.begin(world);
   const hasNotified = (): boolean => world.notices.length > 0;
   await world.scheduler.run(120_000, hasNotified, () => undefined);
@@ -260,8 +273,7 @@ const recordRecovery = async (onCall: OnCall): Promise<void> => {
  */
 const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: getScenario('unreachable'), onCall });
-  for (const machine of world.machines.values()) machine.boot();
-  world.chain.start();
+  boot(world);
   world.scheduler.after(11_000, 'fault', () => {
     world.scenario.begin(world);
   });
@@ -283,19 +295,13 @@ const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
   world.scheduler.after(1_000, 'alarm', () => {
     void world.lambda.invoke('StartOnAlarm', event, undefined);
   });
-  await world.scheduler.run(
-    90_000,
-    () => false,
-    () => undefined,
-  );
-  world.scheduler.end();
+  await runFor(world, 90_000);
 };
 
 /** A quiet fleet in which a drill is due. */
 const recordDrill = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: getScenario('switchover'), onCall });
-  for (const machine of world.machines.values()) machine.boot();
-  world.chain.start();
+  boot(world);
   const config = {
     ...world.config,
     policy: {
@@ -304,21 +310,15 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
     },
   };
   const pk = itemKeys.config(config.id);
-  world.table.items.set(
-    pk,
-    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashJson(config), pk }),
-  );
+  storeItem(world, pk, {
+    config: JSON.parse(JSON.stringify(config)) as object,
+    hash: hashJson(config),
+  });
   // An earlier, answered approval and then the drill's own, so that it reads both an approval and
   // the lease's claim.
   const record = makeApproval({ validator: config.id, state: 'approved' });
-  world.table.items.set(
-    itemKeys.approval(record.id),
-    toItem({ ...record, pk: itemKeys.approval(record.id) }),
-  );
-  world.table.items.set(
-    itemKeys.approvals(config.id),
-    toItem({ open: record.id, pk: itemKeys.approvals(config.id) }),
-  );
+  storeItem(world, itemKeys.approval(record.id), record);
+  storeItem(world, itemKeys.approvals(config.id), { open: record.id });
   let started = false;
   const checkForDrill = (): void => {
     void world.lambda.invoke('Drill', {}, undefined).then((reply) => {
@@ -330,12 +330,7 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
     world.scheduler.after(2_000, 'schedule', checkForDrill);
   };
   world.scheduler.after(5_000, 'schedule', checkForDrill);
-  await world.scheduler.run(
-    90_000,
-    () => false,
-    () => undefined,
-  );
-  world.scheduler.end();
+  await runFor(world, 90_000);
   if (!started) throw new Error('no drill was started: its calls are not recorded');
 };
 
@@ -353,20 +348,14 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
     by: 'custodian',
     atMs: 1,
   };
-  world.table.items.set(itemKeys.table(), toItem({ ...adopted, pk: itemKeys.table() }));
-  for (const machine of world.machines.values()) machine.boot();
-  world.chain.start();
+  storeItem(world, itemKeys.table(), adopted);
+  boot(world);
   const survey = (): void => {
     void world.lambda.invoke('Survey', {}, undefined);
   };
   world.scheduler.after(1_000, 'schedule', survey);
   world.startByOperator('failover', 5_000);
-  await world.scheduler.run(
-    90_000,
-    () => false,
-    () => undefined,
-  );
-  world.scheduler.end();
+  await runFor(world, 90_000);
 };
 
 /** @param seeds The number of runs with random faults, in addition to one run of each scenario. */

@@ -35,6 +35,8 @@ useCli();
 const plain = (yaml() as { validators: Record<string, unknown>[] }).validators[0] ?? {};
 const out = (): string => join(dir, 'fleet.yaml');
 const answers = (value: unknown): string => file('answers.json', JSON.stringify(value));
+const initFrom = (answersFile: string, ...options: string[]): Promise<number> =>
+  baton('init', ...options, '--answers', answersFile, '--out', out(), '--yes');
 const read = (): ReturnType<typeof parseValidatorsFile> =>
   parseValidatorsFile(parseYaml(readFileSync(out(), 'utf8'), 'f'), registry);
 
@@ -235,16 +237,7 @@ describe('init at a terminal', () => {
 
 describe('init --answers', () => {
   test('writes a file that plan accepts unchanged', async () => {
-    expect(
-      await baton(
-        'init',
-        '--answers',
-        answers({ validator: plain, unit: 'gaiad.service' }),
-        '--out',
-        out(),
-        '--yes',
-      ),
-    ).toBe(0);
+    expect(await initFrom(answers({ validator: plain, unit: 'gaiad.service' }))).toBe(0);
     expect(printedJson).toMatchObject({ written: true, validator: 'hub-1' });
     expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toEqual([
       '# One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.',
@@ -279,7 +272,7 @@ describe('init --answers', () => {
     ['a unit that is none', { validator: plain, unit: 'gaiad; reboot' }, 'InputInvalid', 'unit'],
   ])('%s writes nothing', async (_, value, code, message) => {
     const path = value === undefined ? file('answers.json', '{') : answers(value);
-    expect(await baton('init', '--answers', path, '--out', out(), '--yes')).toBe(2);
+    expect(await initFrom(path)).toBe(2);
     expectError({ code, message: expect.stringContaining(message) as string });
     expect(
       readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml'),
@@ -343,9 +336,7 @@ validators:
     ],
   ])('%s keeps the comments', async (_, value, of, expected) => {
     file('fleet.yaml', kept);
-    expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(
-      0,
-    );
+    expect(await initFrom(answers(value), '--add')).toBe(0);
     expect(of(read().validators)).toEqual(expected);
     expect(comments(readFileSync(out(), 'utf8'))).toEqual(comments(kept));
   });
@@ -371,9 +362,7 @@ validators:
     ],
   ])('%s writes nothing', async (_, content, value, message) => {
     file('fleet.yaml', content);
-    expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(
-      2,
-    );
+    expect(await initFrom(answers(value), '--add')).toBe(2);
     expectError({ message: expect.stringContaining(message) as string });
     expect(readFileSync(out(), 'utf8')).toBe(content);
   });
@@ -389,32 +378,12 @@ validators:
       validators: [{ id: 'hub-1' }, { id: 'hub-2', nodes: [{ name: 'amber' }] }],
     });
     file('fleet.yaml', shared);
-    expect(
-      await baton(
-        'init',
-        '--add',
-        '--answers',
-        answers({ node: { ...cedar, validator: 'hub-1' } }),
-        '--out',
-        out(),
-        '--yes',
-      ),
-    ).toBe(2);
+    expect(await initFrom(answers({ node: { ...cedar, validator: 'hub-1' } }), '--add')).toBe(2);
     expectError({ code: 'ConfigInvalid', fix: 'Add it by hand.' });
     expect(readFileSync(out(), 'utf8')).toBe(shared);
   });
   test('is refused if the file does not exist', async () => {
-    expect(
-      await baton(
-        'init',
-        '--add',
-        '--answers',
-        answers({ validator: plain }),
-        '--out',
-        out(),
-        '--yes',
-      ),
-    ).toBe(2);
+    expect(await initFrom(answers({ validator: plain }), '--add')).toBe(2);
     expectError({ field: '--add' });
   });
 });

@@ -15,6 +15,8 @@ import { FakeNode, systemdVersions } from './fake-node.ts';
  */
 
 const names = ['fence', 'rejoin', 'inspect'] as const;
+/** A process list with a pid above the kernel's limit, so that killing it hits nothing. */
+const impossiblePid = `${String(2 ** 22 + 1)}\n`;
 const validExample = (name: string): string => documentExamples[name]?.valid[0] ?? '';
 
 describe.each(names)('%s', (name) => {
@@ -60,12 +62,10 @@ describe.each(names)('%s', (name) => {
 describe.each(systemdVersions)('the scripts on a node with systemd %i', (version) => {
   let node: FakeNode;
   let root = '';
-  const state = (name: string, content = ''): void => {
-    node.state(name, content);
-  };
-  const inCgroup = (path: string, processes: string): void => {
-    node.inCgroup(path, processes);
-  };
+  const state = (name: string, content = ''): void => node.state(name, content);
+  const writeFacts = (text: string): void => writeFileSync(join(root, 'etc/baton/hub-1.env'), text);
+  const writeWatermark = (text: string): void =>
+    writeFileSync(join(root, 'var/lib/baton/hub-1/watermark.json'), text);
   const run = (name: string): ScriptResult => node.run(name);
   beforeEach(() => {
     node = new FakeNode(version);
@@ -76,10 +76,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
   });
 
   test('fence stops, masks, wipes, verifies, and prints a proof that core accepts', () => {
-    writeFileSync(
-      join(root, 'var/lib/baton/hub-1/watermark.json'),
-      '{"kind":"consensus","height":12,"round":0,"step":3}\n{"content":"x"}\n',
-    );
+    writeWatermark('{"kind":"consensus","height":12,"round":0,"step":3}\n{"content":"x"}\n');
     const { code, last } = run('fence');
     expect(code).toBe(0);
     expect(fenceOutput.parse(last)).toMatchObject({
@@ -167,17 +164,14 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     [
       'a process below a unit whose tasks are not counted',
       () => {
-        inCgroup('system.slice/x.service/worker', `${String(2 ** 22 + 1)}\n`);
+        node.inCgroup('system.slice/x.service/worker', impossiblePid);
       },
       'the validator still runs',
     ],
     [
       'a process of the guard, in the slice of its template',
       () => {
-        inCgroup(
-          'system.slice/system-baton.slice/baton-guard@hub-1.service',
-          `${String(2 ** 22 + 1)}\n`,
-        );
+        node.inCgroup('system.slice/system-baton.slice/baton-guard@hub-1.service', impossiblePid);
       },
       'the guard still runs',
     ],
@@ -220,25 +214,21 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     [
       'an incomplete .env file',
       () => {
-        writeFileSync(join(root, 'etc/baton/hub-1.env'), 'VALIDATOR_UNIT=x.service\n');
+        writeFacts('VALIDATOR_UNIT=x.service\n');
       },
       'the facts are not complete',
     ],
     [
       'a .env file with shell syntax',
       () => {
-        writeFileSync(
-          join(root, 'etc/baton/hub-1.env'),
-          'VALIDATOR_UNIT=$(reboot)\nGUARD_UNIT=g\nKEY_DIR=/x\nWATERMARK_FILE=/y\n',
-        );
+        writeFacts('VALIDATOR_UNIT=$(reboot)\nGUARD_UNIT=g\nKEY_DIR=/x\nWATERMARK_FILE=/y\n');
       },
       'the facts are not complete',
     ],
     [
       'a key folder that is not Baton’s',
       () => {
-        writeFileSync(
-          join(root, 'etc/baton/hub-1.env'),
+        writeFacts(
           'VALIDATOR_UNIT=x.service\nGUARD_UNIT=g.service\nKEY_DIR=/etc\nWATERMARK_FILE=/y\n',
         );
       },
@@ -258,20 +248,17 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
   test('a process that outlived its unit is killed, even without task accounting', async () => {
     const left = spawn('sleep', ['60']);
     const gone = once(left, 'exit');
-    inCgroup('system.slice/x.service', `${String(left.pid)}\n`);
+    node.inCgroup('system.slice/x.service', `${String(left.pid)}\n`);
     // The kernel would empty the process list. The fake's list stays, so there is no proof.
     expect(run('fence')).toMatchObject({ code: 1, last: { ok: false } });
     expect(await gone).toEqual([null, 'SIGKILL']);
   }, 20_000);
   test('a process in a unit with a longer name is not mistaken for ours', () => {
-    inCgroup('system.slice/ax.service', `${String(2 ** 22 + 1)}\n`);
+    node.inCgroup('system.slice/ax.service', impossiblePid);
     expect(run('fence')).toMatchObject({ code: 0, last: { ok: true } });
   });
   test('an Ethereum watermark is reported with its three parts', () => {
-    writeFileSync(
-      join(root, 'var/lib/baton/hub-1/watermark.json'),
-      '{"kind":"eip3076","slot":95,"source":3,"target":4}\nnull\n',
-    );
+    writeWatermark('{"kind":"eip3076","slot":95,"source":3,"target":4}\nnull\n');
     expect(run('fence').last).toMatchObject({
       ok: true,
       watermark: { kind: 'eip3076', slot: 95, source: 3, target: 4 },
@@ -285,7 +272,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       'x',
       '',
     ]) {
-      writeFileSync(join(root, 'var/lib/baton/hub-1/watermark.json'), text);
+      writeWatermark(text);
       expect(run('fence').last).toMatchObject({ ok: true, watermark: null });
     }
   }, 20_000);
