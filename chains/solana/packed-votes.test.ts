@@ -1,13 +1,13 @@
 import { brotliCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { readHandover } from '../../guard/options.ts';
-import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
+import { randomPair } from '../../test/system/chains/fakes/solana/pair.ts';
 import { buildTower, buildVoteHistory } from '../../test/system/chains/fakes/solana/saved.ts';
 import { t } from '../../test/support/core.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { isValidVotesFile } from './saved-votes.ts';
 
-const identity = pairOf();
+const identity = randomPair();
 const createHistory = (slots: number): Buffer => buildVoteHistory(identity, 450_000_000, slots);
 /** What the next holder finds in the report. */
 const arrived = async (votes: Buffer): Promise<Buffer | null> => {
@@ -34,7 +34,7 @@ test('an older guard reads votes that fit uncompressed, and rejects compressed o
 
 test.each<[string, () => Buffer]>([
   ['is cut off', () => packVotes(createHistory(200)).subarray(0, -1)],
-  ['is of another identity', () => packVotes(buildVoteHistory(pairOf(), 5_000, 200))],
+  ['is of another identity', () => packVotes(buildVoteHistory(randomPair(), 5_000, 200))],
   ['is a tower', () => brotliCompressSync(buildTower(identity, 5))],
   ['is empty', () => Buffer.alloc(0)],
 ])('data that %s is rejected', (_, packed) => {

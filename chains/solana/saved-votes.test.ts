@@ -2,7 +2,7 @@ import { readFileSync, statSync, writeFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
-import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
+import { randomPair } from '../../test/system/chains/fakes/solana/pair.ts';
 import { buildTower } from '../../test/system/chains/fakes/solana/saved.ts';
 import { parseKeys } from './keys.ts';
 import {
@@ -14,8 +14,8 @@ import {
   writeVotes,
 } from './saved-votes.ts';
 
-const identity = pairOf();
-const other = pairOf();
+const identity = randomPair();
+const other = randomPair();
 const tower = buildTower(identity, 5);
 let ledger = '';
 beforeEach(() => {

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
-import { pairOf, type Pair } from '../../system/chains/fakes/solana/pair.ts';
+import { randomPair, type Pair } from '../../system/chains/fakes/solana/pair.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
 import { makeBeaconState, serveBeacon } from '../../support/beacon.ts';
 import {
@@ -111,7 +111,7 @@ describe('a Solana key', () => {
   const keyFile = (identity: Pair, voter: Pair) =>
     `{"identity": ${identity.text}, "voter": ${voter.text}}`;
   const serveCluster = async () => {
-    const cluster = Object.assign(new SolanaCluster(), { voter: pairOf(), landed: 1 });
+    const cluster = Object.assign(new SolanaCluster(), { voter: randomPair(), landed: 1 });
     const server = await serveRpc((method, params) => cluster.answer(method, params, cluster.slot));
     onTestFinished(() => server.close());
     const { genesisHash, voteAccount, identity } = cluster;
@@ -127,7 +127,7 @@ describe('a Solana key', () => {
 
   test('with the voter of another validator is refused', async () => {
     const { cluster, ...fields } = await serveCluster();
-    const key = keyFile(cluster.identity, pairOf());
+    const key = keyFile(cluster.identity, randomPair());
     await expectRefusedAtSealAndApply(cluster.voter.address, fields, key);
   });
 
@@ -138,7 +138,7 @@ describe('a Solana key', () => {
 
   test('with the vote account and voter of another validator is refused', async () => {
     const { cluster, chain, vantages } = await serveCluster();
-    const own = pairOf();
+    const own = randomPair();
     const fields = { vantages, chain: { ...chain, identity: own.address } };
     await expectRefusedAtSealAndApply(
       'belongs to the identity',
@@ -158,7 +158,7 @@ describe('a Solana key', () => {
 });
 
 describe('a vantage on another network', () => {
-  const address = pairOf().address;
+  const address = randomPair().address;
   const sync = { latest_block_height: 1, syncing: false };
 
   const expectRefused = async (fields: object, url: string, network: string) => {

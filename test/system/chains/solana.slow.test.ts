@@ -5,7 +5,7 @@ import type { Driver } from '../../../chains/driver.ts';
 import { invalidateTermRecord } from '../../../chains/term-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { pairOf } from './fakes/solana/pair.ts';
+import { randomPair } from './fakes/solana/pair.ts';
 import { buildTower } from './fakes/solana/saved.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
@@ -88,7 +88,7 @@ describe('activation', () => {
     const { driver, node } = await harness.side('birch');
     const floor = harness.floor(50);
     await driver.activate(
-      { key: harness.key(), floor, handover: buildTower(pairOf(), 1_000_000), term: t(2) },
+      { key: harness.key(), floor, handover: buildTower(randomPair(), 1_000_000), term: t(2) },
       harness.never,
     );
     await harness.more('birch', 1);
@@ -134,14 +134,18 @@ describe('activation', () => {
     expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);
   });
   test.each<[string, (side: Awaited<ReturnType<SolanaHarness['side']>>) => Buffer, string]>([
-    ['a key of another identity', () => Buffer.from(pairOf().text), 'KeyInvalid: the key is of'],
+    [
+      'a key of another identity',
+      () => Buffer.from(randomPair().text),
+      'KeyInvalid: the key is of',
+    ],
     [
       'a keypair of two keys',
       () =>
         Buffer.from(
           JSON.stringify([
-            ...(JSON.parse(pairOf().text) as number[]).slice(0, 32),
-            ...(JSON.parse(pairOf().text) as number[]).slice(32),
+            ...(JSON.parse(randomPair().text) as number[]).slice(0, 32),
+            ...(JSON.parse(randomPair().text) as number[]).slice(32),
           ]),
         ),
       'of another key',
@@ -155,7 +159,7 @@ describe('activation', () => {
     ],
     [
       'a node that shows another identity',
-      ({ stand }) => (Object.assign(stand, { identity: pairOf() }), harness.key()),
+      ({ stand }) => (Object.assign(stand, { identity: randomPair() }), harness.key()),
       'does not show its spare identity',
     ],
     [

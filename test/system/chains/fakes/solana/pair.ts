@@ -18,7 +18,8 @@ const pairFromSeed = (seed: Buffer): Pair => {
   return { address: base58(raw), privateKey, text: JSON.stringify([...seed, ...raw]) };
 };
 
-export const pairOf = (): Pair => pairFromSeed(createHash('sha256').update(randomHex(32)).digest());
+export const randomPair = (): Pair =>
+  pairFromSeed(createHash('sha256').update(randomHex(32)).digest());
 
 /** @throws Error as `read_keypair` does. */
 export const readPair = (text: string): Pair => {

@@ -8,7 +8,7 @@ import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
 import { serveAdmin, type AdminSocket } from './admin.ts';
-import { pairOf, type Pair } from './pair.ts';
+import { randomPair, type Pair } from './pair.ts';
 import { readLastVote, buildTower, buildVoteHistory } from './saved.ts';
 
 /**
@@ -148,9 +148,9 @@ export class FakeSolanaNode {
 }
 
 export class SolanaCluster {
-  readonly identity = pairOf();
+  readonly identity = randomPair();
   readonly voter: Pair = this.identity;
-  readonly voteAccount = pairOf().address;
+  readonly voteAccount = randomPair().address;
   readonly genesisHash = genesisHash;
   readonly nodes: FakeSolanaNode[] = [];
   readonly votes: SolanaVote[] = [];
@@ -167,7 +167,7 @@ export class SolanaCluster {
   #running: Promise<void> | null = null;
 
   node(of: { name: string; ledger: string }): FakeSolanaNode {
-    const made = new FakeSolanaNode(this, { ...of, spare: pairOf() });
+    const made = new FakeSolanaNode(this, { ...of, spare: randomPair() });
     this.nodes.push(made);
     return made;
   }
