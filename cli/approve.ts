@@ -7,7 +7,7 @@ import {
   type DecisionRequest,
 } from '../core/approvals/decision.ts';
 import { chainNotSeenPhrase, prefixNodeName } from '../core/approvals/statement.ts';
-import { parseAttestedNode } from '../core/legacy-text.ts';
+import { parseAttestedNode } from '../core/compat/legacy-text.ts';
 import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';

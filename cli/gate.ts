@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { hasSigningKey, memberTerm, nextVersion, type Member } from '../core/guard/member.ts';
-import { reportsDistress } from '../core/legacy-text.ts';
+import { reportsDistress } from '../core/compat/legacy-text.ts';
 import { isAdmitted } from '../core/safety/member-table.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';

@@ -13,7 +13,7 @@ import { LocalKms } from './aws/kms.ts';
 import { createSecureParameter } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
 import { perSite, homeOnly, homeSite, findResourcesByType } from './aws/sites.ts';
-import { localSns, localSts, type Published } from './aws/small.ts';
+import { localSns, localSts, type Published } from './aws/sts-sns.ts';
 import { parseDocument, LocalSsm } from './aws/ssm.ts';
 import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';
 import { LocalStates } from './aws/states.ts';

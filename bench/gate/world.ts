@@ -14,7 +14,7 @@ import { loadLocalDeployment } from '../../infra/build/artifacts.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { LocalSigning } from '../../local/aws/kms-signing.ts';
 import { startAwsServer } from '../../local/aws/server.ts';
-import { localSts } from '../../local/aws/small.ts';
+import { localSts } from '../../local/aws/sts-sns.ts';
 import { buildEndpoints, nodePrincipal, operatorArns } from '../../local/cloud.ts';
 import type { Deployment } from '../../local/deployment.ts';
 import { drillTiming, createSilentOutput } from '../../cli/drill/enrol.ts';

@@ -2,7 +2,7 @@ import { describeRestore } from '../../adapters/aws/table.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
-import { reportsDistress, findVoidNodes } from '../../core/legacy-text.ts';
+import { reportsDistress, findVoidNodes } from '../../core/compat/legacy-text.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { isAdmitted, needsAdoption } from '../../core/safety/member-table.ts';

@@ -1,7 +1,7 @@
 import { testedClients } from '../../chains/tested-clients.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findTestedRelease, type ClientInfo, type TestedClient } from '../../core/guard/client.ts';
-import { isStopObstacle } from '../../core/legacy-text.ts';
+import { isStopObstacle } from '../../core/compat/legacy-text.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import {
   fail,

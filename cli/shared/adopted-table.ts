@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { findVoidNodes } from '../../core/legacy-text.ts';
+import { findVoidNodes } from '../../core/compat/legacy-text.ts';
 import { checkSoleArbiter, type MemberTableStatus } from '../../core/safety/member-table.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -1,4 +1,4 @@
-import { parseAttestedNode } from '../legacy-text.ts';
+import { parseAttestedNode } from '../compat/legacy-text.ts';
 import {
   type Decision,
   type ApprovalRecord,

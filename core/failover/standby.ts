@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { areBuildsCompatible } from '../guard/builds.ts';
-import { reportsDistress } from '../legacy-text.ts';
+import { reportsDistress } from '../compat/legacy-text.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, makeApproval, robin, run, sam, v } from '../../test/support/core.ts';
 import { countDecision, type DecideOutcome } from '../approvals/count-decision.ts';
-import { parseAttestedNode } from '../legacy-text.ts';
+import { parseAttestedNode } from '../compat/legacy-text.ts';
 import {
   checkApproval,
   isApprover,

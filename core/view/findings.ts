@@ -1,5 +1,5 @@
 import { decideRepeat, hasYielded } from '../failover/repeat-request.ts';
-import { parseCommand, parseEndCode } from '../legacy-text.ts';
+import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';

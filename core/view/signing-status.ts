@@ -6,7 +6,7 @@ import {
   type Execution,
   type HistoryEvent,
 } from '../failover/history.ts';
-import { parseEnding } from '../legacy-text.ts';
+import { parseEnding } from '../compat/legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
 import type { Lease } from '../safety/lease.ts';
 import { toOneLine } from '../safety/text.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { parseOutputMessage, type HistoryEvent } from '../failover/history.ts';
 import { namedNode } from '../failover/plan.ts';
-import { parsePlanNodes } from '../legacy-text.ts';
+import { parsePlanNodes } from '../compat/legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
 import { describeStateFailure, replaceIdsWithNames } from './format.ts';
 import type { StepView } from './failover.ts';

@@ -1,4 +1,4 @@
-import { reportsDistress } from '../legacy-text.ts';
+import { reportsDistress } from '../compat/legacy-text.ts';
 import type { NodeReport } from '../safety/report.ts';
 
 /** Decides whether a failover can restart a halted chain. */

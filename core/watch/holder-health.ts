@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { reportsUnitDead } from '../legacy-text.ts';
+import { reportsUnitDead } from '../compat/legacy-text.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Timing } from '../safety/timing.ts';

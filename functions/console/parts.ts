@@ -1,4 +1,4 @@
-import { parseCommand } from '../../core/legacy-text.ts';
+import { parseCommand } from '../../core/compat/legacy-text.ts';
 import type { CouldMove } from '../../core/view/could-move.ts';
 import type { Level } from '../../core/view/findings.ts';
 import type { DisplayHealth } from '../../core/view/signing-status.ts';

@@ -4,7 +4,7 @@ import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { hashPlanBasis, createAttempt } from '../../core/failover/attempts.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { isStillPlanned } from '../../core/failover/planned-move.ts';
-import { reportsUnitDead } from '../../core/legacy-text.ts';
+import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';

@@ -1,5 +1,5 @@
 import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
-import { parseCommand } from '../../core/legacy-text.ts';
+import { parseCommand } from '../../core/compat/legacy-text.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { getNextRequestMs, describeOutlook } from '../../core/view/findings.ts';

@@ -1,7 +1,7 @@
 import { getRecheckDelay } from '../../chains/still-signing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
-import { parseAttestedNode } from '../../core/legacy-text.ts';
+import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';

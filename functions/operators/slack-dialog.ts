@@ -1,7 +1,7 @@
 import type { InputBlock, ModalView, PlainTextInput } from '@slack/types';
 import type { BatonError } from '../../core/errors.ts';
 import { maxStatementLength, minStatementLength } from '../../core/approvals/statement.ts';
-import { parseAttestedNode } from '../../core/legacy-text.ts';
+import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { escapeSlackText, formatSlackDate, plainText, section } from '../../core/slack/message.ts';
 import {

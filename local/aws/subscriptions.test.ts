@@ -6,7 +6,7 @@ import { loadDeployment, type Deployment } from '../deployment.ts';
 import { templateFile } from '../../infra/build/built.ts';
 import type { InvokeResult } from '../lambda/pool.ts';
 import { startAwsServer } from './server.ts';
-import { localSns, type Published } from './small.ts';
+import { localSns, type Published } from './sts-sns.ts';
 import {
   Deliveries,
   passesFilter,

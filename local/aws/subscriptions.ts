@@ -9,7 +9,7 @@ import {
   requireTree,
   type Tree,
 } from '../template/read.ts';
-import type { Published } from './small.ts';
+import type { Published } from './sts-sns.ts';
 
 /**
  * A fake of the delivery from an SNS topic to the Lambda functions that subscribe to it in the

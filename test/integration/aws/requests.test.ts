@@ -7,7 +7,7 @@ import { parseEvent, takeRequest } from '../../../functions/operators/take-reque
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startApprovalsApi } from '../../../local/aws/approvals-api.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
-import { localSts } from '../../../local/aws/small.ts';
+import { localSts } from '../../../local/aws/sts-sns.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { noMetrics } from '../../support/fake-metrics.ts';

@@ -19,7 +19,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
-import { localSns, localSts, type Published } from '../../../local/aws/small.ts';
+import { localSns, localSts, type Published } from '../../../local/aws/sts-sns.ts';
 import { LocalSsm, readDocument } from '../../../local/aws/ssm.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';

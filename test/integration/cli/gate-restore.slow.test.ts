@@ -23,7 +23,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
-import { localSts } from '../../../local/aws/small.ts';
+import { localSts } from '../../../local/aws/sts-sns.ts';
 import { buildEndpoints, operatorArns } from '../../../local/cloud.ts';
 import { drillTiming, createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';

@@ -18,7 +18,7 @@ import {
   type DecisionResponse,
   type DecisionRequest,
 } from '../../../core/approvals/decision.ts';
-import { parseAttestedNode } from '../../../core/legacy-text.ts';
+import { parseAttestedNode } from '../../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, makeReport } from '../test/support/core.ts';
-import { formatDistress, unitDead } from './guard/distress.ts';
+import { amber, birch, makeReport } from '../../test/support/core.ts';
+import { formatDistress, unitDead } from '../guard/distress.ts';
 import {
   findVoidNodes,
   isStopObstacle,

@@ -1,8 +1,8 @@
-import { noProofPrefix, type ClientInfo } from './guard/client.ts';
-import { formatDistress, unitDead, type DistressCode } from './guard/distress.ts';
-import type { ApprovalRecord } from './safety/approval.ts';
-import { nodeId, type NodeId } from './safety/ids.ts';
-import type { NodeReport } from './safety/report.ts';
+import { noProofPrefix, type ClientInfo } from '../guard/client.ts';
+import { formatDistress, unitDead, type DistressCode } from '../guard/distress.ts';
+import type { ApprovalRecord } from '../safety/approval.ts';
+import { nodeId, type NodeId } from '../safety/ids.ts';
+import type { NodeReport } from '../safety/report.ts';
 
 /**
  * The only module that recovers data from Baton's own messages. It reads what earlier releases
