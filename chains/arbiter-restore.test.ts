@@ -1,17 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
-import {
-  applyClaim,
-  type Arbiter,
-  type ClaimOutcome,
-  type DutyClaim,
-} from '../core/safety/arbiter.ts';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { NodeId } from '../core/safety/ids.ts';
 import { systemClock } from '../adapters/os/clock.ts';
-import { amber, attempt, birch, v } from '../test/support/core.ts';
+import { amber, birch, v } from '../test/support/core.ts';
 import { chainRoot, keyFile, publicKeys, makeVoteRequest } from '../test/support/ethereum.ts';
-import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
+import { block, createMemberSigner, dir, seed, useFolder, vote } from '../test/support/privval.ts';
+import { FakeArbiter } from '../test/support/fake-arbiter.ts';
 import { ArbiterVersions } from './arbiter-versions.ts';
 import { MemberSigner } from './cometbft/privval/member-signer.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
@@ -26,29 +21,13 @@ import { StateFile } from './watermark-file.ts';
 
 useFolder();
 
-const items = new Map<string, Arbiter>();
-const claim = async (one: DutyClaim): Promise<ClaimOutcome> => {
-  const outcome = applyClaim(items.get(one.lane ?? ''), one);
-  if (outcome.outcome === 'won') items.set(one.lane ?? '', outcome.item);
-  return outcome;
-};
-/** @returns a function that restores the table to its current state. */
-const backup = (): (() => void) => {
-  const snapshot = [...items];
-  return () => {
-    items.clear();
-    for (const [lane, item] of snapshot) items.set(lane, item);
-  };
-};
+let arbiter: FakeArbiter;
+const claim: FakeArbiter['claim'] = (one) => arbiter.claim(one);
 
 const signerOn = (node: NodeId): MemberSigner => {
-  const signer = new MemberSigner({
-    chainId: 'c',
-    validator: v,
+  const signer = createMemberSigner({
     node,
-    publicKey,
     state: new StateFile(join(dir, node, 'watermark.json')),
-    isOpen: () => true,
     claim,
     clock: systemClock,
     memory: new ArbiterVersions({ stateDir: join(dir, node), clock: systemClock }),
@@ -60,21 +39,11 @@ const trySign = async (signer: MemberSigner, height: number, fill: number): Prom
   (await signer.sign(vote({ height: BigInt(height), blockId: block(fill) }), 'c')).ok;
 
 describe('on CometBFT', () => {
-  const opened = (): void => {
-    items.clear();
-    const watermark = { kind: 'consensus', height: 1, round: 0, step: 3 } as const;
-    items.set('', {
-      validator: v,
-      phase: 'open',
-      watermark,
-      claimed: null,
-      version: 1,
-      attempt: attempt('open'),
-    });
-  };
+  beforeEach(() => {
+    arbiter = new FakeArbiter().open({ kind: 'consensus', height: 1, round: 0, step: 3 });
+  });
   test('a block that lost at a height cannot win there after a restore', async () => {
-    opened();
-    const putBack = backup();
+    const putBack = arbiter.backup();
     expect(await trySign(signerOn(amber), 5, 1)).toBe(true);
     expect(await trySign(signerOn(birch), 5, 2)).toBe(false);
     putBack();
@@ -82,11 +51,10 @@ describe('on CometBFT', () => {
     expect(await trySign(signerOn(birch), 6, 2)).toBe(true);
   });
   test('a member whose record is restored from a copy signs no other block', async () => {
-    opened();
     const file = join(dir, birch, 'watermark.json');
     await trySign(signerOn(birch), 5, 1);
     const copy = readFileSync(file);
-    const putBack = backup();
+    const putBack = arbiter.backup();
     expect(await trySign(signerOn(birch), 6, 1)).toBe(true);
     writeFileSync(file, copy);
     // Even if the arbiter has lost the claim.
@@ -94,7 +62,6 @@ describe('on CometBFT', () => {
     expect(await trySign(signerOn(birch), 6, 2)).toBe(false);
   });
   test('if a member’s stored versions are restored from a copy, the arbiter still refuses', async () => {
-    opened();
     const file = join(dir, birch, 'arbiter.json');
     await trySign(signerOn(birch), 5, 1);
     const copy = readFileSync(file);
@@ -109,8 +76,7 @@ describe('on CometBFT', () => {
     ]).toEqual([false, false, true]);
   });
   test('a member that has seen a higher version than the arbiter’s signs nothing', async () => {
-    opened();
-    const putBack = backup();
+    const putBack = arbiter.backup();
     const first = signerOn(amber);
     for (const height of [5, 6, 7]) await trySign(first, height, 1);
     expect(await trySign(signerOn(birch), 8, 1)).toBe(true);
@@ -121,20 +87,11 @@ describe('on CometBFT', () => {
 });
 
 test('on Ethereum, a vote that lost for an epoch cannot win there after a restore', async () => {
-  items.clear();
+  arbiter = new FakeArbiter();
   for (const { lane, part } of buildLanes(publicKeys).all) {
-    const watermark = part({ kind: 'eip3076', slot: 10, source: 1, target: 2 });
-    items.set(lane, {
-      validator: v,
-      lane,
-      phase: 'open',
-      watermark,
-      claimed: null,
-      version: 1,
-      attempt: attempt('open'),
-    });
+    arbiter.open(part({ kind: 'eip3076', slot: 10, source: 1, target: 2 }), lane);
   }
-  const putBack = backup();
+  const putBack = arbiter.backup();
   const chain = ethereumNode.parse({
     ...{ kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: chainRoot },
     ...{ slotsPerEpoch: 8, beacon: 'http://127.0.0.1:9' },

@@ -67,6 +67,9 @@ const reply = (path: string, query: URLSearchParams): unknown => {
   if (path === '/head') return { height: world.head };
   return { deep: { 'a/b': world.progress } };
 };
+const respondWith = (respond: (response: ServerResponse) => void) => () => {
+  world.answer = respond;
+};
 
 beforeAll(async () => {
   server = createServer((request, response) => {
@@ -205,30 +208,9 @@ describe('cometbft', () => {
         world.network = 'other';
       },
     ],
-    [
-      'answering 500',
-      () => {
-        world.answer = (response) => {
-          response.writeHead(500).end();
-        };
-      },
-    ],
-    [
-      'answering nonsense',
-      () => {
-        world.answer = (response) => {
-          response.end('<html>');
-        };
-      },
-    ],
-    [
-      'answering JSON of another shape',
-      () => {
-        world.answer = (response) => {
-          response.end('{"result":null}');
-        };
-      },
-    ],
+    ['answering 500', respondWith((response) => response.writeHead(500).end())],
+    ['answering nonsense', respondWith((response) => response.end('<html>'))],
+    ['answering JSON of another shape', respondWith((response) => response.end('{"result":null}'))],
     [
       'returning an invalid height',
       () => {
@@ -237,28 +219,15 @@ describe('cometbft', () => {
     ],
     [
       'redirecting',
-      () => {
-        world.answer = (response) => {
-          response.writeHead(302, { location: 'http://127.0.0.1:9/' }).end();
-        };
-      },
+      respondWith((response) => response.writeHead(302, { location: 'http://127.0.0.1:9/' }).end()),
     ],
     [
       'answering without end',
-      () => {
-        world.answer = (response) => {
-          for (let count = 0; count < 40; count += 1) response.write('x'.repeat(100_000));
-        };
-      },
+      respondWith((response) => {
+        for (let count = 0; count < 40; count += 1) response.write('x'.repeat(100_000));
+      }),
     ],
-    [
-      'hanging up',
-      () => {
-        world.answer = (response) => {
-          response.destroy();
-        };
-      },
-    ],
+    ['hanging up', respondWith((response) => response.destroy())],
   ])('a vantage that is %s is unobservable', async (_, change) => {
     change();
     expect((await probe(config)).result.observation).toBe('unobservable');

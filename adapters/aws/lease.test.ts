@@ -28,23 +28,8 @@ import { toItem } from './items.ts';
 import { compileWrite, LeaseStore } from './lease.ts';
 import { createRecords } from './records.ts';
 
-interface Sent {
-  readonly command: string;
-  readonly input: Record<string, unknown>;
-}
-
 const takeFrom = (phase: Phase): LeaseWrite =>
   takeTerm(makeLease({ phase }), { claim: run('one'), candidate: birch, attempt: attempt('a') });
-
-/** Records every request, and responds like an empty table. */
-const recordingClient = (): { client: DynamoDBClient; sent: Sent[] } => {
-  const sent: Sent[] = [];
-  const send = async (command: { input: Record<string, unknown> }): Promise<object> => {
-    sent.push({ command: command.constructor.name, input: command.input });
-    return {};
-  };
-  return { client: { send } as unknown as DynamoDBClient, sent };
-};
 
 describe('one transition', () => {
   test('is one UpdateItem with its whole condition, its attempt and the version', () => {
@@ -131,14 +116,14 @@ describe('one transition', () => {
     expect(compiled.UpdateExpression).not.toContain('#sealed');
   });
   test('is sent once, and a response without an item is unknown', async () => {
-    const { client, sent } = recordingClient();
+    const { table, sent } = tableWith({});
     const write = takeTerm(makeLease(), {
       claim: run('one'),
       candidate: birch,
       attempt: attempt('a'),
     });
-    expect((await new LeaseStore({ client, table: 'baton' }).write(write)).outcome).toBe('unknown');
-    expect(sent.map(({ command }) => command)).toEqual(['UpdateItemCommand']);
+    expect((await new LeaseStore(table).write(write)).outcome).toBe('unknown');
+    expect(sent.map(({ action }) => action)).toEqual(['UpdateItem']);
   });
 });
 
@@ -241,26 +226,23 @@ describe('the outcome of a write', () => {
 });
 
 test('a peek is eventually consistent, and is still checked against its key', async () => {
-  const { client, sent } = recordingClient();
-  expect(await new LeaseStore({ client, table: 'baton' }).peek(v)).toBeUndefined();
+  const { table, sent } = tableWith({});
+  expect(await new LeaseStore(table).peek(v)).toBeUndefined();
   expect(sent).toEqual([
     {
-      command: 'GetItemCommand',
+      action: 'GetItem',
       input: { TableName: 'baton', Key: { pk: { S: 'lease#hub-1' } }, ConsistentRead: false },
     },
   ]);
   const item = { ...toItem({ ...fencing() }), pk: { S: 'lease#hub-1' } };
-  const other = {
-    send: async () => ({ Item: { ...item, validator: { S: 'hub-2' } } }),
-  } as unknown as DynamoDBClient;
-  await expect(new LeaseStore({ client: other, table: 'baton' }).peek(v)).rejects.toMatchObject({
+  const other = tableWith({ Item: { ...item, validator: { S: 'hub-2' } } }).table;
+  await expect(new LeaseStore(other).peek(v)).rejects.toMatchObject({
     code: 'LeaseInvalid',
   });
 });
 
 test('every read is a consistent GetItem of one key', async () => {
-  const { client, sent } = recordingClient();
-  const table = { client, table: 'baton' };
+  const { table, sent } = tableWith({});
   const [records, approvals] = [createRecords(table), new Approvals(table)];
   const reads = [
     new LeaseStore(table).read(v),
@@ -277,14 +259,14 @@ test('every read is a consistent GetItem of one key', async () => {
     approvals.findOpen(v),
   ];
   await Promise.all(reads);
-  expect(sent.map(({ command }) => command)).toEqual(reads.map(() => 'GetItemCommand'));
-  expect(sent.map(({ input }) => input.ConsistentRead)).toEqual(reads.map(() => true));
+  expect(sent.map(({ action }) => action)).toEqual(reads.map(() => 'GetItem'));
+  expect(sent.map(({ input }) => input['ConsistentRead'])).toEqual(reads.map(() => true));
 });
 
 describe('a wake-up signal to the guards', () => {
   test('sets a single field of an existing lease', async () => {
-    const { client, sent } = recordingClient();
-    expect(await new LeaseStore({ client, table: 'baton' }).sendWakeSignal(v, 'ab')).toBe(true);
+    const { table, sent } = tableWith({});
+    expect(await new LeaseStore(table).sendWakeSignal(v, 'ab')).toBe(true);
     expect(sent.map(({ input }) => input)).toEqual([
       {
         TableName: 'baton',

@@ -151,6 +151,9 @@ describe('reads', () => {
     expect(await records.readFleet()).toEqual([]);
     expect(await records.readHistory(v)).toEqual([]);
   });
+  const readIntent: Read[2] = (records) => records.readFenceIntent(v, t(2));
+  const readWatch: Read[2] = (records) => records.readWatch(v, 'home');
+  const readWatcher: Read[2] = (records) => records.readWatcher('home');
   test.each<[string, Record<string, unknown>, string, Read[2]]>([
     [
       'a validator in the fleet that is none',
@@ -166,72 +169,27 @@ describe('reads', () => {
     ],
     ['a pause by nobody', { reason: 'Upgrade.', atMs: 1 }, 'by', (records) => records.readPause(v)],
     ['a vault without its data key', { box: 'Ym94' }, 'dataKey', (records) => records.readVault(v)],
-    [
-      'a nonce cut short',
-      { nonce: nonce.slice(1) },
-      'nonce',
-      (records) => records.readFenceIntent(v, t(2)),
-    ],
-    [
-      'a nonce too long',
-      { nonce: `${nonce}0` },
-      'nonce',
-      (records) => records.readFenceIntent(v, t(2)),
-    ],
-    [
-      'a nonce before other text',
-      { nonce: `x${nonce}` },
-      'nonce',
-      (records) => records.readFenceIntent(v, t(2)),
-    ],
-    [
-      'a nonce in capitals',
-      { nonce: nonce.toUpperCase() },
-      'nonce',
-      (records) => records.readFenceIntent(v, t(2)),
-    ],
-    [
-      'a command id too long',
-      { nonce, commandId: 'c'.repeat(65) },
-      'commandId',
-      (records) => records.readFenceIntent(v, t(2)),
-    ],
-    [
-      'a state that does not exist',
-      { ...watch, state: 'fine' },
-      'state',
-      (records) => records.readWatch(v, 'home'),
-    ],
+    ['a nonce cut short', { nonce: nonce.slice(1) }, 'nonce', readIntent],
+    ['a nonce too long', { nonce: `${nonce}0` }, 'nonce', readIntent],
+    ['a nonce before other text', { nonce: `x${nonce}` }, 'nonce', readIntent],
+    ['a nonce in capitals', { nonce: nonce.toUpperCase() }, 'nonce', readIntent],
+    ['a command id too long', { nonce, commandId: 'c'.repeat(65) }, 'commandId', readIntent],
+    ['a state that does not exist', { ...watch, state: 'fine' }, 'state', readWatch],
     [
       'an observation that does not exist',
       { ...watch, samples: [{ observations: { a: 'ok' } }] },
       'samples.0.observations.a',
-      (r) => r.readWatch(v, 'home'),
+      readWatch,
     ],
     [
       'more than 40 samples',
       { ...watch, samples: Array.from({ length: 41 }, () => ({ observations: {} })) },
       'samples',
-      (r) => r.readWatch(v, 'home'),
+      readWatch,
     ],
-    [
-      'an episode too long',
-      { ...watch, episode: 'e'.repeat(41) },
-      'episode',
-      (records) => records.readWatch(v, 'home'),
-    ],
-    [
-      'a watcher without rounds',
-      { owner: 'first', generation: 2 },
-      'round',
-      (records) => records.readWatcher('home'),
-    ],
-    [
-      'half a round',
-      { owner: 'first', generation: 2, round: 0.5 },
-      'round',
-      (records) => records.readWatcher('home'),
-    ],
+    ['an episode too long', { ...watch, episode: 'e'.repeat(41) }, 'episode', readWatch],
+    ['a watcher without rounds', { owner: 'first', generation: 2 }, 'round', readWatcher],
+    ['half a round', { owner: 'first', generation: 2, round: 0.5 }, 'round', readWatcher],
     [
       'a failover without its time',
       { failovers: [{ execution: 'x' }] },

@@ -75,89 +75,35 @@ describe('the parameter', () => {
 
 describe('its value', () => {
   const fix = 'Put the parameter again as docs/slack.md says.';
+  const withSecret = (secret: string) => ({ ...settings, signingSecrets: [secret] });
+  const invalid = (field: string): string => `parameter /baton/slack: ${field} is not as expected`;
   test.each<[string, unknown, string]>([
     ['no JSON', `xoxb-${'s'.repeat(30)}`, 'parameter /baton/slack is not JSON'],
     ['nothing', '', 'parameter /baton/slack is not JSON'],
-    [
-      'a text',
-      JSON.stringify(`xoxb-${'s'.repeat(30)}`),
-      'parameter /baton/slack: the whole is not as expected',
-    ],
-    [
-      'one field more',
-      { ...settings, xoxb: 1 },
-      'parameter /baton/slack: the whole is not as expected',
-    ],
-    [
-      'no secret',
-      { ...settings, signingSecrets: [] },
-      'parameter /baton/slack: signingSecrets is not as expected',
-    ],
+    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), invalid('the whole')],
+    ['one field more', { ...settings, xoxb: 1 }, invalid('the whole')],
+    ['no secret', { ...settings, signingSecrets: [] }, invalid('signingSecrets')],
     [
       'three secrets',
       { ...settings, signingSecrets: ['a', 'b', 'c'].map((one) => one.repeat(16)) },
-      'parameter /baton/slack: signingSecrets is not as expected',
+      invalid('signingSecrets'),
     ],
-    [
-      'an empty secret',
-      { ...settings, signingSecrets: [''] },
-      'parameter /baton/slack: signingSecrets.0 is not as expected',
-    ],
-    [
-      'a short secret',
-      { ...settings, signingSecrets: ['s'.repeat(15)] },
-      'parameter /baton/slack: signingSecrets.0 is not as expected',
-    ],
-    [
-      'a long secret',
-      { ...settings, signingSecrets: ['s'.repeat(129)] },
-      'parameter /baton/slack: signingSecrets.0 is not as expected',
-    ],
-    [
-      'a secret with a new line',
-      { ...settings, signingSecrets: [`${signingSecret}\n`] },
-      'parameter /baton/slack: signingSecrets.0 is not as expected',
-    ],
-    [
-      'a secret after a space',
-      { ...settings, signingSecrets: [` ${signingSecret}`] },
-      'parameter /baton/slack: signingSecrets.0 is not as expected',
-    ],
+    ['an empty secret', withSecret(''), invalid('signingSecrets.0')],
+    ['a short secret', withSecret('s'.repeat(15)), invalid('signingSecrets.0')],
+    ['a long secret', withSecret('s'.repeat(129)), invalid('signingSecrets.0')],
+    ['a secret with a new line', withSecret(`${signingSecret}\n`), invalid('signingSecrets.0')],
+    ['a secret after a space', withSecret(` ${signingSecret}`), invalid('signingSecrets.0')],
     [
       'a token of a person',
       { ...settings, botToken: botToken.replace('xoxb', 'xoxp') },
-      'parameter /baton/slack: botToken is not as expected',
+      invalid('botToken'),
     ],
-    [
-      'a token after a space',
-      { ...settings, botToken: ` ${botToken}` },
-      'parameter /baton/slack: botToken is not as expected',
-    ],
-    [
-      'a token with a new line',
-      { ...settings, botToken: `${botToken}\r\n` },
-      'parameter /baton/slack: botToken is not as expected',
-    ],
-    [
-      'a short token',
-      { ...settings, botToken: `xoxb-${'1'.repeat(9)}` },
-      'parameter /baton/slack: botToken is not as expected',
-    ],
-    [
-      'a long token',
-      { ...settings, botToken: `xoxb-${'1'.repeat(251)}` },
-      'parameter /baton/slack: botToken is not as expected',
-    ],
-    [
-      'no team',
-      { ...settings, team: undefined },
-      'parameter /baton/slack: team is not as expected',
-    ],
-    [
-      'the name of a channel',
-      { ...settings, channel: '#failovers' },
-      'parameter /baton/slack: channel is not as expected',
-    ],
+    ['a token after a space', { ...settings, botToken: ` ${botToken}` }, invalid('botToken')],
+    ['a token with a new line', { ...settings, botToken: `${botToken}\r\n` }, invalid('botToken')],
+    ['a short token', { ...settings, botToken: `xoxb-${'1'.repeat(9)}` }, invalid('botToken')],
+    ['a long token', { ...settings, botToken: `xoxb-${'1'.repeat(251)}` }, invalid('botToken')],
+    ['no team', { ...settings, team: undefined }, invalid('team')],
+    ['the name of a channel', { ...settings, channel: '#failovers' }, invalid('channel')],
   ])('%s is refused without being quoted', async (_, value, message) => {
     const { parameter } = parameterWith(() => holding(value));
     const error: unknown = await parameter.read().catch((failure: unknown) => failure);

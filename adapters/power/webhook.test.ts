@@ -27,6 +27,7 @@ const clock: Clock = {
 const never = new AbortController().signal;
 let sightings = new FakePowerOnLog();
 const unknownState = (reason: string) => ({ kind: 'unknown', reason });
+const unsigned = 'its answer is not signed with the secret';
 
 beforeEach(async () => {
   sightings = new FakePowerOnLog();
@@ -166,26 +167,10 @@ describe('the state is unknown', () => {
     });
   });
   test.each([
-    [
-      'signed with another secret',
-      { secret: secretTwo },
-      'its answer is not signed with the secret',
-    ],
-    [
-      'signed under the name of the question',
-      { id: `msg_${'0'.repeat(31)}1` },
-      'its answer is not signed with the secret',
-    ],
-    [
-      'without a signature',
-      { headers: { 'webhook-signature': '' } },
-      'its answer is not signed with the secret',
-    ],
-    [
-      'with a signature of another text',
-      { headers: { 'webhook-timestamp': '1' } },
-      'its answer is not signed with the secret',
-    ],
+    ['signed with another secret', { secret: secretTwo }, unsigned],
+    ['signed under the name of the question', { id: `msg_${'0'.repeat(31)}1` }, unsigned],
+    ['without a signature', { headers: { 'webhook-signature': '' } }, unsigned],
+    ['with a signature of another text', { headers: { 'webhook-timestamp': '1' } }, unsigned],
     ['with status 202', { status: 202 }, 'it answers with status 202'],
     ['with status 500', { status: 500 }, 'it answers with status 500'],
     [

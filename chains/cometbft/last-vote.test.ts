@@ -1,47 +1,18 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { systemClock } from '../../adapters/os/clock.ts';
-import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
+import { block, createDialledDriver, dir, useFolder, vote } from '../../test/support/privval.ts';
 import { TermRecordFile } from '../term-record.ts';
 import { StateFile } from '../watermark-file.ts';
-import { CometbftDriver } from './driver.ts';
-import type { Vote } from './privval/read.ts';
-import type { SignOutcome } from './privval/signer.ts';
 
 useFolder();
 
 const below: Watermark = { kind: 'consensus', height: 4, round: 0, step: 3 };
-const never = new AbortController().signal;
 
 /** A driver with its own disk, and its node's connection to it. */
 const createNode = (name: string) => {
-  let sign: (duty: Vote) => SignOutcome = () => {
-    throw new Error('no node yet');
-  };
   const state = new StateFile(join(dir, name, 'watermark.json'));
-  const driver = new CometbftDriver({
-    config: driverConfig(),
-    state,
-    clock: systemClock,
-    maySign: () => true,
-    record: new TermRecordFile(join(dir, name)),
-    dial: ({ signer }) => {
-      sign = (duty) => signer.sign(duty, 'c') as SignOutcome;
-      return { connected: true, run: async () => undefined };
-    },
-  });
-  void driver.run(never);
-  const open = async (
-    term: number,
-    floor: Watermark,
-    handover: Buffer | null = null,
-  ): Promise<void> => {
-    driver.prepare(floor);
-    await driver.activate({ key: Buffer.from(seed), floor, term: term as Term, handover });
-  };
-  return { driver, state, open, sign: (duty: Vote) => sign(duty) };
+  return { state, ...createDialledDriver({ state, record: new TermRecordFile(join(dir, name)) }) };
 };
 
 /**

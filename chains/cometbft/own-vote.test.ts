@@ -1,21 +1,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { systemClock } from '../../adapters/os/clock.ts';
-import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
+import { block, createDialledDriver, dir, useFolder, vote } from '../../test/support/privval.ts';
 import { invalidateTermRecord } from '../term-record.ts';
 import { StateFile } from '../watermark-file.ts';
 import { at } from '../../test/support/core.ts';
-import { CometbftDriver } from './driver.ts';
 import { OwnVote } from './own-vote.ts';
 import type { Vote } from './privval/read.ts';
-import type { SignOutcome } from './privval/signer.ts';
 
 useFolder();
 
-const never = new AbortController().signal;
 /**
  * Above everything that the previous holder can have signed, and above the vote at height 5 that
  * the chain is waiting for.
@@ -24,33 +19,15 @@ const high = at(7, 2_147_483_647, 3);
 const low = at(5, 0, 2);
 
 const signer = () => {
-  let sign: (duty: Vote) => SignOutcome = () => {
-    throw new Error('no node yet');
-  };
   const state = new StateFile(join(dir, 'watermark.json'));
-  const driver = new CometbftDriver({
-    config: driverConfig(),
-    state,
-    clock: systemClock,
-    maySign: () => true,
-    ownVote: new OwnVote({ stateDir: dir, state }),
-    dial: (options) => {
-      sign = (duty) => options.signer.sign(duty, 'c') as SignOutcome;
-      return { connected: true, run: async () => undefined };
-    },
-  });
-  void driver.run(never);
-  const open = async (
+  const node = createDialledDriver({ state, ownVote: new OwnVote({ stateDir: dir, state }) });
+  const open = (
     term: number,
     floor: Watermark,
     order?: { term: number; from: Watermark; to: Watermark },
-  ): Promise<void> => {
-    const handover =
-      order === undefined ? null : Buffer.from(JSON.stringify({ lowerFloor: order }));
-    driver.prepare(floor);
-    await driver.activate({ key: Buffer.from(seed), floor, term: term as Term, handover });
-  };
-  return { open, signs: (duty: Vote): boolean => sign(duty).ok };
+  ): Promise<void> =>
+    node.open(term, floor, order && Buffer.from(JSON.stringify({ lowerFloor: order })));
+  return { open, signs: (duty: Vote): boolean => node.sign(duty).ok };
 };
 const order = { term: 4, from: high, to: low };
 

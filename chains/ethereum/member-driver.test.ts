@@ -2,17 +2,9 @@ import fc from 'fast-check';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import {
-  applyClaim,
-  applyClose,
-  type Arbiter,
-  type ClaimOutcome,
-  type DutyClaim,
-  type UnknownOutcome,
-} from '../../core/safety/arbiter.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { amber, attempt, birch, v } from '../../test/support/core.ts';
+import { amber, birch, v } from '../../test/support/core.ts';
 import {
   makeBlockRequest,
   chainRoot,
@@ -26,6 +18,7 @@ import {
   type TestVote,
 } from '../../test/support/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
+import { FakeArbiter } from '../../test/support/fake-arbiter.ts';
 import type { EthereumNode } from './config.ts';
 import { buildLanes } from './lanes.ts';
 import { EthereumMemberDriver } from './member-driver.ts';
@@ -37,43 +30,17 @@ const cedar = nodeId.parse('i-0cedaa0000000003');
 const never = new AbortController().signal;
 const floor = { kind: 'eip3076', slot: 10, source: 1, target: 2 } as const;
 
-/** An arbiter that follows the rules in core, and can lose responses and requests. */
-class TestArbiter {
-  readonly items = new Map<string, Arbiter>();
-  /**
-   * The fate of the next requests: `lost` is applied without a response, and `silent` never
-   * arrives.
-   */
-  readonly next: ('lost' | 'silent')[] = [];
+const openArbiter = (): FakeArbiter => {
+  const opened = new FakeArbiter();
+  for (const { lane, part } of buildLanes(publicKeys).all) opened.open(part(floor), lane);
+  return opened;
+};
 
-  constructor() {
-    for (const { lane, part } of buildLanes(publicKeys).all) {
-      this.items.set(lane, {
-        validator: v,
-        lane,
-        phase: 'open',
-        watermark: part(floor),
-        claimed: null,
-        version: 1,
-        attempt: attempt('open'),
-      });
-    }
-  }
-
-  async claim(claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> {
-    const fate = this.next.shift();
-    if (fate === 'silent') return { outcome: 'unknown', cause: new Error('silent') };
-    const outcome = applyClaim(this.items.get(claim.lane ?? ''), claim);
-    if (outcome.outcome === 'won') this.items.set(claim.lane ?? '', outcome.item);
-    return fate === 'lost' ? { outcome: 'unknown', cause: new Error('lost') } : outcome;
-  }
-}
-
-let arbiter = new TestArbiter();
+let arbiter = openArbiter();
 const drivers: EthereumMemberDriver[] = [];
 afterEach(async () => {
   await Promise.all(drivers.splice(0).map((driver) => driver.demote()));
-  arbiter = new TestArbiter();
+  arbiter = openArbiter();
 });
 
 const createDriver = (
@@ -182,10 +149,7 @@ describe('a failing arbiter', () => {
   });
   test('a closed arbiter stops all signers', async () => {
     const one = await activatedDriver(amber);
-    for (const [lane, item] of arbiter.items) {
-      const closed = applyClose(item, { validator: v, lane, attempt: attempt('close') });
-      if (closed.outcome === 'done') arbiter.items.set(lane, closed.item);
-    }
+    arbiter.close();
     expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
     expect(await requestSignature(one, makeSelectionRequest(20))).toBe(200);
   });
@@ -248,7 +212,7 @@ test('three signers release no conflicting signatures, under any requests and lo
   let round = 0;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 25 }), async (steps) => {
-      arbiter = new TestArbiter();
+      arbiter = openArbiter();
       round += 1;
       const signers = [
         await activatedDriver(amber, { name: `a${round}` }),

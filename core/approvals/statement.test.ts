@@ -10,6 +10,8 @@ import {
 } from './statement.ts';
 
 const nodeNames = ['amber', 'i-0a11ce0000000001'];
+const unnamed =
+  'the statement does not name the node that it is about, amber or i-0a11ce0000000001';
 
 describe('a statement about a node', () => {
   test.each([
@@ -62,26 +64,11 @@ describe('a statement about a node', () => {
       'the statement has 1 letters, at least 10 are needed: say what you did',
     ],
     ['amber amber ok', 'the statement names the node and does not say what you did to it'],
-    [
-      'I pulled both power cords.',
-      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
-    ],
-    [
-      'I cut the power of birch.',
-      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
-    ],
-    [
-      'I cut the power of amber-2.',
-      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
-    ],
-    [
-      'I cut the power of chamber 7.',
-      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
-    ],
-    [
-      'I cut the power of i-0a11ce00000000012.',
-      'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
-    ],
+    ['I pulled both power cords.', unnamed],
+    ['I cut the power of birch.', unnamed],
+    ['I cut the power of amber-2.', unnamed],
+    ['I cut the power of chamber 7.', unnamed],
+    ['I cut the power of i-0a11ce00000000012.', unnamed],
   ])('does not describe what was done: %s', (statement, reason) => {
     expect(checkStatement(statement, nodeNames)).toBe(reason);
   });

@@ -359,62 +359,18 @@ describe('a dialog submission', () => {
     (makeSubmission({})['view'] as Record<string, unknown>)['private_metadata'],
   );
   const values = { statement: { statement: { type: 'plain_text_input', value: 'x' } } };
+  const expectRefused = (change: Parameters<typeof makeSubmission>[0], field: string): void => {
+    expect(catchFailure(() => parseSubmission(change))).toMatchObject({
+      code: 'InputInvalid',
+      field,
+      message: expect.stringMatching(/^payload: /) as string,
+    });
+  };
   test.each<[string, Parameters<typeof makeSubmission>[0], string]>([
     ['no team', { more: { team: undefined } }, 'team'],
     ['a user of another form', { more: { user: { id: 'B0ALEX' } } }, 'user.id'],
     ['another dialog', { view: { callback_id: 'baton_approve' } }, 'view.callback_id'],
     ['no dialog', { view: { type: 'home' } }, 'view.type'],
-    ['no metadata', { view: { private_metadata: '' } }, 'view.private_metadata'],
-    [
-      'more before the metadata',
-      { view: { private_metadata: `0${metadata}` } },
-      'view.private_metadata',
-    ],
-    [
-      'more after the metadata',
-      { view: { private_metadata: `${metadata}x` } },
-      'view.private_metadata',
-    ],
-    [
-      'another separator',
-      { view: { private_metadata: metadata.replace('.', 'x') } },
-      'view.private_metadata',
-    ],
-    [
-      'another channel',
-      { view: { private_metadata: metadata.replace('C0BATON', 'X0BATON') } },
-      'view.private_metadata',
-    ],
-    [
-      'no channel',
-      { view: { private_metadata: metadata.replace('C0BATON', 'C0') } },
-      'view.private_metadata',
-    ],
-    [
-      'an overlong channel',
-      { view: { private_metadata: metadata.replace('C0BATON', `C${'0'.repeat(21)}`) } },
-      'view.private_metadata',
-    ],
-    [
-      'an overlong message timestamp',
-      { view: { private_metadata: `${metadata}0000` } },
-      'view.private_metadata',
-    ],
-    [
-      'a message of long ago or far ahead',
-      { view: { private_metadata: metadata.replace(' 17', ' 10017') } },
-      'view.private_metadata',
-    ],
-    [
-      'a message that is not a timestamp',
-      { view: { private_metadata: metadata.replace('0.0', '0x0') } },
-      'view.private_metadata',
-    ],
-    [
-      'a message without parts',
-      { view: { private_metadata: metadata.replace('.000100', '.') } },
-      'view.private_metadata',
-    ],
     ['no fields', { view: { state: { values: {} } } }, 'view.state.values.statement'],
     ['one field', { view: { state: { values } } }, 'view.state.values.validator'],
     [
@@ -423,11 +379,22 @@ describe('a dialog submission', () => {
       'view.state.values.statement.statement.value',
     ],
   ])('with %s is refused', (_, change, field) => {
-    expect(catchFailure(() => parseSubmission(change))).toMatchObject({
-      code: 'InputInvalid',
-      field,
-      message: expect.stringMatching(/^payload: /) as string,
-    });
+    expectRefused(change, field);
+  });
+  test.each([
+    ['no metadata', ''],
+    ['more before the metadata', `0${metadata}`],
+    ['more after the metadata', `${metadata}x`],
+    ['another separator', metadata.replace('.', 'x')],
+    ['another channel', metadata.replace('C0BATON', 'X0BATON')],
+    ['no channel', metadata.replace('C0BATON', 'C0')],
+    ['an overlong channel', metadata.replace('C0BATON', `C${'0'.repeat(21)}`)],
+    ['an overlong message timestamp', `${metadata}0000`],
+    ['a message of long ago or far ahead', metadata.replace(' 17', ' 10017')],
+    ['a message that is not a timestamp', metadata.replace('0.0', '0x0')],
+    ['a message without parts', metadata.replace('.000100', '.')],
+  ])('with %s is refused', (_, changed) => {
+    expectRefused({ view: { private_metadata: changed } }, 'view.private_metadata');
   });
   test('with a list in place of a field is refused', () => {
     const list = {

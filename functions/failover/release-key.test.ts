@@ -12,11 +12,21 @@ import {
 } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call } from '../../test/support/failover.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
 import { reinstate } from './reinstate.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
 import { settle } from './settle.ts';
 import { verify } from './verify.ts';
+
+const setLease = (of?: Partial<Lease>) => (world: FakeWorld) => {
+  world.lease = fencing(of);
+};
+const setReport = (node: NodeId, of: Partial<NodeReport>) => (world: FakeWorld) => {
+  world.reports.set(node, makeReport({ node, ...of }));
+};
 
 describe('release-key', () => {
   const input = { ...driven, candidate: birch };
@@ -128,55 +138,29 @@ describe('release-key', () => {
     });
   });
   test.each<[string, (world: FakeWorld) => void, string]>([
-    [
-      'FENCING',
-      (world) => {
-        world.lease = fencing();
-      },
-      'EvidenceRefused',
-    ],
+    ['FENCING', setLease(), 'EvidenceRefused'],
     [
       'a proof of another term',
-      (world) => {
-        world.lease = fencing({ phase: 'FENCED', evidence: proof({ term: t(1) }) });
-      },
+      setLease({ phase: 'FENCED', evidence: proof({ term: t(1) }) }),
       'EvidenceRefused',
     ],
     [
       'a proof about another node',
-      (world) => {
-        world.lease = fencing({ phase: 'FENCED', evidence: proof({ node: birch }) });
-      },
+      setLease({ phase: 'FENCED', evidence: proof({ node: birch }) }),
       'EvidenceRefused',
     ],
-    [
-      'no proof',
-      (world) => {
-        world.lease = fencing({ phase: 'FENCED' });
-      },
-      'EvidenceRefused',
-    ],
+    ['no proof', setLease({ phase: 'FENCED' }), 'EvidenceRefused'],
     [
       'a kind the policy does not accept',
-      (world) => {
-        world.lease = fencing({ phase: 'FENCED', evidence: proof({ kind: 'lapsed' }) });
-      },
+      setLease({ phase: 'FENCED', evidence: proof({ kind: 'lapsed' }) }),
       'EvidenceRefused',
     ],
     [
       'another candidate',
-      (world) => {
-        world.lease = fencing({ phase: 'FENCED', evidence: proof(), candidate: cedar });
-      },
+      setLease({ phase: 'FENCED', evidence: proof(), candidate: cedar }),
       'CandidateNotReady',
     ],
-    [
-      'a candidate that is not synced',
-      (world) => {
-        world.reports.set(birch, makeReport({ node: birch, synced: false }));
-      },
-      'CandidateNotReady',
-    ],
+    ['a candidate that is not synced', setReport(birch, { synced: false }), 'CandidateNotReady'],
     [
       'no key',
       (world) => {
@@ -193,25 +177,15 @@ describe('release-key', () => {
     ],
     [
       'vantages that the fenced node was far ahead of',
-      (world) => {
-        world.reports.set(amber, makeReport({ height: 106 }));
-      },
+      setReport(amber, { height: 106 }),
       'WatermarkUnknown',
     ],
     [
       'vantages that the candidate is far ahead of',
-      (world) => {
-        world.reports.set(birch, makeReport({ node: birch, height: 106 }));
-      },
+      setReport(birch, { height: 106 }),
       'WatermarkUnknown',
     ],
-    [
-      'another term',
-      (world) => {
-        world.lease = fencing({ term: t(3), phase: 'FENCED' });
-      },
-      'StaleTerm',
-    ],
+    ['another term', setLease({ term: t(3), phase: 'FENCED' }), 'StaleTerm'],
     [
       'KMS that gives no answer',
       (world) => {

@@ -2,12 +2,19 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import type { CometbftOptions } from '../../chains/cometbft/driver.ts';
+import { CometbftDriver, type CometbftOptions } from '../../chains/cometbft/driver.ts';
 import type { BlockId, Proposal, Vote } from '../../chains/cometbft/privval/read.ts';
-import { Signer } from '../../chains/cometbft/privval/signer.ts';
+import { Signer, type SignOutcome } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import type { Watermark } from '../../core/safety/watermark.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { amber, t, v } from './core.ts';
+import {
+  MemberSigner,
+  type MemberSignerOptions,
+} from '../../chains/cometbft/privval/member-signer.ts';
 
 /** Privval fixtures: duties and a signer. */
 
@@ -76,4 +83,46 @@ export const createSigner = (
   const signer = new Signer({ chainId: 'c', state, isOpen });
   signer.load(Buffer.from(seed), { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 });
   return signer;
+};
+
+/** A member's signer with its own file and no key yet. By default it is amber's, and never waits. */
+export const createMemberSigner = (
+  of: Pick<MemberSignerOptions, 'claim'> & Partial<MemberSignerOptions>,
+): MemberSigner =>
+  new MemberSigner({
+    chainId: 'c',
+    validator: v,
+    node: amber,
+    publicKey,
+    state: new StateFile(join(dir, `${of.node ?? amber}.json`)),
+    isOpen: () => true,
+    clock: { timeout: () => new AbortController().signal, sleep: async () => undefined },
+    ...of,
+  });
+
+/** A running driver whose node is the test: `sign` sends a duty as the node would. */
+export const createDialledDriver = (of: Pick<CometbftOptions, 'state' | 'record' | 'ownVote'>) => {
+  let sign: (duty: Vote) => SignOutcome = () => {
+    throw new Error('no node yet');
+  };
+  const driver = new CometbftDriver({
+    config: driverConfig(),
+    clock: systemClock,
+    maySign: () => true,
+    dial: ({ signer }) => {
+      sign = (duty) => signer.sign(duty, 'c') as SignOutcome;
+      return { connected: true, run: async () => undefined };
+    },
+    ...of,
+  });
+  void driver.run(new AbortController().signal);
+  const open = async (
+    term: number,
+    floor: Watermark,
+    handover: Buffer | null = null,
+  ): Promise<void> => {
+    driver.prepare(floor);
+    await driver.activate({ key: Buffer.from(seed), floor, term: t(term), handover });
+  };
+  return { driver, open, sign: (duty: Vote) => sign(duty) };
 };

@@ -1,29 +1,20 @@
-import { generateKeyPairSync, sign } from 'node:crypto';
+import { sign } from 'node:crypto';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import {
-  applyClaim,
-  applyClose,
-  applyOpen,
-  type Arbiter,
-  type ClaimOutcome,
-  type DutyClaim,
-} from '../../../core/safety/arbiter.ts';
+import type { Arbiter } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
-import { amber, attempt, birch, v } from '../../../test/support/core.ts';
-import { tempDirForFile } from '../../../test/support/temp-dir.ts';
+import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
+import { amber, birch } from '../../../test/support/core.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
+import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
+import { createMemberSigner, dir, seed, useFolder } from '../../../test/support/privval.ts';
 import { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 
 /** A signer that lost the last race waits briefly, and adopts what the others have claimed. */
 
-const pair = generateKeyPairSync('ed25519');
-const publicKey = rawPublicKeyOf(pair.publicKey);
-const seed = Buffer.from(pair.privateKey.export({ format: 'der', type: 'pkcs8' })).subarray(-32);
-const dir = tempDirForFile('baton-follow-');
+useFolder();
 
 const vote = (height: bigint, hash = 7, type: 1 | 2 = 1): Vote => ({
   kind: 'vote',
@@ -40,47 +31,29 @@ const vote = (height: bigint, hash = 7, type: 1 | 2 = 1): Vote => ({
   extension: new Uint8Array(),
 });
 
-let item: Arbiter | undefined;
+let arbiter: FakeArbiter;
 let counts = { claims: 0, looks: 0, signs: 0 };
 let readFails = false;
 beforeEach(() => {
-  const opened = applyOpen(undefined, {
-    validator: v,
-    startingWatermark: { kind: 'consensus', height: 1, round: 0, step: 3 },
-    attempt: attempt('open'),
-  });
-  item = opened.outcome === 'done' ? opened.item : undefined;
+  arbiter = new FakeArbiter().open({ kind: 'consensus', height: 1, round: 0, step: 3 });
   counts = { claims: 0, looks: 0, signs: 0 };
   readFails = false;
 });
-const claim = async (one: DutyClaim): Promise<ClaimOutcome> => {
+const claim: FakeArbiter['claim'] = (one) => {
   counts.claims += 1;
-  const outcome = applyClaim(item, one);
-  if (outcome.outcome === 'won') item = outcome.item;
-  return outcome;
+  return arbiter.claim(one);
 };
 const readArbiter = async (): Promise<Arbiter | undefined> => {
   counts.looks += 1;
   if (readFails) throw new Error('no answer');
-  return item;
+  return arbiter.item;
 };
 
 let signerCount = 0;
 const signerOn = (node: NodeId, key?: MemberKey) => {
   const file = join(dir, `${(signerCount += 1)}.json`);
   const load = (): MemberSigner => {
-    const clock = { timeout: () => new AbortController().signal, sleep: async () => undefined };
-    const signer = new MemberSigner({
-      chainId: 'c',
-      validator: v,
-      node,
-      publicKey,
-      state: new StateFile(file),
-      isOpen: () => true,
-      claim,
-      readArbiter,
-      clock,
-    });
+    const signer = createMemberSigner({ node, state: new StateFile(file), claim, readArbiter });
     signer.load(key ?? Buffer.from(seed));
     return signer;
   };
@@ -91,7 +64,7 @@ const signVote = async (signer: MemberSigner, duty: Vote): Promise<string> => {
   return outcome.ok ? Buffer.from(outcome.signed.signature).toString('hex') : outcome.reason;
 };
 const lastClaimed = (): string =>
-  Buffer.from(item?.claimed?.signature ?? '', 'base64').toString('hex');
+  Buffer.from(arbiter.item?.claimed?.signature ?? '', 'base64').toString('hex');
 
 /** birch loses the first race. */
 const loseFirstRace = async (key?: MemberKey) => {
@@ -113,10 +86,10 @@ describe('a follower', () => {
   });
   test('saves it as its own, so it signs nothing else for that duty even after a restore of the arbiter', async () => {
     const { first, second, again } = await loseFirstRace();
-    const early = item;
+    const early = arbiter.item;
     await signVote(first, vote(6n));
     await signVote(second, vote(6n));
-    item = early;
+    arbiter.item = early;
     expect(await signVote(again(), vote(6n, 8))).toBe(
       'a duty at or above height 6, round 0, step 2 may have been signed',
     );
@@ -125,7 +98,7 @@ describe('a follower', () => {
     const key = {
       sign: async (message: Uint8Array): Promise<Buffer> => {
         counts.signs += 1;
-        return sign(null, message, pair.privateKey);
+        return sign(null, message, toPrivateKey(seed));
       },
     };
     const { first, second } = await loseFirstRace(key);
@@ -166,8 +139,7 @@ describe('a follower', () => {
   });
   test('reports a closed arbiter', async () => {
     const { second } = await loseFirstRace();
-    const ended = applyClose(item, { validator: v, attempt: attempt('close') });
-    if (ended.outcome === 'done') item = ended.item;
+    arbiter.close();
     expect(await signVote(second, vote(6n))).toBe('the arbiter of this validator is closed');
     expect(second.fault).toEqual({
       code: 'ArbiterClosed',
@@ -177,10 +149,10 @@ describe('a follower', () => {
   test('releases no signature that does not match the message', async () => {
     const { first, second } = await loseFirstRace();
     await signVote(first, vote(6n));
-    if (item?.claimed) {
-      item = {
-        ...item,
-        claimed: { ...item.claimed, signature: Buffer.alloc(64, 1).toString('base64') },
+    if (arbiter.item?.claimed) {
+      arbiter.item = {
+        ...arbiter.item,
+        claimed: { ...arbiter.item.claimed, signature: Buffer.alloc(64, 1).toString('base64') },
       };
     }
     expect(await signVote(second, vote(6n))).toBe(

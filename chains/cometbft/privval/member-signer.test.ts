@@ -3,20 +3,13 @@ import { sign, verify } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import {
-  applyClaim,
-  applyClose,
-  applyOpen,
-  type Arbiter,
-  type ClaimOutcome,
-  type DutyClaim,
-  type UnknownOutcome,
-} from '../../../core/safety/arbiter.ts';
+import type { ClaimOutcome, UnknownOutcome } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
-import { amber, attempt, birch, v } from '../../../test/support/core.ts';
+import { amber, birch } from '../../../test/support/core.ts';
 import {
   block,
+  createMemberSigner,
   dir,
   hex,
   nil,
@@ -27,6 +20,7 @@ import {
   vote,
 } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
+import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
 import { MemberSigner, type MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
@@ -37,56 +31,8 @@ useFolder();
 const unknown: UnknownOutcome = { outcome: 'unknown', cause: new TypeError('no answer') };
 const floor = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
 
-/** An arbiter that follows the rules in core, and whose responses a test can drop or change. */
-class Table {
-  item: Arbiter | undefined;
-  readonly asked: DutyClaim[] = [];
-  /** Changes a response. Without a result, the response is unchanged. */
-  tamper: (
-    outcome: ClaimOutcome,
-    index: number,
-  ) => ClaimOutcome | UnknownOutcome | Promise<ClaimOutcome | UnknownOutcome> = (outcome) =>
-    outcome;
-  constructor() {
-    const opened = applyOpen(undefined, {
-      validator: v,
-      startingWatermark: floor,
-      attempt: attempt('open'),
-    });
-    if (opened.outcome === 'done') this.item = opened.item;
-  }
-  close(): void {
-    const closed = applyClose(this.item, { validator: v, attempt: attempt('close') });
-    if (closed.outcome === 'done') this.item = closed.item;
-  }
-  readonly claim = async (claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
-    this.asked.push(claim);
-    const outcome = applyClaim(this.item, claim);
-    if (outcome.outcome === 'won') this.item = outcome.item;
-    return this.tamper(outcome, this.asked.length - 1);
-  };
-}
-
-const signerOn = (
-  table: Pick<Table, 'claim'>,
-  of: {
-    node?: NodeId;
-    isOpen?: () => boolean;
-    state?: StateFile;
-  } & Partial<MemberSignerOptions> = {},
-) => {
-  const signer = new MemberSigner({
-    chainId: 'c',
-    validator: v,
-    node: of.node ?? amber,
-    publicKey,
-    state: of.state ?? new StateFile(join(dir, `${of.node ?? amber}.json`)),
-    isOpen: of.isOpen ?? (() => true),
-    claim: table.claim,
-    ...(of.readArbiter ? { readArbiter: of.readArbiter } : {}),
-    clock: { timeout: () => new AbortController().signal, sleep: async () => undefined },
-    ...(of.clock ? { clock: of.clock } : {}),
-  });
+const signerOn = ({ claim }: Pick<FakeArbiter, 'claim'>, of: Partial<MemberSignerOptions> = {}) => {
+  const signer = createMemberSigner({ claim, ...of });
   signer.load(Buffer.from(seed));
   return signer;
 };
@@ -106,7 +52,7 @@ const refused = async (
 
 describe('the released signature', () => {
   test('is the one that won: a proposal, votes, and a precommit with its extension', async () => {
-    const signer = signerOn(new Table());
+    const signer = signerOn(new FakeArbiter().open(floor));
     for (const duty of [
       proposal(),
       vote({ type: 1 }),
@@ -132,7 +78,7 @@ describe('the released signature', () => {
     }
   });
   test('is the stored one with its timestamp, if another signer claimed the same message', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     const first = requireSigned(await signerOn(table).sign(vote(), 'c'));
     const other = requireSigned(
       await signerOn(table, { node: birch }).sign(vote({ timestamp: later }), 'c'),
@@ -142,7 +88,7 @@ describe('the released signature', () => {
     expect(table.item?.version).toBe(2);
   });
   test('is withheld if another signer claimed another message or a later duty', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     requireSigned(await signerOn(table).sign(vote(), 'c'));
     const other = signerOn(table, { node: birch });
     expect(await refused(other, vote({ blockId: block(2) }))).toEqual([
@@ -153,7 +99,7 @@ describe('the released signature', () => {
     expect((await refused(third, vote({ height: 4n })))?.[0]).toBe(2);
   });
   test('is withheld at the starting watermark, without an arbiter, and after it is closed', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     expect(await refused(signerOn(table), vote({ height: 3n }))).toEqual([
       2,
       'the arbiter refuses height 3, round 0, step 3: it was opened with height 3, round 2147483647, step 3',
@@ -206,7 +152,7 @@ describe('the released signature', () => {
       },
     ],
   ])('is withheld if the arbiter returns %s', async (_, tamper) => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     table.tamper = tamper;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
   });
@@ -214,7 +160,7 @@ describe('the released signature', () => {
 
 describe('without a response from the arbiter', () => {
   test('it tries twice, refuses with a reason, and reports the fault', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     table.tamper = () => unknown;
     const signals: number[] = [];
     const signer = signerOn(table, {
@@ -238,7 +184,7 @@ describe('without a response from the arbiter', () => {
     expect(signer.fault).toBe(null);
   });
   test('a lost response is recovered by repeating the claim with the same signature', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     table.tamper = (one, index) => (index === 0 ? unknown : one);
     const signed = requireSigned(await signerOn(table).sign(vote(), 'c'));
     expect(table.asked.length).toBe(2);
@@ -248,7 +194,7 @@ describe('without a response from the arbiter', () => {
     );
   });
   test('a duty requested again with another timestamp is claimed with the first signature', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     table.tamper = (one, index) => (index < 2 ? unknown : one);
     const signer = signerOn(table);
     expect((await refused(signer, vote()))?.[0]).toBe(5);
@@ -257,7 +203,7 @@ describe('without a response from the arbiter', () => {
     expect(new Set(table.asked.map((one) => JSON.stringify(one))).size).toBe(1);
   });
   test('the first signature survives a restart', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     table.tamper = () => unknown;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
     table.tamper = (one) => one;
@@ -265,7 +211,7 @@ describe('without a response from the arbiter', () => {
     expect(signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
   });
   test('another message for that duty is refused without a claim', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     table.tamper = () => unknown;
     const signer = signerOn(table);
     await signer.sign(vote(), 'c');
@@ -284,12 +230,12 @@ describe('requests that never reach the arbiter', () => {
     ['another chain', vote(), 'd', () => true, [3, 'this signer is for chain c']],
     ['no such type', vote({ type: 7 }), 'c', () => true, [3, 'not a duty that can be signed']],
   ])('%s', async (_, duty, chainId, isOpen, expected) => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(expected);
     expect(table.asked).toEqual([]);
   });
   test('it signs nothing without its key, and rejects a key of another length', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     const signer = signerOn(table);
     expect(signer.loaded).toBe(true);
     signer.unload();
@@ -310,7 +256,7 @@ describe('during a claim', () => {
     ],
     ['the gate was closed', (_, open) => (open.now = false)],
   ])('nothing is released when %s', async (_, meanwhile) => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     const open = { now: true };
     const signer = signerOn(table, { isOpen: () => open.now });
     table.tamper = (one) => {
@@ -324,7 +270,7 @@ describe('during a claim', () => {
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('the next duty waits', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     let release: () => void = () => undefined;
     table.tamper = (one, index) =>
       index > 0 ? one : new Promise((resolve) => (release = () => resolve(one)));
@@ -339,7 +285,7 @@ describe('during a claim', () => {
     expect(table.asked.map(({ duty }) => duty.kind === 'consensus' && duty.step)).toEqual([2, 3]);
   });
   test('the signature is on disk before the claim, and a disk failure stops the signer', async () => {
-    const table = new Table();
+    const table = new FakeArbiter().open(floor);
     const file = join(dir, 'w.json');
     const state = new StateFile(file);
     table.tamper = (one) => {
@@ -374,7 +320,7 @@ test('three signers release one signature per duty, under any requests, lost res
   });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
-      const table = new Table();
+      const table = new FakeArbiter().open(floor);
       const folder = join(dir, String((runs += 1)));
       const on = (node: NodeId) =>
         signerOn(table, { node, state: new StateFile(join(folder, `${node}.json`)) });

@@ -3,18 +3,18 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../../core/errors.ts';
-import {
-  applyClaim,
-  applyOpen,
-  type Arbiter,
-  type ClaimOutcome,
-  type DutyClaim,
-} from '../../../core/safety/arbiter.ts';
 import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
-import { amber, attempt, v } from '../../../test/support/core.ts';
-import { block, dir, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
+import {
+  block,
+  createMemberSigner,
+  dir,
+  publicKey,
+  seed,
+  useFolder,
+  vote,
+} from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
-import { MemberSigner } from './member-signer.ts';
+import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
 /**
@@ -40,31 +40,15 @@ class Key {
 }
 
 const setUp = () => {
-  let item: Arbiter | undefined;
-  const opened = applyOpen(undefined, {
-    validator: v,
-    startingWatermark: floor,
-    attempt: attempt('open'),
-  });
-  if (opened.outcome === 'done') item = opened.item;
-  const claims: DutyClaim[] = [];
+  const { claim, asked: claims } = new FakeArbiter().open(floor);
   const open = { now: true };
   const limits: number[] = [];
   const key = new Key();
   const file = join(dir, 'w.json');
-  const signer = new MemberSigner({
-    chainId: 'c',
-    validator: v,
-    node: amber,
-    publicKey,
+  const signer = createMemberSigner({
     state: new StateFile(file),
     isOpen: () => open.now,
-    claim: async (claim): Promise<ClaimOutcome> => {
-      claims.push(claim);
-      const outcome = applyClaim(item, claim);
-      if (outcome.outcome === 'won') item = outcome.item;
-      return outcome;
-    },
+    claim,
     clock: {
       timeout: (ms) => {
         limits.push(ms);
