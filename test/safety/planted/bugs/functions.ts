@@ -287,7 +287,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/take-term.ts',
-        'allow: (frozen) =>\n        mayFenceWhileFrozen(frozen, {',
+        'allow: (frozen) => mayFenceWhileFrozen(frozen, {',
         'allow: (frozen) => frozen.last !== 0 || mayFenceWhileFrozen(frozen, {',
       ),
     ],
