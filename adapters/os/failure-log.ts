@@ -29,8 +29,8 @@ export const createFailureLog = (
 let processLog: LogFailure | undefined;
 
 /**
- * Sets where `logFailure` writes. The guard and the Lambda functions call this once. The CLI does
- * so only with `--verbose`.
+ * Sets where `logFailure` writes. The guard, the Lambda functions and the local cloud call this.
+ * The CLI does so only with `--verbose`.
  */
 export const setFailureLog = (log: LogFailure | undefined): void => {
   processLog = log;
