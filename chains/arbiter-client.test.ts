@@ -32,11 +32,11 @@ const silent: UnknownOutcome = { outcome: 'unknown', cause: new Error('silent') 
 /** A client over one item, which a test may restore. */
 const setUp = (fates: ('silent' | 'lost')[] = []) => {
   const at = { item: opened, asked: 0 };
-  const sendClaim = async (one: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
+  const sendClaim = async (claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
     at.asked += 1;
     const fate = fates.shift();
     if (fate === 'silent') return silent;
-    const outcome = applyClaim(at.item, one);
+    const outcome = applyClaim(at.item, claim);
     if (outcome.outcome === 'won') at.item = outcome.item;
     return fate === 'lost' ? silent : outcome;
   };

@@ -22,7 +22,7 @@ import { StateFile } from './watermark-file.ts';
 useFolder();
 
 let arbiter: FakeArbiter;
-const claim: FakeArbiter['claim'] = (one) => arbiter.claim(one);
+const claim: FakeArbiter['claim'] = (claim) => arbiter.claim(claim);
 
 const signerOn = (node: NodeId): MemberSigner => {
   const signer = createMemberSigner({

@@ -83,8 +83,8 @@ beforeAll(async () => {
       .end(JSON.stringify(reply(pathname, searchParams)));
   });
   const url = await listen(server);
-  config = makeConfig((one) => {
-    one['vantages'] = [
+  config = makeConfig((item) => {
+    item['vantages'] = [
       { name: 'east', url },
       { name: 'west', url: `${url}/` },
       { name: 'gone', url: 'http://127.0.0.1:9' },
@@ -106,10 +106,10 @@ beforeEach(() => {
   });
 });
 const probe = (
-  of: ValidatorConfig,
+  options: ValidatorConfig,
   previous: PreviousProbe | null = null,
   vantage = 'east',
-): Promise<ProbeReading> => chains.probe(of, vantage, previous, signal);
+): Promise<ProbeReading> => chains.probe(options, vantage, previous, signal);
 
 test('the address matches CometBFT’s', () => {
   expect(ownAddress).toMatch(/^[0-9A-F]{40}$/);

@@ -6,9 +6,9 @@ import { testSchemaRows, long } from '../test/support/schema.ts';
 import { getChain, registry } from './registry.ts';
 
 const base = (): Record<string, unknown> => {
-  const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
-  if (!one) throw new Error('no validator');
-  return one;
+  const [item] = (yaml() as { validators: Record<string, unknown>[] }).validators;
+  if (!item) throw new Error('no validator');
+  return item;
 };
 const schema = validatorConfig.extend({ chain: buildChainSchema(registry) });
 

@@ -80,16 +80,16 @@ test('three validators of one chain send each request once, and each gets its ow
 test('two vantages never share a response, even with the same URL', async () => {
   const round = new RoundCache();
   for (const vantage of ['east', 'west', 'also-east']) await probeAll(round, vantage);
-  expect(requests.filter((one) => one === 'east /status').length).toBe(2);
-  expect(requests.filter((one) => one === 'west /status').length).toBe(1);
+  expect(requests.filter((request) => request === 'east /status').length).toBe(2);
+  expect(requests.filter((request) => request === 'west /status').length).toBe(1);
 });
 
 test('the next round sends its requests again, and so does a probe without a round', async () => {
   await probeAll(new RoundCache(), 'east');
   await probeAll(new RoundCache(), 'east');
-  expect(requests.filter((one) => one === 'east /status').length).toBe(2);
+  expect(requests.filter((request) => request === 'east /status').length).toBe(2);
   await probeAll(undefined, 'east');
-  expect(requests.filter((one) => one === 'east /status').length).toBe(5);
+  expect(requests.filter((request) => request === 'east /status').length).toBe(5);
 });
 
 test('errors are shared too, but only within the round', async () => {

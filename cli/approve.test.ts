@@ -19,7 +19,7 @@ const approval: DecisionOptions = { answer: 'approve', purpose: 'approval', plan
 
 /** Records what was sent, and how often the pending request was read from the table. */
 const setUp = (
-  of: {
+  options: {
     reply?: Partial<DecisionResponse>;
     failure?: Error;
     typed?: string;
@@ -34,16 +34,16 @@ const setUp = (
     approvals: {
       waiting: async () => {
         observed.waiting += 1;
-        return of.waiting === null ? undefined : (of.waiting ?? makeApproval());
+        return options.waiting === null ? undefined : (options.waiting ?? makeApproval());
       },
     },
-    ask: async () => of.typed ?? null,
+    ask: async () => options.typed ?? null,
     output: { progress: (line: string) => observed.shown.push(line) },
     answers: {
       submit: async (request: DecisionRequest) => {
         sent.push(request);
-        if (of.failure) throw of.failure;
-        return { ...reply, ...of.reply };
+        if (options.failure) throw options.failure;
+        return { ...reply, ...options.reply };
       },
     },
   } as unknown as Context;

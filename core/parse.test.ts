@@ -92,16 +92,16 @@ describe('the error names the field, its value and what was expected', () => {
 });
 
 describe('validators.yaml', () => {
-  const fileWith = (...of: unknown[]): unknown => ({ version: 1, validators: of });
-  const one = (of: Fields = {}): unknown => ({
+  const fileWith = (...source: unknown[]): unknown => ({ version: 1, validators: source });
+  const item = (fields: Fields = {}): unknown => ({
     ...(yaml() as { validators: Fields[] }).validators[0],
-    ...of,
+    ...fields,
   });
   const two = { cometbft, systemd };
   test('an unknown chain is reported before anything else', () => {
     const error = refusal(() =>
       parseValidatorsFile(
-        fileWith(one({ chain: systemdChain }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })),
+        fileWith(item({ chain: systemdChain }), item({ id: 'Hub', chain: { kind: 'dogecoin' } })),
         two,
       ),
     );
@@ -112,7 +112,7 @@ describe('validators.yaml', () => {
       fix: 'Use systemd for any daemon that has a unit and shows its progress over HTTP.',
     });
     expect(
-      refusal(() => parseValidatorsFile(fileWith(one({ chain: { kind: 'x'.repeat(81) } })), two))
+      refusal(() => parseValidatorsFile(fileWith(item({ chain: { kind: 'x'.repeat(81) } })), two))
         .message,
     ).toBe(`validators.0.chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`);
   });
@@ -130,7 +130,7 @@ describe('validators.yaml', () => {
       'validators.yaml: validators is "x": Invalid input: expected array, received string',
     ],
     [
-      { version: 2, validators: [one()] },
+      { version: 2, validators: [item()] },
       'validators.yaml: version is 2: Invalid input: expected 1',
     ],
     [
@@ -138,19 +138,19 @@ describe('validators.yaml', () => {
       'validators.yaml: validators.0 is null: Invalid input: expected object, received null',
     ],
     [
-      fileWith(one({ chain: null })),
+      fileWith(item({ chain: null })),
       'validators.yaml: validators.0.chain is null: Invalid input: expected object, received null',
     ],
     [
-      fileWith(one({ chain: undefined })),
+      fileWith(item({ chain: undefined })),
       'validators.yaml: validators.0.chain is nothing: Invalid input: expected object, received undefined',
     ],
     [
-      fileWith(one({ primary: 'amber' })),
+      fileWith(item({ primary: 'amber' })),
       'validators.yaml: validators.0 is an object: Unrecognized key: "primary"',
     ],
     [
-      fileWith(one({ id: 'Hub' })),
+      fileWith(item({ id: 'Hub' })),
       'validators.yaml: validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -',
     ],
   ])('%j is refused', (value, expected) => {
@@ -159,12 +159,12 @@ describe('validators.yaml', () => {
   });
   test('a chain whose kind is not a string is left to the schema', () => {
     expect(
-      refusal(() => parseValidatorsFile(fileWith(one({ chain: { kind: 3 } })), registry)).code,
+      refusal(() => parseValidatorsFile(fileWith(item({ chain: { kind: 3 } })), registry)).code,
     ).toBe('ConfigInvalid');
   });
   test('a duplicate id is refused', () => {
     expect(
-      refusal(() => parseValidatorsFile(fileWith(one(), one()), registry)).toJSON(),
+      refusal(() => parseValidatorsFile(fileWith(item(), item()), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
       message: 'validator hub-1 is listed twice',
@@ -173,15 +173,15 @@ describe('validators.yaml', () => {
     });
   });
   test('one key in two validators is refused', () => {
-    const other = (of: Fields = {}): unknown =>
-      one({
+    const other = (fields: Fields = {}): unknown =>
+      item({
         id: 'hub-2',
-        chain: { kind: 'cometbft', chainId: 'hub', publicKey: `${'A'.repeat(43)}=`, ...of },
+        chain: { kind: 'cometbft', chainId: 'hub', publicKey: `${'A'.repeat(43)}=`, ...fields },
       });
-    expect(parseValidatorsFile(fileWith(one(), other()), registry).validators).toHaveLength(2);
-    const same = (one() as { chain: Fields }).chain;
+    expect(parseValidatorsFile(fileWith(item(), other()), registry).validators).toHaveLength(2);
+    const same = (item() as { chain: Fields }).chain;
     expect(
-      refusal(() => parseValidatorsFile(fileWith(one(), other(same)), registry)).toJSON(),
+      refusal(() => parseValidatorsFile(fileWith(item(), other(same)), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
       message:
@@ -190,19 +190,19 @@ describe('validators.yaml', () => {
       fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
     });
     expect(
-      parseValidatorsFile(fileWith(one(), other({ ...same, chainId: 'zone' })), registry)
+      parseValidatorsFile(fileWith(item(), other({ ...same, chainId: 'zone' })), registry)
         .validators,
     ).toHaveLength(2);
     expect(
       parseValidatorsFile(
-        fileWith(one({ chain: systemdChain }), one({ id: 'hub-2', chain: systemdChain })),
+        fileWith(item({ chain: systemdChain }), item({ id: 'hub-2', chain: systemdChain })),
         registry,
       ).validators,
     ).toHaveLength(2);
   });
   test('cross-field rules are checked for every validator', () => {
     const error = refusal(() =>
-      parseValidatorsFile(fileWith(one(), one({ id: 'hub-2', holder: 'zebra' })), registry),
+      parseValidatorsFile(fileWith(item(), item({ id: 'hub-2', holder: 'zebra' })), registry),
     );
     expect([error.code, error.field]).toEqual(['HolderUnknown', 'hub-2.holder']);
   });

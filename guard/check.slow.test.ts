@@ -40,7 +40,7 @@ const writeFile = (name: string, text: string): string => {
   writeFileSync(join(dir, name), text, { mode: 0o600 });
   return join(dir, name);
 };
-const config = (of: Record<string, unknown> = {}): string => {
+const config = (options: Record<string, unknown> = {}): string => {
   const paths = { keyDir: '/run/baton/hub-1', stateDir: join(dir, 'state') };
   const base = {
     validator: 'hub-1',
@@ -50,7 +50,7 @@ const config = (of: Record<string, unknown> = {}): string => {
     unit: 'gaiad.service',
     build: 'b',
   };
-  return writeFile('guard.json', JSON.stringify({ ...base, chain, paths, ...of }));
+  return writeFile('guard.json', JSON.stringify({ ...base, chain, paths, ...options }));
 };
 
 beforeEach(() => {

@@ -8,8 +8,8 @@ import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-
 const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 const me = 'a'.repeat(32);
 const other = 'b'.repeat(32);
-const stored = (of: Partial<NodeReport> = {}): NodeReport =>
-  makeReport({ writer: other, sequence: 7, after: 6, ...of });
+const stored = (options: Partial<NodeReport> = {}): NodeReport =>
+  makeReport({ writer: other, sequence: 7, after: 6, ...options });
 /** The other guard writes its next report. */
 const writeRivalReport = (harness: GuardHarness): void => {
   harness.stored = stored({
@@ -134,8 +134,8 @@ describe.each(['stop', 'hold'])("a holder's guard, under policy %s", (onControlP
       expect(harness.driver.log.at(-1)).toBe('demote');
       expect(harness.rivalMarks).toEqual([me]);
       expect(
-        harness.logLines.some((one) =>
-          one.startsWith('NodeCloned: another guard has this node identity'),
+        harness.logLines.some((line) =>
+          line.startsWith('NodeCloned: another guard has this node identity'),
         ),
       ).toBe(true);
       await harness.during(120_000);

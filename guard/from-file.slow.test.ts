@@ -65,10 +65,10 @@ const run = (file: string, until: string): Promise<string> =>
 
 test.each(guardFiles)(
   '%s, custody %s',
-  async (...one) => {
+  async (...item) => {
     const waits = 'The table has not answered yet';
     const file = join(root, 'guard.json');
-    writeFileSync(file, await makeGuardFile(one, { root, url }), { mode: 0o600 });
+    writeFileSync(file, await makeGuardFile(item, { root, url }), { mode: 0o600 });
     expect(await run(file, waits)).toContain(waits);
   },
   30_000,

@@ -8,10 +8,10 @@ import { parseGuardConfig } from './config.ts';
  * custody.
  */
 
-test.each(guardFiles)('%s, custody %s', async (...one) => {
-  const [, custody] = one;
+test.each(guardFiles)('%s, custody %s', async (...item) => {
+  const [, custody] = item;
   const { chain, custody: read } = parseGuardConfig(
-    await makeGuardFile(one, { root: '/x', url: 'http://127.0.0.1:9' }),
+    await makeGuardFile(item, { root: '/x', url: 'http://127.0.0.1:9' }),
     'guard.json',
   );
   expect(read).toBe(custody);

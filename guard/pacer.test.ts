@@ -88,7 +88,7 @@ describe('pace', () => {
       harness.writable = true;
       await harness.during(1_500);
       expect(signs(harness)).toBe(true);
-      expect(harness.driver.log.filter((one) => one === 'activate')).toHaveLength(1);
+      expect(harness.driver.log.filter((item) => item === 'activate')).toHaveLength(1);
     });
   });
 });

@@ -47,14 +47,14 @@ class TestPeers {
   }
 }
 
-const stored = (of: Partial<NodeReport> = {}): NodeReport =>
+const stored = (options: Partial<NodeReport> = {}): NodeReport =>
   makeReport({
     writer: 'b'.repeat(32),
     sequence: 7,
     after: 6,
     promised: false,
     asks: [birch],
-    ...of,
+    ...options,
   });
 
 describe('a holder', () => {
@@ -135,10 +135,10 @@ describe('a standby', () => {
   const lease = makeLease({ holder: birch, candidate: birch });
   const standby = (
     act: (harness: GuardHarness, peers: TestPeers) => Promise<void>,
-    of: { before?: NodeReport; ended?: boolean } = {},
+    options: { before?: NodeReport; ended?: boolean } = {},
   ) => {
     const peers = new TestPeers();
-    const { before = stored({ armedTerm: undefined, armed: false }), ended = true } = of;
+    const { before = stored({ armedTerm: undefined, armed: false }), ended = true } = options;
     const memory = new TestMemory(before, ended ? {} : { place: 'another boot' });
     return withGuard({ config, peers, stored: before, memory }, async (harness) => {
       harness.lease = lease;

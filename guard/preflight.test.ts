@@ -64,32 +64,32 @@ interface Changes {
   readonly configFile?: string;
   readonly chain?: object;
 }
-const buildInput = (of: Changes = {}): PreflightInput => {
+const buildInput = (changes: Changes = {}): PreflightInput => {
   const [known, texts] = [
-    { ...files, ...of.files },
-    { ...kernel, ...of.kernel },
+    { ...files, ...changes.files },
+    { ...kernel, ...changes.kernel },
   ];
   const machine: Machine = {
     uid: 0,
-    release: of.release ?? '6.12.1',
+    release: changes.release ?? '6.12.1',
     interpreter: '/usr/bin/node',
     program: '/opt/baton/guard.mjs',
     path: ['/usr/local/bin', '/usr/bin'],
     file: (path) => known[path] ?? null,
-    real: (path) => of.real?.[path] ?? path,
-    list: () => of.list ?? [],
+    real: (path) => changes.real?.[path] ?? path,
+    list: () => changes.list ?? [],
     read: (path) => texts[path] ?? null,
-    clocks: () => Promise.resolve(of.clocks ?? monotonicSamples),
+    clocks: () => Promise.resolve(changes.clocks ?? monotonicSamples),
   };
   return {
-    config: { ...buildConfig(), ...(of.chain && { chain: of.chain as never }) },
-    configFile: of.configFile ?? '/etc/baton/hub-1.json',
-    as: of.as ?? 'guard',
+    config: { ...buildConfig(), ...(changes.chain && { chain: changes.chain as never }) },
+    configFile: changes.configFile ?? '/etc/baton/hub-1.json',
+    as: changes.as ?? 'guard',
     machine,
   };
 };
-const refusals = async (of: Changes): Promise<string[]> =>
-  (await preflight(buildInput(of))).map(({ code, message }) => `${code} ${message}`);
+const refusals = async (changes: Changes): Promise<string[]> =>
+  (await preflight(buildInput(changes))).map(({ code, message }) => `${code} ${message}`);
 
 test('a machine as the installer leaves it is accepted, before and after installation', async () => {
   expect(await refusals({})).toEqual([]);
@@ -254,7 +254,7 @@ test.each<[string, Changes, string | null]>([
   ['no list of swaps', { kernel: { '/proc/swaps': null } }, '/proc/swaps is not there'],
 ])('swap on a disk, and %s', async (_, changes, reason) => {
   const found = await refusals(changes);
-  expect(found.map((one) => one.split(' ')[0])).toEqual(reason === null ? [] : ['SwapUnsafe']);
+  expect(found.map((item) => item.split(' ')[0])).toEqual(reason === null ? [] : ['SwapUnsafe']);
   if (reason !== null) expect(found[0]).toContain(reason);
 });
 
@@ -394,12 +394,12 @@ test.each([
   ],
   [
     'a fine clock that goes back',
-    [0, 50, 40].map((at, one) => ({ fineMs: at, bootMs: one * 50 })),
+    [0, 50, 40].map((at, item) => ({ fineMs: at, bootMs: item * 50 })),
     'going backwards',
   ],
   [
     'a coarse clock that goes back',
-    [0, 50, 40].map((at, one) => ({ fineMs: one * 50, bootMs: at })),
+    [0, 50, 40].map((at, item) => ({ fineMs: item * 50, bootMs: at })),
     'going backwards',
   ],
   ['clocks that stand still', [0, 0].map(() => ({ fineMs: 7, bootMs: 7 })), 'standing still'],

@@ -18,9 +18,9 @@ const recordAgainFlags = async (
       : { stored: makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, ...stored }) },
     async (harness) => {
       const activate = harness.driver.activate.bind(harness.driver);
-      harness.driver.activate = async (of) => {
-        flags.push(of.isResumed);
-        await activate(of);
+      harness.driver.activate = async (activation) => {
+        flags.push(activation.isResumed);
+        await activate(activation);
       };
       harness.lease = makeLease({ term: t(4) });
       await harness.during(3_000);

@@ -101,11 +101,11 @@ const runGuard = async (
         state,
         clock,
         maySign,
-        dial: (of) => {
-          if (of.signer instanceof Signer) node.signer = of.signer;
+        dial: (options) => {
+          if (options.signer instanceof Signer) node.signer = options.signer;
           return {
             connected: true,
-            run: () => clock.sleep(durationMs(10_000_000), of.signal).catch(() => undefined),
+            run: () => clock.sleep(durationMs(10_000_000), options.signal).catch(() => undefined),
           };
         },
         fetchJson: async () => ({

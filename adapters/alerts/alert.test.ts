@@ -102,7 +102,7 @@ describe('an alarm', () => {
     const [firing, recovered] = [
       makeAlarmMessage('baton-ValidatorNeedsHuman'),
       makeAlarmMessage('baton-ValidatorNeedsHuman', 'OK'),
-    ].map((one) => toAlert(one, 'baton'));
+    ].map((message) => toAlert(message, 'baton'));
     expect([recovered?.over, recovered?.key, recovered?.subject]).toEqual([
       true,
       firing?.key,

@@ -145,7 +145,7 @@ describe('telegram', () => {
   test('is silent for resolved alerts and tests', () => {
     expect(
       [answered, recovered, toAlert(makeSnsMessage({}, { kind: 'test' }), 'baton')].map(
-        (one) => buildRequest(telegram, one).body['disable_notification'],
+        (alert) => buildRequest(telegram, alert).body['disable_notification'],
       ),
     ).toEqual([true, true, true]);
   });
@@ -204,7 +204,7 @@ describe('webhook', () => {
         'webhook-signature'
       ] ?? '';
     const each = [hookSecret, oldHookSecret].map(
-      (one) => buildRequest({ ...webhook, secrets: [one] }, waiting).headers['webhook-signature'],
+      (item) => buildRequest({ ...webhook, secrets: [item] }, waiting).headers['webhook-signature'],
     );
     expect([both, new Set(each).size]).toEqual([each.join(' '), 2]);
   });

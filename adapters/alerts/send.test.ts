@@ -44,7 +44,7 @@ afterEach(async () => {
 });
 
 const destinationFor = (kind: Destination['kind']): Destination =>
-  receivers.settings().destinations.find((one) => one.kind === kind) as Destination;
+  receivers.settings().destinations.find((destination) => destination.kind === kind) as Destination;
 const send = async (
   destination: Destination,
   alert: Alert = waiting,
@@ -111,7 +111,7 @@ describe('each service', () => {
     const [firing, recovered] = [
       makeAlarmMessage('baton-ValidatorNeedsHuman'),
       makeAlarmMessage('baton-ValidatorNeedsHuman', 'OK'),
-    ].map((one) => toAlert(one, 'baton')) as [Alert, Alert];
+    ].map((message) => toAlert(message, 'baton')) as [Alert, Alert];
     await send(destinationFor(kind), firing);
     await send(destinationFor(kind), { ...firing, id: 'another-message' });
     expect(open()).toBe(1);

@@ -11,9 +11,9 @@ const relays = {
   chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 7 },
 };
 const acknowledged = { code: '0123abcd', atMs: 6, by: alex };
-const stored = (of: Record<string, unknown>) => toItem({ pk: 'alert-test', ...of });
-const refused = (of?: Record<string, unknown>): FakeResponse =>
-  new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
+const stored = (options: Record<string, unknown>) => toItem({ pk: 'alert-test', ...options });
+const refused = (options?: Record<string, unknown>): FakeResponse =>
+  new Refusal('ConditionalCheckFailedException', options ? { Item: stored(options) } : {});
 
 const testsWith = (answer: FakeResponse) => {
   const { sent: requests, table } = tableWith(answer);
@@ -31,10 +31,10 @@ describe('the stored test', () => {
       'on its way, the one before acknowledged',
       { ...sent, acknowledged: { ...acknowledged, code: 'ffffffff' } },
     ],
-  ])('is read when it is %s', async (_, of) => {
-    const { requests, tests } = testsWith({ Item: stored(of) });
+  ])('is read when it is %s', async (_, options) => {
+    const { requests, tests } = testsWith({ Item: stored(options) });
     const signal = someSignal();
-    expect(await tests.read(signal)).toEqual(of);
+    expect(await tests.read(signal)).toEqual(options);
     expect(requests).toEqual([
       {
         action: 'GetItem',
@@ -84,8 +84,8 @@ describe('the stored test', () => {
       'relays',
     ],
     ['an acknowledgement of nothing', { ...sent, acknowledged: {} }, 'acknowledged.code'],
-  ])('with %s is not trusted', async (_, of, field) => {
-    await expect(testsWith({ Item: stored(of) }).tests.read()).rejects.toMatchObject({
+  ])('with %s is not trusted', async (_, options, field) => {
+    await expect(testsWith({ Item: stored(options) }).tests.read()).rejects.toMatchObject({
       code: 'LeaseInvalid',
       message: expect.stringContaining(field) as string,
     });
@@ -94,8 +94,8 @@ describe('the stored test', () => {
     const withMaxLengthName = {
       ['n'.repeat(40)]: { ...relays.chat, kind: 'k'.repeat(40), how: 'x'.repeat(200), atMs: 0 },
     };
-    const of = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: withMaxLengthName };
-    expect(await testsWith({ Item: stored(of) }).tests.read()).toEqual(of);
+    const source = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: withMaxLengthName };
+    expect(await testsWith({ Item: stored(source) }).tests.read()).toEqual(source);
   });
 });
 

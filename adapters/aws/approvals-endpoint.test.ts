@@ -68,13 +68,13 @@ const respondWith = (...results: (() => FetchResult)[]): void => {
     return found;
   });
 };
-const submit = (of: Partial<EndpointOptions> = {}) =>
+const submit = (options: Partial<EndpointOptions> = {}) =>
   new ApprovalsEndpoint({
     url,
     region: undefined,
     clock,
     credentials: async () => keys,
-    ...of,
+    ...options,
   }).submit(request);
 
 beforeEach(() => {

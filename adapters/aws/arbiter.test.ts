@@ -25,9 +25,10 @@ const item: Arbiter = {
   version: 2,
   attempt: claim.attempt,
 };
-const stored = (of: Partial<Arbiter> = {}) => toItem({ pk: 'arbiter#hub-1', ...item, ...of });
-const refusal = (of?: Partial<Arbiter>): FakeResponse =>
-  new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
+const stored = (options: Partial<Arbiter> = {}) =>
+  toItem({ pk: 'arbiter#hub-1', ...item, ...options });
+const refusal = (options?: Partial<Arbiter>): FakeResponse =>
+  new Refusal('ConditionalCheckFailedException', options ? { Item: stored(options) } : {});
 
 const storeWith = (answer: FakeResponse) => {
   const { sent, table } = tableWith(answer);
@@ -133,10 +134,10 @@ describe('the outcome of a claim', () => {
     ['another content stands there', { claimed: { ...claim.claimed, content: 'b'.repeat(64) } }],
     ['it is closed', { phase: 'closed' }],
     ['only the floor stands there', { claimed: null }],
-  ])('refused, when %s', async (_, of) => {
-    expect(await storeWith(refusal(of)).store.claim(claim)).toEqual({
+  ])('refused, when %s', async (_, options) => {
+    expect(await storeWith(refusal(options)).store.claim(claim)).toEqual({
       outcome: 'refused',
-      found: of && { ...item, ...of },
+      found: options && { ...item, ...options },
     });
   });
   test.each<[string, FakeResponse]>([
@@ -199,8 +200,8 @@ describe('the outcome of a claim', () => {
 describe('opening, closing and reading', () => {
   const fresh: Arbiter = { ...item, claimed: null, version: 1, attempt: opening.attempt };
   test('done, done earlier, refused, unknown', async () => {
-    const attributes = (of: Arbiter): FakeResponse => ({
-      Attributes: toItem({ ...of, pk: 'arbiter#hub-1' }),
+    const attributes = (options: Arbiter): FakeResponse => ({
+      Attributes: toItem({ ...options, pk: 'arbiter#hub-1' }),
     });
     expect(await storeWith(attributes(fresh)).store.open(opening)).toEqual({
       outcome: 'done',
@@ -285,8 +286,8 @@ describe('a separate lane', () => {
     version: 2,
     attempt: inLane.attempt,
   };
-  const response = (of: Partial<Arbiter> = {}): FakeResponse => ({
-    Attributes: toItem({ pk: `arbiter#hub-1#${lane}`, ...kept, ...of }),
+  const response = (options: Partial<Arbiter> = {}): FakeResponse => ({
+    Attributes: toItem({ pk: `arbiter#hub-1#${lane}`, ...kept, ...options }),
   });
   test('a vote needs a higher target and no lower source, in one condition', () => {
     const {

@@ -30,7 +30,7 @@ const tableWith = (reply: Reply): { table: Table; sent: BatchGetItemCommandInput
 const read = (table: Table, keys: readonly string[]): Promise<(Item | undefined)[]> =>
   Promise.all(keys.map((pk) => readItem(table, pk)));
 const sizes = (sent: readonly BatchGetItemCommandInput[]): (number | undefined)[] =>
-  sent.map((one) => one.RequestItems?.['baton']?.Keys?.length);
+  sent.map((input) => input.RequestItems?.['baton']?.Keys?.length);
 
 describe('reads of many items', () => {
   test('in the same tick are sent as one consistent batch, and each gets its own item or undefined', async () => {
@@ -113,21 +113,21 @@ describe('reads of many items', () => {
 test('an unchanged item is not parsed again, but a parse failure is not cached', () => {
   const known = new ParseCache<string>();
   let parsed = 0;
-  const of = (pk: string, text: string): string =>
+  const source = (pk: string, text: string): string =>
     known.get(pk, buildItem(text), () => {
       parsed += 1;
       if (text === 'bad') throw new Error('bad');
       return `${text}!`;
     });
-  expect([of('a', 'one'), of('a', 'one'), of('b', 'one'), of('a', 'two'), of('a', 'one')]).toEqual([
-    'one!',
-    'one!',
-    'one!',
-    'two!',
-    'one!',
-  ]);
+  expect([
+    source('a', 'one'),
+    source('a', 'one'),
+    source('b', 'one'),
+    source('a', 'two'),
+    source('a', 'one'),
+  ]).toEqual(['one!', 'one!', 'one!', 'two!', 'one!']);
   expect(parsed).toBe(4);
-  expect(() => of('c', 'bad')).toThrow('bad');
-  expect(() => of('c', 'bad')).toThrow('bad');
+  expect(() => source('c', 'bad')).toThrow('bad');
+  expect(() => source('c', 'bad')).toThrow('bad');
   expect(parsed).toBe(6);
 });

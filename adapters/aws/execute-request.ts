@@ -39,8 +39,8 @@ const announceStop = async (
 };
 
 /**
- * Executes an operator's request. @param by the caller's ARN, as AWS identified it from the
- * signature.
+ * Executes an operator's request.
+ * @param by the caller's ARN, as AWS identified it from the signature.
  */
 export const executeRequest = async (
   by: string,

@@ -16,7 +16,7 @@ describe('the count of a chain', () => {
         names(10 * index, 10).map((execution) => limits.count('hub', { execution, nowMs })),
       ),
     );
-    expect(places.filter((one) => one !== null)).toHaveLength(5);
+    expect(places.filter((place) => place !== null)).toHaveLength(5);
   });
   test("handles one process's concurrent requests with one read", async () => {
     const world = new FakeLimits();

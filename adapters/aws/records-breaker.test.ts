@@ -23,20 +23,20 @@ const suspicion: NewSuspicion = {
   by: 'Watch',
   atMs: 5,
 };
-const one: ClearanceEntry = { through: 1, by: 'alex', reason: 'A false alarm.', atMs: 6 };
-const clearanceItem = { pk: 'breaker#clearance', through: 1, history: [{ ...one }] };
+const item: ClearanceEntry = { through: 1, by: 'alex', reason: 'A false alarm.', atMs: 6 };
+const clearanceItem = { pk: 'breaker#clearance', through: 1, history: [{ ...item }] };
 const suspicionsItem = { pk: 'breaker#suspicions', last: 1, found: [{ ...suspicion, number: 1 }] };
 
 /** A table with these two items, which either accepts a write or returns the stored item. */
-const table = (of: {
+const table = (options: {
   clearance?: Record<string, unknown>;
   suspicions?: Record<string, unknown>;
   put?: (index: number) => FakeResponse;
 }) => {
   let puts = 0;
   return recordsWith((sent) => {
-    if (sent.action === 'PutItem') return of.put?.(puts++) ?? {};
-    const item = getKey(sent) === 'breaker#clearance' ? of.clearance : of.suspicions;
+    if (sent.action === 'PutItem') return options.put?.(puts++) ?? {};
+    const item = getKey(sent) === 'breaker#clearance' ? options.clearance : options.suspicions;
     return item ? { Item: toItem(item) } : {};
   });
 };
@@ -45,7 +45,7 @@ describe('the circuit breaker', () => {
   test('is read consistently, the clearance first', async () => {
     const { sent, records } = table({ clearance: clearanceItem, suspicions: suspicionsItem });
     expect(await records.readBreaker()).toEqual({
-      clearance: { through: 1, history: [one] },
+      clearance: { through: 1, history: [item] },
       suspicions: { last: 1, found: [{ ...suspicion, number: 1 }] },
     });
     expect(sent.map(({ input }) => [input['Key'], input['ConsistentRead']])).toEqual([
@@ -123,7 +123,7 @@ describe('the circuit breaker', () => {
     ['for the first time', { clearance: undefined, suspicions: undefined }, absent],
     [
       'over an earlier clearance',
-      { clearance: { through: 1, history: [one] }, suspicions: undefined },
+      { clearance: { through: 1, history: [item] }, suspicions: undefined },
       {
         ConditionExpression: '#through = :before',
         ExpressionAttributeNames: { '#through': 'through' },
@@ -132,13 +132,13 @@ describe('the circuit breaker', () => {
     ],
   ])('is cleared %s', async (_name, record, condition) => {
     const { sent, records } = table({});
-    expect(await records.clearBreaker(record, { ...one, through: 2 })).toBe(true);
+    expect(await records.clearBreaker(record, { ...item, through: 2 })).toBe(true);
     expect(getPuts(sent)).toEqual([
       {
         TableName: 'baton',
         Item: toItem({
           through: 2,
-          history: [...(record.clearance ? [one] : []), { ...one, through: 2 }],
+          history: [...(record.clearance ? [item] : []), { ...item, through: 2 }],
           pk: 'breaker#clearance',
         }),
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
@@ -150,7 +150,7 @@ describe('the circuit breaker', () => {
     const { records } = table({
       put: () => conditionFailed({ pk: 'breaker#clearance', through: 3 }),
     });
-    expect(await records.clearBreaker({ clearance: undefined, suspicions: undefined }, one)).toBe(
+    expect(await records.clearBreaker({ clearance: undefined, suspicions: undefined }, item)).toBe(
       false,
     );
   });

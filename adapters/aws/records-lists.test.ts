@@ -68,18 +68,18 @@ describe('the fleet', () => {
 });
 
 describe('the history', () => {
-  const one = { execution: 'new', atMs: 9 };
+  const item = { execution: 'new', atMs: 9 };
   const failovers = (...found: History): Record<string, unknown> => ({ failovers: found });
   const old = (n: number) => ({ execution: `x-${n}`, atMs: n });
 
   test('is created with the first entry', async () => {
     const { sent, written, records } = tableWithList(0, undefined);
     const signal = someSignal();
-    await records.addHistory(v, one, signal);
+    await records.addHistory(v, item, signal);
     expect(written()).toEqual([
       {
         TableName: 'baton',
-        Item: toItem({ pk: 'history#hub-1', ...failovers(one) }),
+        Item: toItem({ pk: 'history#hub-1', ...failovers(item) }),
         ConditionExpression: 'attribute_not_exists(#failovers[0])',
         ExpressionAttributeNames: { '#failovers': 'failovers' },
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
@@ -89,9 +89,9 @@ describe('the history', () => {
   });
   test('is prepended to, conditional on its newest entry', async () => {
     const { written, records } = tableWithList(0, failovers(old(2), old(1)));
-    await records.addHistory(v, one);
+    await records.addHistory(v, item);
     expect(written()[0]).toMatchObject({
-      Item: toItem(failovers(one, old(2), old(1))),
+      Item: toItem(failovers(item, old(2), old(1))),
       ConditionExpression: '#failovers[0].#execution = :execution AND #failovers[0].#atMs = :atMs',
       ExpressionAttributeNames: {
         '#failovers': 'failovers',
@@ -104,10 +104,10 @@ describe('the history', () => {
   test('keeps 20 entries, and each execution once at its newest time', async () => {
     const found = Array.from({ length: 20 }, (_, n) => old(20 - n));
     const { written, records } = tableWithList(0, failovers(...found));
-    await records.addHistory(v, one);
+    await records.addHistory(v, item);
     await records.addHistory(v, { execution: 'x-15', atMs: 99 });
     expect(written().map(({ Item }) => Item)).toEqual([
-      toItem({ pk: 'history#hub-1', ...failovers(one, ...found.slice(0, 19)) }),
+      toItem({ pk: 'history#hub-1', ...failovers(item, ...found.slice(0, 19)) }),
       toItem({
         pk: 'history#hub-1',
         ...failovers({ execution: 'x-15', atMs: 99 }, ...found.filter(({ atMs }) => atMs !== 15)),
@@ -115,13 +115,13 @@ describe('the history', () => {
     ]);
   });
   test('that has the entry after a lost race was written by a request whose response was lost', async () => {
-    const { written, records } = tableWithList(1, undefined, failovers(old(1), one));
-    await records.addHistory(v, one);
+    const { written, records } = tableWithList(1, undefined, failovers(old(1), item));
+    await records.addHistory(v, item);
     expect(written().length).toBe(1);
   });
   test('that already has the entry is not written', async () => {
-    const { written, records } = tableWithList(0, failovers(old(1), one));
-    await records.addHistory(v, one);
+    const { written, records } = tableWithList(0, failovers(old(1), item));
+    await records.addHistory(v, item);
     expect(written()).toEqual([]);
   });
   test.each([
@@ -129,12 +129,12 @@ describe('the history', () => {
     ['of another execution', { execution: 'x', atMs: 9 }],
   ])('that has an entry %s is written again', async (_, other) => {
     const { written, records } = tableWithList(1, undefined, failovers(other));
-    await records.addHistory(v, one);
+    await records.addHistory(v, item);
     expect(written().length).toBe(2);
   });
   test('gives up after 8 attempts under constant contention', async () => {
     const { written, records } = tableWithList(9, failovers(old(1)));
-    await expect(records.addHistory(v, one)).rejects.toMatchObject({
+    await expect(records.addHistory(v, item)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'the history of hub-1 was changed 8 times in between',
       fix: 'Run it again.',

@@ -92,7 +92,7 @@ describe('recording a delivery', () => {
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
       },
     ]);
-    expect(sent.map((one) => one.signal)).toEqual([signal, signal]);
+    expect(sent.map((sent) => sent.signal)).toEqual([signal, signal]);
   });
   test('creates the item if there is none', async () => {
     const { sent, log } = logOver(0, []);

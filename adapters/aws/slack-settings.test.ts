@@ -11,12 +11,12 @@ const settings = { signingSecrets: [signingSecret], botToken, team, channel };
 const holding = (value: unknown): FakeResponse => ({
   Parameter: { Name: name, Value: typeof value === 'string' ? value : JSON.stringify(value) },
 });
-const parameterWith = (answer: (index: number) => FakeResponse, of: { name?: string } = {}) => {
+const parameterWith = (answer: (index: number) => FakeResponse, params: { name?: string } = {}) => {
   const { sent, options } = createWire((_, index) => answer(index));
   const clock = new VirtualClock();
   const parameter = new SlackParameter({
     client: new SSMClient(options),
-    name: of.name ?? name,
+    name: params.name ?? name,
     clock,
   });
   return { sent, clock, parameter };
@@ -85,7 +85,7 @@ describe('its value', () => {
     ['no secret', { ...settings, signingSecrets: [] }, invalid('signingSecrets')],
     [
       'three secrets',
-      { ...settings, signingSecrets: ['a', 'b', 'c'].map((one) => one.repeat(16)) },
+      { ...settings, signingSecrets: ['a', 'b', 'c'].map((item) => item.repeat(16)) },
       invalid('signingSecrets'),
     ],
     ['an empty secret', withSecret(''), invalid('signingSecrets.0')],

@@ -8,8 +8,8 @@ const approval = 'a'.repeat(32);
 const at = { channel: 'C0BATON', ts: '1.1', approval };
 const pk = 'slack#hub-1.t1.e';
 const execution = 'hub-1.t1.e';
-const stored = (of: Readonly<Record<string, unknown>> = {}) =>
-  toItem({ pk, messages: [], said: [], version: 3, attempt: 'another', ...of });
+const stored = (options: Readonly<Record<string, unknown>> = {}) =>
+  toItem({ pk, messages: [], said: [], version: 3, attempt: 'another', ...options });
 const refused = (): Refusal => new Refusal('ConditionalCheckFailedException');
 
 const threadsWith = (answer: (action: string, index: number) => FakeResponse) => {
@@ -26,8 +26,8 @@ const written = (sent: readonly { action: string; input: unknown }[]): unknown[]
     action === 'PutItem' ? [(input as { Item: unknown }).Item] : [],
   );
 /** The stored item after one write. */
-const updated = (of: { messages: unknown[]; said: string[] }) =>
-  stored({ ...of, version: 4, attempt: '0000000000000001' });
+const updated = (options: { messages: unknown[]; said: string[] }) =>
+  stored({ ...options, version: 4, attempt: '0000000000000001' });
 
 describe("an execution's thread record", () => {
   test('has its messages and dedupe keys', async () => {
@@ -66,8 +66,8 @@ describe("an execution's thread record", () => {
     ['no version', { version: 0 }],
     ['nobody’s write', { attempt: '' }],
     ['a write without end', { attempt: 'x'.repeat(65) }],
-  ])('with %s is rejected', async (_, of) => {
-    await expect(holding(stored(of)).threads.read(execution)).rejects.toMatchObject({
+  ])('with %s is rejected', async (_, source) => {
+    await expect(holding(stored(source)).threads.read(execution)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
@@ -87,7 +87,7 @@ describe('a message', () => {
     const { sent, threads } = holding(undefined);
     const signal = someSignal();
     await threads.add(execution, at, signal);
-    expect(sent.map((one) => one.signal)).toEqual([signal, signal]);
+    expect(sent.map((sent) => sent.signal)).toEqual([signal, signal]);
     expect(sent[1]).toMatchObject({
       action: 'PutItem',
       input: {

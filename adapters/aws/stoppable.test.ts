@@ -18,9 +18,9 @@ const spot: DescribedInstance = {
 };
 const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R>';
 
-const check = (of: DescribedInstance, answers: Record<string, FakeResponse>) => {
+const check = (params: DescribedInstance, answers: Record<string, FakeResponse>) => {
   const { options } = createWire(({ action }) => answers[action] ?? new Error('not asked for'));
-  return findStopObstacle(new EC2Client(options), of, undefined);
+  return findStopObstacle(new EC2Client(options), params, undefined);
 };
 
 test.each<[string, FakeResponse, string, string]>([
@@ -48,9 +48,9 @@ test.each<[string, DescribedInstance, FakeResponse, string]>([
     'PowerUnusable',
   ],
   ['no name of a request', { ...spot, SpotInstanceRequestId: null }, '<R/>', 'PowerUnusable'],
-])('%s leaves the kind of Spot instance unknown', async (_, of, answer, code) => {
+])('%s leaves the kind of Spot instance unknown', async (_, options, answer, code) => {
   const answers = { DescribeInstanceAttribute: unprotected, DescribeSpotInstanceRequests: answer };
-  expect(await check(of, answers)).toMatchObject({ code });
+  expect(await check(options, answers)).toMatchObject({ code });
 });
 
 test('a plain instance can be stopped', async () => {
@@ -84,8 +84,8 @@ test.each<[string, DescribedInstance, string]>([
     { ...running, HibernationOptions: { Configured: true } },
     `${amber} is set up to hibernate, so stopped does not prove that its memory is gone. Launch one without hibernation.`,
   ],
-])('an instance that %s is refused without further queries', async (_, of, how) => {
-  expect(await check(of, {})).toEqual({ code: 'PowerUnusable', how });
+])('an instance that %s is refused without further queries', async (_, options, how) => {
+  expect(await check(options, {})).toEqual({ code: 'PowerUnusable', how });
 });
 
 test('stop protection is refused, with the command that turns it off', async () => {

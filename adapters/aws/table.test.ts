@@ -10,8 +10,8 @@ const checkWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
   return { sent, check: new TableCheck({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
-const described = (of: Record<string, unknown> = {}): FakeResponse => ({
-  Table: { TableName: 'baton', ...of },
+const described = (options: Record<string, unknown> = {}): FakeResponse => ({
+  Table: { TableName: 'baton', ...options },
 });
 const replicas = { Replicas: [{ RegionName: 'eu-west-1' }, { RegionName: 'us-west-2' }] };
 
@@ -29,8 +29,8 @@ test.each<[string, Record<string, unknown>]>([
   ['no replicas', { Replicas: [] }],
   ['no replicas, of the present version', { GlobalTableVersion: '2019.11.21' }],
   ['no replicas, not strongly consistent', { MultiRegionConsistency: 'EVENTUAL' }],
-])('with %s it is safe', async (_, of) => {
-  expect(await checkWith(described(of)).check.safety()).toEqual({
+])('with %s it is safe', async (_, options) => {
+  expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'safe',
     sentence: 'The table lies in one Region.',
   });
@@ -45,9 +45,9 @@ test.each<[string, Record<string, unknown>]>([
       GlobalTableWitnesses: [{ RegionName: 'us-west-2' }],
     },
   ],
-])('strongly consistent over %s it is safe', async (_, of) => {
+])('strongly consistent over %s it is safe', async (_, options) => {
   expect(
-    await checkWith(described({ ...of, MultiRegionConsistency: 'STRONG' })).check.safety(),
+    await checkWith(described({ ...options, MultiRegionConsistency: 'STRONG' })).check.safety(),
   ).toEqual({
     state: 'safe',
     sentence: 'The table is strongly consistent over its Regions.',
@@ -72,8 +72,8 @@ test.each<[string, Record<string, unknown>, string]>([
     { GlobalTableVersion: '2017.11.29' },
     'other Regions',
   ],
-])('with %s it is not a safe lock', async (_, of, where) => {
-  expect(await checkWith(described(of)).check.safety()).toEqual({
+])('with %s it is not a safe lock', async (_, options, where) => {
+  expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'unsafe',
     sentence: `The table has copies in ${where} and the last writer wins: it is no lock.`,
   });

@@ -262,7 +262,7 @@ describe('the whole history', () => {
 });
 
 describe('the list of executions', () => {
-  const one = (id: number, more: Record<string, unknown> = {}) => ({
+  const item = (id: number, more: Record<string, unknown> = {}) => ({
     name: `hub-1.t${id}.a`,
     status: 'RUNNING',
     startDate: id,
@@ -271,7 +271,7 @@ describe('the list of executions', () => {
 
   test('requests only running ones if asked to, page by page', async () => {
     const { sent, workflow } = workflowWith((index) => ({
-      executions: [one(index)],
+      executions: [item(index)],
       ...(index < 1 ? { nextToken: 'more' } : {}),
     }));
     const signal = someSignal();
@@ -287,7 +287,7 @@ describe('the list of executions', () => {
   });
   test('since a given time ends at the first older one', async () => {
     const { sent, workflow } = workflowWith({
-      executions: [one(9, { status: 'FAILED', stopDate: 9.5 }), one(5), one(4)],
+      executions: [item(9, { status: 'FAILED', stopDate: 9.5 }), item(5), item(4)],
       nextToken: 'more',
     });
     expect(await workflow.list({ sinceMs: 5_000 })).toStrictEqual([
@@ -299,7 +299,7 @@ describe('the list of executions', () => {
     ]);
   });
   test('ends after 30 pages', async () => {
-    const { sent, workflow } = workflowWith({ executions: [one(9)], nextToken: 'more' });
+    const { sent, workflow } = workflowWith({ executions: [item(9)], nextToken: 'more' });
     expect((await workflow.list({ sinceMs: 1 })).length).toBe(30);
     expect(sent.length).toBe(30);
   });

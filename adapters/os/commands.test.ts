@@ -15,8 +15,8 @@ const stopped = {
   ControlGroup: '',
   Slice: 'system.slice',
 };
-const isDown = (of: Partial<Record<keyof typeof stopped, string>>, empty = true): boolean =>
-  isUnitDown(unit, new Map(Object.entries({ ...stopped, ...of })), () => empty);
+const isDown = (options: Partial<Record<keyof typeof stopped, string>>, empty = true): boolean =>
+  isUnitDown(unit, new Map(Object.entries({ ...stopped, ...options })), () => empty);
 
 describe('a program', () => {
   test('receives its whole input, then end of file', async () => {
@@ -50,8 +50,8 @@ describe('a unit is down', () => {
     { TasksCurrent: '[not set]' },
     { TasksCurrent: '18446744073709551615' },
     { SubState: 'dead-resources-pinned' },
-  ])('%j', (of) => {
-    expect(isDown(of)).toBe(true);
+  ])('%j', (options) => {
+    expect(isDown(options)).toBe(true);
   });
   test.for<Partial<typeof stopped>>([
     { ActiveState: 'active', SubState: 'running' },
@@ -68,13 +68,13 @@ describe('a unit is down', () => {
     { TasksCurrent: '' },
     { LoadState: 'not-found' },
     { LoadState: 'error' },
-  ])('not with %j', (of) => {
-    expect(isDown(of)).toBe(false);
+  ])('not with %j', (options) => {
+    expect(isDown(options)).toBe(false);
   });
   test('not when systemd reports no properties, or only some', () => {
     expect(isUnitDown(unit, new Map(), () => true)).toBe(false);
     for (const name of Object.keys(stopped).filter(
-      (one) => one !== 'ControlGroup' && one !== 'Slice',
+      (key) => key !== 'ControlGroup' && key !== 'Slice',
     )) {
       const properties = new Map(Object.entries(stopped));
       properties.delete(name);

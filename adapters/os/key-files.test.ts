@@ -38,11 +38,11 @@ test('an existing file or link is not written to', () => {
 
 test('wiping overwrites and deletes everything, including subfolders and large files', () => {
   mkdirSync(join(keys, 'store', 'deep'), { recursive: true });
-  const [one, two] = [join(keys, 'key'), join(keys, 'store', 'deep', 'key')];
-  writeFileSync(one, Buffer.alloc(200_000, 7), { mode: 0o400 });
+  const [item, two] = [join(keys, 'key'), join(keys, 'store', 'deep', 'key')];
+  writeFileSync(item, Buffer.alloc(200_000, 7), { mode: 0o400 });
   writeFileSync(two, 'secret');
   // A hard link shows what happened to the bytes.
-  linkSync(one, join(dir, 'seen-one'));
+  linkSync(item, join(dir, 'seen-one'));
   linkSync(two, join(dir, 'seen-two'));
   wipe(keys);
   expect(readdirSync(keys)).toEqual([]);

@@ -20,7 +20,7 @@ const clock: Clock = {
 };
 
 /** Responses to orders and described states are returned in sequence, and the last one repeats. */
-const ec2With = (of: {
+const ec2With = (options: {
   answers: (string | Error)[];
   views: (string | Partial<Ec2InstanceState>)[];
 }) => {
@@ -29,13 +29,13 @@ const ec2With = (of: {
   const power: Ec2Power = {
     off: async (node) => {
       heard.push(`off ${node}`);
-      const response = next(of.answers);
+      const response = next(options.answers);
       if (response instanceof Error) throw response;
       return response;
     },
     describe: async (node) => {
       heard.push(`look ${node}`);
-      const view = next(of.views);
+      const view = next(options.views);
       return {
         state: 'stopped',
         hibernates: false,
@@ -46,13 +46,13 @@ const ec2With = (of: {
     },
     test: async () => ({ works: true, code: 'works', how: '' }),
   };
-  return { power, heard, orders: () => heard.filter((one) => one.startsWith('off')).length };
+  return { power, heard, orders: () => heard.filter((item) => item.startsWith('off')).length };
 };
-const pollProof = async (power: Ec2Power, of = request, term = 2) => {
+const pollProof = async (power: Ec2Power, options = request, term = 2) => {
   // A switch is recreated for each poll.
-  const state = await ec2Switch(power, clock).state(of, signal);
+  const state = await ec2Switch(power, clock).state(options, signal);
   return provePoweredOff(fencing({ term: t(term) }), {
-    request: of,
+    request: options,
     ordered: true,
     reading: state,
     atMs: 5,
@@ -115,7 +115,7 @@ describe('the state stopped', () => {
     for (nowMs = 4_000; nowMs < 4_750; nowMs += 250)
       outcomes.push((await pollProof(power)).outcome);
     expect(outcomes).toEqual(['none', 'none', 'proof']);
-    expect(heard.map((one) => one.split(' ')[0])).toEqual([
+    expect(heard.map((item) => item.split(' ')[0])).toEqual([
       'look',
       'off',
       'look',

@@ -58,11 +58,11 @@ const client = (): Redfish =>
       return redfishSecret.parse({ user: bmc.user, password: bmc.password, ...secret });
     },
   });
-const powerRequest = (of: Partial<RedfishPower> = {}, term = 2) => ({
+const powerRequest = (options: Partial<RedfishPower> = {}, term = 2) => ({
   validator: v,
   node: cedar,
   term: t(term),
-  power: bmc.power(of),
+  power: bmc.power(options),
 });
 const silent = (what: string): AbortSignal => {
   const gone = new AbortController();
@@ -73,12 +73,12 @@ const silent = (what: string): AbortSignal => {
   return gone.signal;
 };
 const expectNoSecret = (text: string): void => {
-  for (const one of [
+  for (const item of [
     bmc.password,
     'token-1',
     Buffer.from(`${bmc.user}:${bmc.password}`).toString('base64'),
   ]) {
-    expect(text).not.toContain(one);
+    expect(text).not.toContain(item);
   }
 };
 
@@ -111,7 +111,7 @@ describe('a fence', () => {
         how: `Redfish shows system 437XR1138R2 (UUID ${uuid}) as Off.`,
       },
     });
-    expect(bmc.heard.filter((one) => one === order)).toHaveLength(1);
+    expect(bmc.heard.filter((item) => item === order)).toHaveLength(1);
     await redfish.end();
     expect(bmc.tokens.size).toBe(0);
   });
@@ -121,7 +121,7 @@ describe('a fence', () => {
     for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
       expect(await pass(redfish)).toEqual(noProof('Redfish says On; only Off counts'));
     }
-    expect(bmc.heard.filter((one) => one === order)).toHaveLength(4);
+    expect(bmc.heard.filter((item) => item === order)).toHaveLength(4);
   });
   test('202 starts a task, whose result shows in the state', async () => {
     const redfish = client();
@@ -248,10 +248,10 @@ describe('a fence', () => {
     const redfish = client();
     bmc.afterOrder = ['Off'];
     await redfish.off(powerRequest({}, 1), never);
-    expect(bmc.heard.filter((one) => one === order)).toHaveLength(1);
+    expect(bmc.heard.filter((item) => item === order)).toHaveLength(1);
     await redfish.off(powerRequest(), never);
     await client().off(powerRequest(), never);
-    expect(bmc.heard.filter((one) => one === order)).toHaveLength(3);
+    expect(bmc.heard.filter((item) => item === order)).toHaveLength(3);
   });
   test('once the machine is off, the order is not repeated', async () => {
     const redfish = client();
@@ -259,7 +259,7 @@ describe('a fence', () => {
     await pass(redfish);
     nowMs = 60_000;
     expect((await pass(redfish)).outcome).toBe('proof');
-    expect(bmc.heard.filter((one) => one === order)).toHaveLength(1);
+    expect(bmc.heard.filter((item) => item === order)).toHaveLength(1);
   });
   test('Off is read twice, a second apart', async () => {
     const redfish = client();
@@ -365,7 +365,7 @@ describe('sessions', () => {
       states.push(await redfish.state(powerRequest(), never));
     return states.map((reported) => (reported.kind === 'redfish' ? reported.state : reported));
   };
-  const logins = (): number => bmc.heard.filter((one) => one.startsWith('POST')).length;
+  const logins = (): number => bmc.heard.filter((item) => item.startsWith('POST')).length;
   test.each(['own', 'foreign', 'body', 'none'] as const)(
     'one session serves all polls of a pass (its path comes from: %s)',
     async (location) => {

@@ -89,8 +89,8 @@ const fetchSystem = async ({ power, request }: Connection): Promise<ComputerSyst
 };
 
 /**
- * The reset types in a separate ActionInfo resource; undefined if there is none. @throws
- * PowerError.
+ * The reset types in a separate ActionInfo resource; undefined if there is none.
+ * @throws PowerError.
  */
 const fetchResetTypes = async (
   request: RedfishRequest,

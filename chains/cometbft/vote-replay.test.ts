@@ -20,7 +20,7 @@ const prevote: RoundFixture = { height: 16, step: 4, prevotes: voterAddresses };
  * Checks twice a second for the given time. Returns when the node was restarted, and the last
  * fault.
  */
-const runChecks = async (of: {
+const runChecks = async (options: {
   round: (atMs: number) => RoundFixture | null;
   last?: Watermark | null;
   head?: (atMs: number) => number;
@@ -36,10 +36,10 @@ const runChecks = async (of: {
     address: own,
     fetchJson: async (_, path) => {
       if (path === '/status') {
-        const result = makeStatus({ head: 15, power: of.power ?? '10' });
-        return of.bare ? result : { result };
+        const result = makeStatus({ head: 15, power: options.power ?? '10' });
+        return options.bare ? result : { result };
       }
-      const shown = of.round(clock.monotonicMs());
+      const shown = options.round(clock.monotonicMs());
       if (shown === null) throw new Error('no answer');
       return consensusState(shown);
     },
@@ -47,9 +47,9 @@ const runChecks = async (of: {
   });
   let lastFault: Distress | null = null;
   const run = async (): Promise<void> => {
-    while (clock.monotonicMs() < (of.forMs ?? 30_000)) {
-      reminder.recordHeight(of.head?.(clock.monotonicMs()) ?? 15);
-      lastFault = await reminder.check(of.last ?? at(15, 0, 3), never);
+    while (clock.monotonicMs() < (options.forMs ?? 30_000)) {
+      reminder.recordHeight(options.head?.(clock.monotonicMs()) ?? 15);
+      lastFault = await reminder.check(options.last ?? at(15, 0, 3), never);
       await clock.sleep(durationMs(500));
     }
   };

@@ -38,7 +38,7 @@ beforeEach(async () => {
 afterEach(() => client.close());
 
 const createDriver = (
-  of: {
+  options: {
     beacon?: string;
     restartProves?: boolean;
     stopMs?: number;
@@ -54,19 +54,19 @@ const createDriver = (
         publicKeys,
         genesisValidatorsRoot: chainRoot,
         slotsPerEpoch: 8,
-        beacon: of.beacon ?? 'http://127.0.0.1:9',
+        beacon: options.beacon ?? 'http://127.0.0.1:9',
         keymanager: {
           url: client.url,
           tokenFile: join(folder, 'token'),
-          restartProves: of.restartProves ?? true,
-          keystoreDirs: of.keystoreDirs ?? [client.keystoreDir],
+          restartProves: options.restartProves ?? true,
+          keystoreDirs: options.keystoreDirs ?? [client.keystoreDir],
           importMs: 5_000,
-          proposers: of.proposers,
+          proposers: options.proposers,
         },
       }),
       unit: 'client.service',
       paths: { keyDir: join(folder, 'k'), stateDir: join(folder, 's') },
-      timing: timing.parse({ stopMs: of.stopMs ?? 2_000, leaseMs: 20_000 }),
+      timing: timing.parse({ stopMs: options.stopMs ?? 2_000, leaseMs: 20_000 }),
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
     clock: systemClock,
@@ -74,9 +74,9 @@ const createDriver = (
   });
 
 const activatedDriver = async (
-  of: Parameters<typeof createDriver>[0] = {},
+  options: Parameters<typeof createDriver>[0] = {},
 ): Promise<KeymanagerDriver> => {
-  const driver = createDriver(of);
+  const driver = createDriver(options);
   driver.prepare(startingWatermark);
   await driver.activate({ key: keyFile(), floor: startingWatermark }, signal);
   return driver;

@@ -88,9 +88,9 @@ const sign = async (body: unknown): Promise<number> =>
       body: JSON.stringify(body),
     })
   ).status;
-const open = async (of = startingWatermark): Promise<void> => {
-  driver.prepare(of, t(1));
-  await driver.activate({ key: keyFile(), floor: of }, never);
+const open = async (options = startingWatermark): Promise<void> => {
+  driver.prepare(options, t(1));
+  await driver.activate({ key: keyFile(), floor: options }, never);
 };
 
 describe('the gate', () => {

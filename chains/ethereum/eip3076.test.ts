@@ -15,7 +15,7 @@ import {
 import type { EthereumWatermark } from './watermark.ts';
 
 const filledRoot = (fill: number): string => `0x${fill.toString(16).padStart(64, '0')}`;
-const [one, two] = [filledRoot(1), filledRoot(2)];
+const [item, two] = [filledRoot(1), filledRoot(2)];
 const watermark = (slot: number, source: number, target: number): EthereumWatermark => ({
   kind: 'eip3076',
   slot,
@@ -25,44 +25,44 @@ const watermark = (slot: number, source: number, target: number): EthereumWaterm
 
 describe('blocks', () => {
   test.each([
-    ['the first', null, 0, one, 'sign'],
-    ['a higher slot', { slot: 4, signingRoot: one }, 5, one, 'sign'],
-    ['the same message', { slot: 4, signingRoot: one }, 4, one, 'repeat'],
-    ['another one for the slot', { slot: 4, signingRoot: one }, 4, two, 'refuse'],
+    ['the first', null, 0, item, 'sign'],
+    ['a higher slot', { slot: 4, signingRoot: item }, 5, item, 'sign'],
+    ['the same message', { slot: 4, signingRoot: item }, 4, item, 'repeat'],
+    ['another one for the slot', { slot: 4, signingRoot: item }, 4, two, 'refuse'],
     [
       'one for a slot whose signed content is unknown',
       { slot: 4, signingRoot: null },
       4,
-      one,
+      item,
       'refuse',
     ],
-    ['a lower slot', { slot: 4, signingRoot: one }, 3, one, 'refuse'],
+    ['a lower slot', { slot: 4, signingRoot: item }, 3, item, 'refuse'],
   ] as const)('%s', (_, before, slot, signingRoot, verdict) => {
     expect(checkBlock(before, { slot, signingRoot })).toBe(verdict);
   });
 });
 
 describe('votes', () => {
-  const before = { source: 4, target: 6, signingRoot: one };
+  const before = { source: 4, target: 6, signingRoot: item };
   test.each([
-    ['the first', null, [0, 0, one], 'sign'],
-    ['the first, with its source above its target', null, [1, 0, one], 'refuse'],
-    ['a higher target', before, [4, 7, one], 'sign'],
+    ['the first', null, [0, 0, item], 'sign'],
+    ['the first, with its source above its target', null, [1, 0, item], 'refuse'],
+    ['a higher target', before, [4, 7, item], 'sign'],
     ['both higher', before, [6, 7, two], 'sign'],
-    ['the same message', before, [4, 6, one], 'repeat'],
+    ['the same message', before, [4, 6, item], 'repeat'],
     ['a double vote', before, [4, 6, two], 'refuse'],
-    ['a double vote with a higher source', before, [5, 6, one], 'refuse'],
-    ['one that surrounds', before, [3, 7, one], 'refuse'],
-    ['one that is surrounded', before, [5, 5, one], 'refuse'],
-    ['a lower target', before, [4, 5, one], 'refuse'],
-    ['a source above its target', before, [8, 7, one], 'refuse'],
+    ['a double vote with a higher source', before, [5, 6, item], 'refuse'],
+    ['one that surrounds', before, [3, 7, item], 'refuse'],
+    ['one that is surrounded', before, [5, 5, item], 'refuse'],
+    ['a lower target', before, [4, 5, item], 'refuse'],
+    ['a source above its target', before, [8, 7, item], 'refuse'],
     [
       'one for a target whose signed vote is unknown',
       { ...before, signingRoot: null },
-      [4, 6, one],
+      [4, 6, item],
       'refuse',
     ],
-    ['the same root with a lower source', before, [3, 6, one], 'refuse'],
+    ['the same root with a lower source', before, [3, 6, item], 'refuse'],
   ] as const)('%s', (_, last, [source, target, signingRoot], verdict) => {
     expect(checkVote(last, { source, target, signingRoot })).toBe(verdict);
   });
@@ -70,10 +70,10 @@ describe('votes', () => {
 
 describe('histories', () => {
   test('merging the source and target of two different votes allows no repeat', () => {
-    const a: KeyHistory = { block: null, vote: { source: 5, target: 6, signingRoot: one } };
-    const b: KeyHistory = { block: null, vote: { source: 4, target: 9, signingRoot: one } };
+    const a: KeyHistory = { block: null, vote: { source: 5, target: 6, signingRoot: item } };
+    const b: KeyHistory = { block: null, vote: { source: 4, target: 9, signingRoot: item } };
     expect(mergeHistories(a, b).vote).toEqual({ source: 5, target: 9, signingRoot: null });
-    expect(mergeHistories(a, a).vote).toEqual({ source: 5, target: 6, signingRoot: one });
+    expect(mergeHistories(a, a).vote).toEqual({ source: 5, target: 6, signingRoot: item });
     expect(
       mergeHistories(a, { block: null, vote: { source: 5, target: 6, signingRoot: two } }).vote
         ?.signingRoot,
@@ -84,15 +84,15 @@ describe('histories', () => {
       block: { slot, signingRoot },
       vote: null,
     });
-    expect(mergeHistories(at(4, one), at(4, two)).block).toEqual({ slot: 4, signingRoot: null });
-    expect(mergeHistories(at(4, one), at(4, one)).block).toEqual({ slot: 4, signingRoot: one });
-    expect(mergeHistories(at(4, one), at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
+    expect(mergeHistories(at(4, item), at(4, two)).block).toEqual({ slot: 4, signingRoot: null });
+    expect(mergeHistories(at(4, item), at(4, item)).block).toEqual({ slot: 4, signingRoot: item });
+    expect(mergeHistories(at(4, item), at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
     expect(mergeHistories(noHistory, at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
   });
   test('a watermark only raises a history, and keeps the last message repeatable unless it is above it', () => {
     const last: KeyHistory = {
-      block: { slot: 4, signingRoot: one },
-      vote: { source: 4, target: 6, signingRoot: one },
+      block: { slot: 4, signingRoot: item },
+      vote: { source: 4, target: 6, signingRoot: item },
     };
     expect(raiseHistory(last, watermark(4, 4, 6))).toEqual(last);
     expect(raiseHistory(last, watermark(1, 1, 1))).toEqual(last);
@@ -222,7 +222,7 @@ describe('against the full history', () => {
           for (const { gap, behind } of list) {
             target += gap;
             source = Math.max(source, target - 1 - behind);
-            const message = { source, target, signingRoot: one };
+            const message = { source, target, signingRoot: item };
             expect(checkVote(history.vote, message)).toBe('sign');
             history = { ...history, vote: message };
           }

@@ -120,7 +120,7 @@ describe('an export is read', () => {
 });
 
 describe('the watermark from a client’s export after deletion', () => {
-  const of = (text: string, publicKeys = [first]): EthereumWatermark =>
+  const source = (text: string, publicKeys = [first]): EthereumWatermark =>
     getExportWatermark({ text, publicKeys, genesisValidatorsRoot: chain, floor });
   const exportFor = (watermarks: Record<string, EthereumWatermark>): string =>
     writeInterchange(
@@ -132,10 +132,15 @@ describe('the watermark from a client’s export after deletion', () => {
       [first]: { ...floor, slot: 12, target: 7 },
       [second]: { ...floor, source: 6, target: 6 },
     });
-    expect(of(text, [first, second])).toEqual({ kind: 'eip3076', slot: 12, source: 6, target: 7 });
+    expect(source(text, [first, second])).toEqual({
+      kind: 'eip3076',
+      slot: 12,
+      source: 6,
+      target: 7,
+    });
   });
   test('may equal the starting watermark, if nothing was signed since', () => {
-    expect(of(exportFor({ [first]: floor }))).toEqual(floor);
+    expect(source(exportFor({ [first]: floor }))).toEqual(floor);
   });
   test.each([
     ['empty', exportFor({}), 'says nothing whole'],
@@ -147,18 +152,18 @@ describe('the watermark from a client’s export after deletion', () => {
     ],
     ['null', 'null', 'has no valid content'],
   ])('fails if the export is %s', (_, text, message) => {
-    expect(() => of(text, [first, second])).toThrow(message);
+    expect(() => source(text, [first, second])).toThrow(message);
   });
   test.each(['signed_blocks', 'signed_attestations'] as const)(
     'fails if a key has no %s, because it was imported with some',
     (part) => {
       const text = JSON.parse(exportFor({ [first]: floor })) as typeof example;
       (text.data[0] ?? { [part]: null })[part] = [];
-      expect(() => of(JSON.stringify(text))).toThrow('says nothing whole');
+      expect(() => source(JSON.stringify(text))).toThrow('says nothing whole');
     },
   );
   test('fails without keys', () => {
-    expect(() => of(exportFor({}), [])).toThrow('names no key');
+    expect(() => source(exportFor({}), [])).toThrow('names no key');
   });
 });
 

@@ -50,7 +50,7 @@ describe('keystores', () => {
       skipped: [deposits],
     });
   });
-  test.each<[string, (one: { publicKey: string }) => string]>([
+  test.each<[string, (item: { publicKey: string }) => string]>([
     [
       'Lighthouse, Lodestar and Nimbus: a folder for each key, passwords named by key',
       ({ publicKey }) => publicKey,
@@ -59,13 +59,13 @@ describe('keystores', () => {
     ['Teku: passwords named by keystore', ({ publicKey }) => `${publicKey}.txt`],
   ])('from %s', async (_, getFileName) => {
     const keys = await Promise.all([createKeystore(9), createKeystore(7)]);
-    for (const one of keys) {
-      put(`keys/${one.publicKey}/${one.publicKey}.json`, one.keystore);
-      put(`keys/${one.publicKey}/voting-keystore.json.lock`, '');
-      put(`secrets/${getFileName(one)}`, one.password);
+    for (const key of keys) {
+      put(`keys/${key.publicKey}/${key.publicKey}.json`, key.keystore);
+      put(`keys/${key.publicKey}/voting-keystore.json.lock`, '');
+      put(`secrets/${getFileName(key)}`, key.password);
     }
     const found = await decrypt('keys', 'secrets');
-    const inOrder = keys.toSorted((one, other) => (one.publicKey < other.publicKey ? -1 : 1));
+    const inOrder = keys.toSorted((key, other) => (key.publicKey < other.publicKey ? -1 : 1));
     expect(found.publicKeys).toEqual(inOrder.map(({ publicKey }) => publicKey));
     expect(found.plaintext.toString()).toBe(inOrder.map(({ secret }) => `${secret}\n`).join(''));
   });
@@ -77,10 +77,14 @@ describe('keystores', () => {
 });
 
 describe('decryption fails for', () => {
-  const refused = async (of: Promise<unknown>, code: string, message: string): Promise<void> => {
-    const error = (await of.then(
+  const refused = async (
+    options: Promise<unknown>,
+    code: string,
+    message: string,
+  ): Promise<void> => {
+    const error = (await options.then(
       () => null,
-      (one: unknown) => one,
+      (item: unknown) => item,
     )) as { code?: string; message: string } | null;
     expect(error).toMatchObject({
       name: code,
@@ -108,23 +112,26 @@ describe('decryption fails for', () => {
     await refused(decrypt(), code, message);
   });
   test('one good keystore beside a bad one', async () => {
-    const one = await createKeystore(7);
-    put('keys/a.json', one.keystore);
+    const item = await createKeystore(7);
+    put('keys/a.json', item.keystore);
     put('keys/b.json', standard());
-    put('password.txt', one.password);
+    put('password.txt', item.password);
     await refused(decrypt(), 'KeyInvalid', 'b.json does not open');
   });
   test('a keystore that states another public key', async () => {
-    const [one, other] = await Promise.all([createKeystore(7), createKeystore(9)]);
+    const [item, other] = await Promise.all([createKeystore(7), createKeystore(9)]);
     put(
       'keys/a.json',
-      JSON.stringify({ ...(JSON.parse(one.keystore) as object), pubkey: other.publicKey.slice(2) }),
+      JSON.stringify({
+        ...(JSON.parse(item.keystore) as object),
+        pubkey: other.publicKey.slice(2),
+      }),
     );
-    put('password.txt', one.password);
+    put('password.txt', item.password);
     await refused(
       decrypt(),
       'KeyInvalid',
-      `says that its key is ${other.publicKey}, and it is ${one.publicKey}`,
+      `says that its key is ${other.publicKey}, and it is ${item.publicKey}`,
     );
   });
   test('the invalid zero key', async () => {

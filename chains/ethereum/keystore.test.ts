@@ -29,12 +29,14 @@ describe('a keystore', () => {
     ).rejects.toThrow();
   });
   test('is different each time it is created, and holds the secret', async () => {
-    const of = { publicKey, secret: Buffer.from(secret, 'hex') };
-    const [a, b] = [await sealKeystore(of), await sealKeystore(of)];
+    const source = { publicKey, secret: Buffer.from(secret, 'hex') };
+    const [a, b] = [await sealKeystore(source), await sealKeystore(source)];
     expect(a.password).not.toBe(b.password);
     expect(a.keystore).not.toContain(secret);
-    for (const one of [a, b]) {
-      expect((await openKeystore(one.keystore, one.password)).secret.toString('hex')).toBe(secret);
+    for (const item of [a, b]) {
+      expect((await openKeystore(item.keystore, item.password)).secret.toString('hex')).toBe(
+        secret,
+      );
     }
     expect((JSON.parse(a.keystore) as { uuid: string }).uuid).toMatch(
       /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-a[0-9a-f]{3}-[0-9a-f]{12}$/,

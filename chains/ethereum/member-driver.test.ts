@@ -45,9 +45,9 @@ afterEach(async () => {
 
 const createDriver = (
   node: NodeId,
-  of: { maySign?: () => boolean; name?: string } = {},
+  options: { maySign?: () => boolean; name?: string } = {},
 ): EthereumMemberDriver => {
-  const stateDir = join(folder, of.name ?? node);
+  const stateDir = join(folder, options.name ?? node);
   mkdirSync(stateDir, { recursive: true });
   const chain: EthereumNode = {
     kind: 'ethereum',
@@ -63,7 +63,7 @@ const createDriver = (
     config: { validator: v, node, chain, paths: { stateDir } },
     state: new StateFile(join(stateDir, 'watermark.json')),
     clock: systemClock,
-    maySign: of.maySign ?? (() => true),
+    maySign: options.maySign ?? (() => true),
     claim: (claim) => arbiter.claim(claim),
   });
   drivers.push(driver);
@@ -71,9 +71,9 @@ const createDriver = (
 };
 const activatedDriver = async (
   node: NodeId,
-  of: Parameters<typeof createDriver>[1] = {},
+  options: Parameters<typeof createDriver>[1] = {},
 ): Promise<EthereumMemberDriver> => {
-  const driver = createDriver(node, of);
+  const driver = createDriver(node, options);
   await driver.activate(keyFile());
   return driver;
 };
@@ -94,72 +94,72 @@ describe('two signers with the same keys', () => {
     ['a second block of a slot', makeBlockRequest(20), makeBlockRequest(20, '09')],
     ['a lower block', makeBlockRequest(20), makeBlockRequest(19)],
   ])('%s from the other signer is refused', async (_, mine, theirs) => {
-    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
-    expect(await requestSignature(one, mine)).toBe(200);
+    const [driver, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    expect(await requestSignature(driver, mine)).toBe(200);
     expect(await requestSignature(other, theirs)).toBe(412);
     const third = await activatedDriver(cedar);
     expect(await requestSignature(third, mine)).toBe(200);
-    expect(await third.sign(first, mine)).toEqual(await one.sign(first, mine));
+    expect(await third.sign(first, mine)).toEqual(await driver.sign(first, mine));
   });
   test('each key has separate lanes for blocks and votes', async () => {
-    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
-    expect(await requestSignature(one, makeVoteRequest(5, 9))).toBe(200);
+    const [driver, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    expect(await requestSignature(driver, makeVoteRequest(5, 9))).toBe(200);
     expect(await requestSignature(other, makeVoteRequest(1, 4), second)).toBe(200);
     expect(await requestSignature(other, makeBlockRequest(11))).toBe(200);
   });
   test('the arbiter’s starting watermarks hold, regardless of the disk', async () => {
-    const one = await activatedDriver(amber);
-    expect(await requestSignature(one, makeBlockRequest(10))).toBe(412);
-    expect(await requestSignature(one, makeVoteRequest(1, 2))).toBe(412);
-    expect(await requestSignature(one, makeVoteRequest(0, 3))).toBe(412);
-    expect(await requestSignature(one, makeBlockRequest(11))).toBe(200);
+    const driver = await activatedDriver(amber);
+    expect(await requestSignature(driver, makeBlockRequest(10))).toBe(412);
+    expect(await requestSignature(driver, makeVoteRequest(1, 2))).toBe(412);
+    expect(await requestSignature(driver, makeVoteRequest(0, 3))).toBe(412);
+    expect(await requestSignature(driver, makeBlockRequest(11))).toBe(200);
   });
   test('a message that cannot be slashed is signed without a claim, even if the arbiter is down', async () => {
-    const one = await activatedDriver(amber);
+    const driver = await activatedDriver(amber);
     arbiter.next.push('silent', 'silent');
-    expect(await requestSignature(one, makeSelectionRequest(20))).toBe(200);
+    expect(await requestSignature(driver, makeSelectionRequest(20))).toBe(200);
     expect(arbiter.next).toHaveLength(2);
   });
 });
 
 describe('a failing arbiter', () => {
   test('releases nothing, and the guard reports that until it responds again', async () => {
-    const one = await activatedDriver(amber);
+    const driver = await activatedDriver(amber);
     arbiter.next.push('silent', 'silent');
-    expect(await one.sign(first, makeVoteRequest(1, 3))).toEqual({
+    expect(await driver.sign(first, makeVoteRequest(1, 3))).toEqual({
       ok: false,
       status: 500,
       reason: 'the arbiter does not answer',
     });
-    expect((await one.health(true, never)).distress?.code).toBe('SignerDown');
-    expect(await requestSignature(one, makeVoteRequest(1, 3))).toBe(200);
+    expect((await driver.health(true, never)).distress?.code).toBe('SignerDown');
+    expect(await requestSignature(driver, makeVoteRequest(1, 3))).toBe(200);
   });
   test('a lost response is recovered by the same claim', async () => {
-    const one = await activatedDriver(amber);
+    const driver = await activatedDriver(amber);
     arbiter.next.push('lost');
-    expect(await requestSignature(one, makeVoteRequest(1, 3))).toBe(200);
+    expect(await requestSignature(driver, makeVoteRequest(1, 3))).toBe(200);
     expect(arbiter.items.get(`${first}vote`)?.version).toBe(2);
   });
   test('a claim whose response was lost twice can be repeated by the other signer, but not changed', async () => {
-    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    const [driver, other] = [await activatedDriver(amber), await activatedDriver(birch)];
     arbiter.next.push('lost', 'lost');
-    expect(await requestSignature(one, makeVoteRequest(1, 3))).toBe(500);
+    expect(await requestSignature(driver, makeVoteRequest(1, 3))).toBe(500);
     expect(await requestSignature(other, makeVoteRequest(1, 3, '09'))).toBe(412);
     expect(await requestSignature(await activatedDriver(cedar), makeVoteRequest(1, 3))).toBe(200);
   });
   test('a closed arbiter stops all signers', async () => {
-    const one = await activatedDriver(amber);
+    const driver = await activatedDriver(amber);
     arbiter.close();
-    expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
-    expect(await requestSignature(one, makeSelectionRequest(20))).toBe(200);
+    expect(await requestSignature(driver, makeBlockRequest(20))).toBe(412);
+    expect(await requestSignature(driver, makeSelectionRequest(20))).toBe(200);
   });
   test('a key without an arbiter signs nothing', async () => {
     arbiter.items.clear();
     expect(await requestSignature(await activatedDriver(amber), makeBlockRequest(20))).toBe(412);
   });
   test('a signature that does not match the message is not released', async () => {
-    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
-    expect(await requestSignature(one, makeBlockRequest(20))).toBe(200);
+    const [driver, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    expect(await requestSignature(driver, makeBlockRequest(20))).toBe(200);
     const item = arbiter.items.get(`${first}block`);
     if (item?.claimed) {
       arbiter.items.set(`${first}block`, {
@@ -173,21 +173,21 @@ describe('a failing arbiter', () => {
 
 describe('membership', () => {
   test('without keys nothing is signed', async () => {
-    const one = createDriver(amber);
-    expect(await requestSignature(one, makeSelectionRequest(20))).toBe(412);
-    await one.activate(keyFile());
-    await one.demote();
-    expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
+    const driver = createDriver(amber);
+    expect(await requestSignature(driver, makeSelectionRequest(20))).toBe(412);
+    await driver.activate(keyFile());
+    await driver.demote();
+    expect(await requestSignature(driver, makeBlockRequest(20))).toBe(412);
   });
   test('a non-member claims nothing', async () => {
-    const one = await activatedDriver(amber, { maySign: () => false });
-    expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
+    const driver = await activatedDriver(amber, { maySign: () => false });
+    expect(await requestSignature(driver, makeBlockRequest(20))).toBe(412);
     expect(arbiter.items.get(`${first}block`)?.version).toBe(1);
   });
   test('a signature is not released if the node lost its membership during the claim', async () => {
-    const one = await activatedDriver(amber);
-    const pending = one.sign(first, makeBlockRequest(20));
-    one.closeGate();
+    const driver = await activatedDriver(amber);
+    const pending = driver.sign(first, makeBlockRequest(20));
+    driver.closeGate();
     expect(await pending).toEqual({
       ok: false,
       status: 412,

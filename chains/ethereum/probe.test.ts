@@ -260,7 +260,7 @@ describe('responses recorded from Prysm', () => {
   const genesis = replies['GET /eth/v1/beacon/genesis']?.body as {
     data: { genesis_validators_root: string };
   };
-  const [path = ''] = Object.keys(replies).filter((one) => one.includes('/states/head/validators'));
+  const [path = ''] = Object.keys(replies).filter((key) => key.includes('/states/head/validators'));
   const keys = new URL(path.slice(4), 'http://x').searchParams.getAll('id');
   const served = createServer((request, response) => {
     const reply = replies[`${request.method} ${request.url}`] ?? {
@@ -274,16 +274,16 @@ describe('responses recorded from Prysm', () => {
   let own: ValidatorConfig;
   beforeAll(async () => {
     const url = await listen(served);
-    own = makeConfig((one) => {
+    own = makeConfig((item) => {
       const { genesis_validators_root: genesisValidatorsRoot } = genesis.data;
-      one['chain'] = {
+      item['chain'] = {
         kind: 'ethereum',
         mode: 'signer',
         publicKeys: keys,
         genesisValidatorsRoot,
         slotsPerEpoch: 8,
       };
-      one['vantages'] = [
+      item['vantages'] = [
         { name: 'east', url },
         { name: 'west', url },
       ];

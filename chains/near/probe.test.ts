@@ -49,7 +49,9 @@ beforeEach(() => {
   Object.assign(world, { answers: replies, bad: null });
 });
 const ownValidator = (): Validator => {
-  const found = replies.validators.current_validators.find((one) => one.account_id === account);
+  const found = replies.validators.current_validators.find(
+    (current_validator) => current_validator.account_id === account,
+  );
   if (!found) throw new Error('not there');
   return found;
 };

@@ -35,12 +35,12 @@ test('the storage keys of the session', () => {
 });
 
 describe('what is stored', () => {
-  const one = '11'.repeat(32);
+  const item = '11'.repeat(32);
   test.each([
     ['0x00', []],
-    [`0x04${one}`, [`0x${one}`]],
-    [`0x08${one}${'22'.repeat(32)}`, [`0x${one}`, `0x${'22'.repeat(32)}`]],
-    [`0x0101${one.repeat(64)}`, Array.from({ length: 64 }, () => `0x${one}`)],
+    [`0x04${item}`, [`0x${item}`]],
+    [`0x08${item}${'22'.repeat(32)}`, [`0x${item}`, `0x${'22'.repeat(32)}`]],
+    [`0x0101${item.repeat(64)}`, Array.from({ length: 64 }, () => `0x${item}`)],
   ])('%.20s… is a list of accounts', (hex, expected) => {
     expect(decodeAccounts(hex)).toEqual(expected);
   });
@@ -48,10 +48,10 @@ describe('what is stored', () => {
     '',
     '0x',
     '0x04',
-    `0x08${one}`,
-    `0x04${one}00`,
+    `0x08${item}`,
+    `0x04${item}00`,
     '0xzz',
-    `0x03${one}`,
+    `0x03${item}`,
     '0xfeffffff',
     '0x01',
   ])('%.20s is rejected', (hex) => {

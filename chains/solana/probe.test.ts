@@ -50,9 +50,9 @@ beforeEach(() => {
   Object.assign(world, { answers: replies, bad: null });
 });
 const account = (): Account => {
-  const [one] = [...replies.getVoteAccounts.current, ...replies.getVoteAccounts.delinquent];
-  if (!one) throw new Error('no account');
-  return one;
+  const [account] = [...replies.getVoteAccounts.current, ...replies.getVoteAccounts.delinquent];
+  if (!account) throw new Error('no account');
+  return account;
 };
 const becomeDelinquent = (): void => {
   replies.getVoteAccounts = { current: [], delinquent: [account()] };
@@ -212,8 +212,8 @@ test('the identity of a node', async () => {
 
 describe('the delay until a window without leader slots', () => {
   const start = 1_000_000;
-  const plan = (of: { head: number; slots: number[]; slotsInEpoch?: number }): void => {
-    const { head, slots, slotsInEpoch = 432_000 } = of;
+  const plan = (options: { head: number; slots: number[]; slotsInEpoch?: number }): void => {
+    const { head, slots, slotsInEpoch = 432_000 } = options;
     replies.getSlot = head;
     Object.assign(replies, {
       getEpochInfo: {

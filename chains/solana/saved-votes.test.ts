@@ -61,8 +61,8 @@ test('a tower is written for its owner only, read back, and archived', () => {
 });
 
 test('identity and voter may share a key or have one each, and are wiped when dropped', () => {
-  const one = parseKeys(Buffer.from(identity.text));
-  expect([one.identity, one.identityText.toString(), one.voterText.toString()]).toEqual([
+  const keys = parseKeys(Buffer.from(identity.text));
+  expect([keys.identity, keys.identityText.toString(), keys.voterText.toString()]).toEqual([
     identity.address,
     identity.text,
     identity.text,

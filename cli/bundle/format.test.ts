@@ -49,7 +49,7 @@ const forgeBundle = (
     last: all.at(-1)?.hash,
     ...head,
   };
-  return joinLines([first, ...all].map((one) => canonicalJson(one)));
+  return joinLines([first, ...all].map((item) => canonicalJson(item)));
 };
 
 describe('a bundle', () => {
@@ -235,15 +235,15 @@ describe('every single change is detected', () => {
         const whole = formatBundle(some).text;
         expect(checkBundle(whole)).toMatchObject({ ok: true });
         const all = splitLines(whole);
-        const one = at % all.length;
+        const item = at % all.length;
         const two = other % all.length;
-        const removedLine = all.filter((_, index) => index !== one);
+        const removedLine = all.filter((_, index) => index !== item);
         expect(checkBundle(joinLines(removedLine)).ok).toBe(false);
         expect(
-          checkBundle(joinLines([...all.slice(0, one), String(all[two]), ...all.slice(one)])).ok,
+          checkBundle(joinLines([...all.slice(0, item), String(all[two]), ...all.slice(item)])).ok,
         ).toBe(false);
-        const moved = all.with(one, String(all[two])).with(two, String(all[one]));
-        expect(checkBundle(joinLines(moved)).ok).toBe(one === two);
+        const moved = all.with(item, String(all[two])).with(two, String(all[item]));
+        expect(checkBundle(joinLines(moved)).ok).toBe(item === two);
         const cut = 1 + (at % (whole.length - 1));
         expect(checkBundle(whole.slice(0, cut)).ok).toBe(false);
         const place = at % whole.length;

@@ -14,8 +14,8 @@ type ValidatorDraft = Record<string, unknown>;
 const apply = 'then: baton apply validators.yaml';
 const set =
   (key: string, ...values: unknown[]) =>
-  (one: ValidatorDraft): void => {
-    (one['nodes'] as ValidatorDraft[]).forEach((node, index) => (node[key] = values[index]));
+  (draft: ValidatorDraft): void => {
+    (draft['nodes'] as ValidatorDraft[]).forEach((node, index) => (node[key] = values[index]));
   };
 
 describe('principals', () => {
@@ -53,9 +53,9 @@ describe('principals', () => {
     expect(checkPrincipals(makeConfig(set('principal', second, first))).state).toBe('ok');
   });
   test('are compared pairwise', () => {
-    const third = (one: ValidatorDraft): void => {
-      const [amber, birch] = one['nodes'] as ValidatorDraft[];
-      one['nodes'] = [
+    const third = (draft: ValidatorDraft): void => {
+      const [amber, birch] = draft['nodes'] as ValidatorDraft[];
+      draft['nodes'] = [
         amber,
         { ...birch, name: 'cedar', id: 'i-0ceda00000000003', principal: `${role}/cedar` },
         birch,
@@ -70,9 +70,9 @@ describe('vantages', () => {
   const next = `Change vantages in validators.yaml, ${apply}`;
   const seenFrom =
     (...urls: string[]) =>
-    (one: ValidatorDraft): void => {
-      set('url', 'http://10.0.0.1:26657', undefined)(one);
-      one['vantages'] = urls.map((url, index) => ({ name: `place-${index}`, url }));
+    (draft: ValidatorDraft): void => {
+      set('url', 'http://10.0.0.1:26657', undefined)(draft);
+      draft['vantages'] = urls.map((url, index) => ({ name: `place-${index}`, url }));
     };
   test.each<[string[], string, string]>([
     [['http://10.0.0.2:1', 'http://10.0.0.3:1'], 'ok', 'Independent vantages: 2.'],
@@ -101,17 +101,17 @@ describe('vantages', () => {
     });
   });
   test('must be at least as many as the verdict needs', () => {
-    const three = (one: ValidatorDraft): void => {
-      one['policy'] = { verdict: { vantages: 3 } };
+    const three = (draft: ValidatorDraft): void => {
+      draft['policy'] = { verdict: { vantages: 3 } };
     };
     expect(checkVantages(makeConfig(three)).sentence).toBe(
       'Independent vantages: 2, but 3 are needed.',
     );
-    const one = (of: ValidatorDraft): void => {
-      seenFrom('http://10.0.0.2:1')(of);
-      of['policy'] = { verdict: { vantages: 1 } };
+    const item = (draft: ValidatorDraft): void => {
+      seenFrom('http://10.0.0.2:1')(draft);
+      draft['policy'] = { verdict: { vantages: 1 } };
     };
-    expect(checkVantages(makeConfig(one)).sentence).toBe(
+    expect(checkVantages(makeConfig(item)).sentence).toBe(
       'Independent vantages: 1, but 2 are needed.',
     );
   });
@@ -121,9 +121,9 @@ describe('approvers', () => {
   const login = 'Log in (for example: aws sso login) and run it again.';
   const add = `Add approvers to validators.yaml, ${apply}`;
   const policy =
-    (of: ValidatorDraft) =>
-    (one: ValidatorDraft): void => {
-      one['policy'] = of;
+    (validatorDraft: ValidatorDraft) =>
+    (draft: ValidatorDraft): void => {
+      draft['policy'] = validatorDraft;
     };
   test.each<[string[], number, string, string]>([
     [['role/approver'], 1, 'ok', '1 approval needed, from 0 people or 1 role.'],

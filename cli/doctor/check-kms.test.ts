@@ -14,7 +14,7 @@ const config = makeConfig({
 });
 const amber = roleArn('baton-node-amber');
 const birch = roleArn('baton-node-birch');
-const deny = (of: Record<string, unknown> = {}) => ({
+const deny = (options: Record<string, unknown> = {}) => ({
   Statement: [
     {
       Effect: 'Allow',
@@ -28,7 +28,7 @@ const deny = (of: Record<string, unknown> = {}) => ({
       Action: 'kms:Sign',
       Resource: '*',
       Condition: { ArnNotEquals: { 'aws:PrincipalArn': [amber, birch] } },
-      ...of,
+      ...options,
     },
   ],
 });

@@ -6,15 +6,15 @@ import { checkDeployment, checkMachines } from './check-stack.ts';
 import type { AlarmFacts, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
 const nowMs = epochMs(1_700_000_000_000);
-const alarm = (name: string, of: Partial<AlarmFacts> = {}): AlarmFacts => ({
+const alarm = (name: string, options: Partial<AlarmFacts> = {}): AlarmFacts => ({
   name: `baton-${name}`,
   state: 'OK',
   actionsEnabled: true,
   actions: 1,
   sinceMs: 0,
-  ...of,
+  ...options,
 });
-const facts = (of: Partial<StackFacts> = {}): StackFacts => ({
+const facts = (options: Partial<StackFacts> = {}): StackFacts => ({
   stack: 'baton',
   documents: {
     value: [
@@ -30,14 +30,14 @@ const facts = (of: Partial<StackFacts> = {}): StackFacts => ({
   schedules: { value: [{ name: 'baton-WatchSchedule-1', state: 'ENABLED' }] },
   clockAheadMs: { value: 9_999 },
   concurrency: { value: 1_000 },
-  ...of,
+  ...options,
 });
 const summarize = (check: string, findings: readonly Finding[]): string[] =>
   findings
-    .filter((one) => one.check === check)
+    .filter((finding) => finding.check === check)
     .map(({ state, sentence }) => `${state}: ${sentence}`);
-const checkStack = (check: string, of: Partial<StackFacts> = {}): string | undefined =>
-  summarize(check, checkDeployment(facts(of), nowMs))[0];
+const checkStack = (check: string, options: Partial<StackFacts> = {}): string | undefined =>
+  summarize(check, checkDeployment(facts(options), nowMs))[0];
 
 describe('the stack', () => {
   test('passes when it is healthy', () => {
@@ -162,26 +162,29 @@ describe('the stack', () => {
       { clockAheadMs: { value: 240_001 } },
       'fail: This machine’s clock is 240 s ahead of AWS’s.',
     ],
-  ])('%s with %o', (check, of, expected) => {
-    expect(checkStack(check, of)).toBe(expected);
+  ])('%s with %o', (check, options, expected) => {
+    expect(checkStack(check, options)).toBe(expected);
   });
 });
 
 describe('the machines', () => {
   const machine = (
-    of: Partial<{ state: string; tag: string | null; hibernates: boolean }> = {},
-  ) => ({ state: 'running', tag: 'baton', ...of });
-  const seen = (of: Partial<ValidatorFacts> = {}): ValidatorFacts => ({
+    options: Partial<{ state: string; tag: string | null; hibernates: boolean }> = {},
+  ) => ({ state: 'running', tag: 'baton', ...options });
+  const seen = (options: Partial<ValidatorFacts> = {}): ValidatorFacts => ({
     stack: 'baton',
     agents: { value: { [amber]: 'Online', [birch]: 'Online' } },
     machines: { value: { [amber]: machine(), [birch]: machine() } },
     watched: { value: undefined },
     head: { value: 100 },
     kmsKey: null,
-    ...of,
+    ...options,
   });
-  const about = (check: string, of: Partial<ValidatorFacts>, config = makeConfig()): string[] =>
-    summarize(check, checkMachines(seen(of), config));
+  const about = (
+    check: string,
+    options: Partial<ValidatorFacts>,
+    config = makeConfig(),
+  ): string[] => summarize(check, checkMachines(seen(options), config));
   test('pass when they are healthy', () => {
     expect(
       checkMachines(seen(), makeConfig()).map(
@@ -238,8 +241,8 @@ describe('the machines', () => {
       'fail: Hibernation is enabled: the guard will not start, and a power-off proves nothing.',
     ],
     ['machine', { machines: { unknown: 'x' } }, 'unknown: x'],
-  ])('%s with %o', (check, of, expected) => {
-    expect(about(check, of)[0]).toBe(expected);
+  ])('%s with %o', (check, options, expected) => {
+    expect(about(check, options)[0]).toBe(expected);
   });
   test('with a KMS key, checks that it is the right key and who may sign with it', () => {
     const key = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
@@ -260,9 +263,9 @@ describe('the machines', () => {
     ]);
   });
   test('EC2 is not queried for bare metal, and a machine without a power fence is reported as such', () => {
-    const config = makeConfig((of) => {
-      const [first = {}] = of['nodes'] as Record<string, unknown>[];
-      of['nodes'] = [
+    const config = makeConfig((options) => {
+      const [first = {}] = options['nodes'] as Record<string, unknown>[];
+      options['nodes'] = [
         { ...first, power: false },
         { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
       ];

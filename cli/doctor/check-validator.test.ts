@@ -27,7 +27,7 @@ const dayMs = 86_400_000;
 const now = epochMs(1_700_000_000_000);
 const ago = (days: number): number => now - days * dayMs;
 
-const stack = (of: Partial<FleetReading> = {}) =>
+const stack = (options: Partial<FleetReading> = {}) =>
   checkFleet(
     {
       table: { state: 'safe', sentence: 'One Region.' },
@@ -35,25 +35,33 @@ const stack = (of: Partial<FleetReading> = {}) =>
       fleet: { value: [v] },
       frozen: { value: null },
       acknowledgedMs: { value: ago(3) },
-      ...of,
+      ...options,
     },
     now,
   );
 
 const reportSnapshot = (
   sequence: number,
-  of: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
+  options: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
 ) => ({
-  ...(of.amber === null ? {} : { [amber]: makeReport({ sequence, ...of.amber }) }),
-  ...(of.birch === null
+  ...(options.amber === null ? {} : { [amber]: makeReport({ sequence, ...options.amber }) }),
+  ...(options.birch === null
     ? {}
-    : { [birch]: makeReport({ node: birch, sequence, signing: false, height: 99, ...of.birch }) }),
+    : {
+        [birch]: makeReport({
+          node: birch,
+          sequence,
+          signing: false,
+          height: 99,
+          ...options.birch,
+        }),
+      }),
 });
-const reportPair = (of: Parameters<typeof reportSnapshot>[1] = {}) => ({
-  value: { before: reportSnapshot(1), after: reportSnapshot(2, of) },
+const reportPair = (options: Parameters<typeof reportSnapshot>[1] = {}) => ({
+  value: { before: reportSnapshot(1), after: reportSnapshot(2, options) },
 });
 
-const validatorReading = (of: Partial<ValidatorReading> = {}): ValidatorReading => ({
+const validatorReading = (options: Partial<ValidatorReading> = {}): ValidatorReading => ({
   validator: v,
   caller: { value: robin },
   config: { value: makeConfig() },
@@ -65,19 +73,22 @@ const validatorReading = (of: Partial<ValidatorReading> = {}): ValidatorReading 
   vault: { value: true },
   quarantined: { value: [] },
   reports: reportPair(),
-  ...of,
+  ...options,
 });
-const runValidatorChecks = (of: Partial<ValidatorReading> = {}): Finding[] =>
-  checkValidatorReading(validatorReading(of), { nowMs: now, chains: registry });
+const runValidatorChecks = (options: Partial<ValidatorReading> = {}): Finding[] =>
+  checkValidatorReading(validatorReading(options), { nowMs: now, chains: registry });
 const findDiagnosis = (findings: readonly Finding[], check: string, node: string | null = null) => {
-  const [one, ...more] = findings.filter(
+  const [finding, ...more] = findings.filter(
     (finding) => finding.check === check && finding.node === node,
   );
-  expect([check, one === undefined, more]).toEqual([check, false, []]);
-  return [one?.state, one?.sentence, one?.next];
+  expect([check, finding === undefined, more]).toEqual([check, false, []]);
+  return [finding?.state, finding?.sentence, finding?.next];
 };
-const diagnosisFor = (of: Partial<ValidatorReading>, check: string, node: string | null = null) =>
-  findDiagnosis(runValidatorChecks(of), check, node);
+const diagnosisFor = (
+  options: Partial<ValidatorReading>,
+  check: string,
+  node: string | null = null,
+) => findDiagnosis(runValidatorChecks(options), check, node);
 const login = 'Log in (for example: aws sso login) and run it again.';
 const restart = 'On that machine: sudo systemctl restart baton-guard@hub-1.service';
 const fleetOk = (check: string, sentence: string) => ({
@@ -301,8 +312,8 @@ describe('the lease', () => {
       { claimRunning: { unknown: 'Who knows.' } },
       ['ok', 'Who may sign now: amber, in term 1.', null],
     ],
-  ])('%s', (_, of, expected) => {
-    expect(diagnosisFor(of, 'lease')).toEqual(expected);
+  ])('%s', (_, options, expected) => {
+    expect(diagnosisFor(options, 'lease')).toEqual(expected);
   });
 });
 
@@ -343,8 +354,8 @@ describe('the last drill', () => {
     ).toEqual(expected);
   });
   test('warns about a single node, which has no standby', () => {
-    const one = makeConfig(withOneNode);
-    expect(diagnosisFor({ config: { value: one } }, 'drill')).toEqual([
+    const item = makeConfig(withOneNode);
+    expect(diagnosisFor({ config: { value: item } }, 'drill')).toEqual([
       'warn',
       'It has one node only: there is nowhere to move to.',
       'Add a node to validators.yaml, then: baton apply validators.yaml',
@@ -470,12 +481,12 @@ describe('a guard', () => {
       },
       ['ok', 'By policy it keeps signing when it cannot read the lease.', null],
     ],
-  ])('%s', (_, of, expected) => {
-    expect(diagnosisFor(of, 'armed', 'amber')).toEqual(expected);
+  ])('%s', (_, options, expected) => {
+    expect(diagnosisFor(options, 'armed', 'amber')).toEqual(expected);
   });
   test('is not checked for being armed if there is no lease', () => {
-    const checks = (of: Partial<ValidatorReading>): string[] =>
-      runValidatorChecks(of).map(({ check, node }) =>
+    const checks = (options: Partial<ValidatorReading>): string[] =>
+      runValidatorChecks(options).map(({ check, node }) =>
         check === 'armed' ? `armed ${String(node)}` : check,
       );
     const others = checks({}).filter((check) => check !== 'armed amber');

@@ -30,17 +30,17 @@ const forgotten: HolderFacts['machine'] = { value: undefined };
 const unobserved = { unknown: 'Not known: no answer.' };
 
 /** By default amber is silent and unreachable by SSM, but EC2 shows it as running. */
-const holderFacts = (of: Partial<HolderFacts> = {}): HolderFacts => ({
+const holderFacts = (options: Partial<HolderFacts> = {}): HolderFacts => ({
   report: makeReport(),
   silent: true,
   agent: { value: 'ConnectionLost' },
   machine: { value: running },
-  ...of,
+  ...options,
 });
 
 interface Overrides {
   readonly holder?: Partial<HolderFacts>;
-  readonly change?: (one: Record<string, unknown>) => void;
+  readonly change?: (item: Record<string, unknown>) => void;
   readonly more?: Partial<OutlookInput>;
 }
 const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): OutlookInput => {
@@ -60,22 +60,25 @@ const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): Outlook
   };
 };
 const policy =
-  (of: Record<string, unknown>, power: unknown = true) =>
-  (one: Record<string, unknown>): void => {
-    one['policy'] = { approvers: ['role/approver'], ...of };
-    one['nodes'] = (one['nodes'] as Record<string, unknown>[]).map((node) => ({ ...node, power }));
+  (options: Record<string, unknown>, power: unknown = true) =>
+  (item: Record<string, unknown>): void => {
+    item['policy'] = { approvers: ['role/approver'], ...options };
+    item['nodes'] = (item['nodes'] as Record<string, unknown>[]).map((node) => ({
+      ...node,
+      power,
+    }));
   };
 /** The prediction for this kind of evidence, under a policy that accepts only this kind. */
 const predict = (
   kind: EvidenceKind,
-  of: Overrides = {},
+  overrides: Overrides = {},
   power: unknown = true,
 ): readonly [string, string] => {
-  const [one, ...others] = predictEvidence(
-    buildInput({ change: policy({ evidence: [kind] }, power), ...of }),
+  const [prospect, ...others] = predictEvidence(
+    buildInput({ change: policy({ evidence: [kind] }, power), ...overrides }),
   );
-  if (one?.kind !== kind || others.length > 0) throw new Error('not of this kind alone');
-  return [one.outlook, one.sentence];
+  if (prospect?.kind !== kind || others.length > 0) throw new Error('not of this kind alone');
+  return [prospect.outlook, prospect.sentence];
 };
 
 test('there are five outlooks', () => {
@@ -398,9 +401,9 @@ describe('suggested policy changes', () => {
       byPower,
       attestationAdvice,
     ]);
-    const daemon = (one: Record<string, unknown>): void => {
-      policy({ evidence: ['stopped'] }, false)(one);
-      one['chain'] = {
+    const daemon = (item: Record<string, unknown>): void => {
+      policy({ evidence: ['stopped'] }, false)(item);
+      item['chain'] = {
         kind: 'systemd',
         progressPath: '/p',
         progressPointer: '/p',

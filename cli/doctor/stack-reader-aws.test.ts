@@ -47,7 +47,7 @@ const stsWithDate = (date: string | undefined): STSClient => {
 
 const setUp = (
   respond: (requests: SentRequest, index: number) => Reply,
-  of: { topic?: string; sts?: STSClient } = {},
+  params: { topic?: string; sts?: STSClient } = {},
 ): { reader: StackReader; requests: SentRequest[] } => {
   const requests: SentRequest[] = [];
   const client = <
@@ -58,9 +58,9 @@ const setUp = (
     const middleware =
       (_: unknown, context: { commandName: string }) =>
       async (args: { input: Record<string, unknown> }) => {
-        const one = { action: context.commandName.replace(/Command$/, ''), input: args.input };
-        requests.push(one);
-        const reply = respond(one, requests.length - 1);
+        const item = { action: context.commandName.replace(/Command$/, ''), input: args.input };
+        requests.push(item);
+        const reply = respond(item, requests.length - 1);
         if (reply instanceof Error) throw reply;
         return { output: { ...reply, $metadata: {} }, response: {} };
       };
@@ -78,13 +78,13 @@ const setUp = (
       cloudwatch: client(new CloudWatchClient(options)),
       sns: client(new SNSClient(options)),
       scheduler: client(new SchedulerClient(options)),
-      sts: of.sts ?? client(new STSClient(options)),
+      sts: params.sts ?? client(new STSClient(options)),
       ec2: client(new EC2Client(options)),
       lambda: client(new LambdaClient(options)),
     },
     stack: 'baton',
     keyId: 'arn:aws:kms:us-east-1:123456789012:key/k',
-    topic: of.topic,
+    topic: params.topic,
     clock: { epochMs: () => epochMs(1_700_000_000_500) },
   });
   return { reader, requests };
@@ -148,7 +148,7 @@ describe('reads', () => {
       AlarmTypes: ['MetricAlarm', 'CompositeAlarm'],
       MaxRecords: 100,
     };
-    expect(requests.map((one) => one.input)).toEqual([
+    expect(requests.map((request) => request.input)).toEqual([
       { ...input, NextToken: undefined },
       { ...input, NextToken: 'two' },
     ]);

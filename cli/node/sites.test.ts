@@ -48,6 +48,9 @@ test('the longest name that the templates accept is deployed', async () => {
       /HomeStack:[^]*?AllowedPattern: ['"]?([^'"\n]+)/.exec(
         loadTemplate(join(root, 'infra'), name),
       ) ?? [];
-    expect([stack, `${stack}b`].map((one) => new RegExp(pattern).test(one))).toEqual([true, false]);
+    expect([stack, `${stack}b`].map((item) => new RegExp(pattern).test(item))).toEqual([
+      true,
+      false,
+    ]);
   }
 });

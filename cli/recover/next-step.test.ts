@@ -22,7 +22,7 @@ import {
   type RecoveryState,
 } from './next-step.ts';
 
-const recoveryState = (of: Partial<RecoveryState> = {}): RecoveryState => ({
+const recoveryState = (options: Partial<RecoveryState> = {}): RecoveryState => ({
   validator: v,
   to: { name: 'birch', id: birch },
   lease: makeLease(),
@@ -33,7 +33,7 @@ const recoveryState = (of: Partial<RecoveryState> = {}): RecoveryState => ({
   ],
   changes: [],
   notReady: null,
-  ...of,
+  ...options,
 });
 const withoutProof = {
   prospects: [{ kind: 'relinquished', outlook: 'returns', sentence: 'It is silent.' }],
@@ -195,14 +195,14 @@ describe('the next step', () => {
 describe('the approval message', () => {
   const withPolicy = (policy: Record<string, unknown>) => makeConfig({ policy });
   test('names the approvers and their command', () => {
-    const of = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
-    expect(describeApproval(of, robin)).toBe(
+    const source = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
+    expect(describeApproval(source, robin)).toBe(
       '2 of role/approver, user/sam must approve it, and the requester cannot: baton approve hub-1',
     );
   });
   test('says when too few approvers are left', () => {
-    const of = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
-    expect(describeApproval(of, robin)).toBe(
+    const source = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
+    expect(describeApproval(source, robin)).toBe(
       '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });

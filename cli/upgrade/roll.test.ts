@@ -9,7 +9,7 @@ const fleet = (
 ) => {
   const nodes = names.map((name) => ({ name, id: name }) as NodeConfig);
   const state = { holder, done: [] as string[], onLook: (): void => undefined };
-  const isDone = (name: string) => state.done.some((one) => one.startsWith(`${name} as`));
+  const isDone = (name: string) => state.done.some((item) => item.startsWith(`${name} as`));
   const run = (options: RollOptions = {}) =>
     roll(
       { ...makeConfig(), chain: { kind }, nodes },

@@ -19,8 +19,8 @@ describe('a decision request', () => {
     { answer: 'deny' },
     { plan: '0123456789abcdef'.repeat(4) },
     { plan: 'a'.repeat(8) },
-  ])('%j is accepted unchanged', (of) => {
-    expect(decisionRequest.parse({ ...request, ...of })).toEqual({ ...request, ...of });
+  ])('%j is accepted unchanged', (source) => {
+    expect(decisionRequest.parse({ ...request, ...source })).toEqual({ ...request, ...source });
   });
   test.each([
     { by: 'arn:aws:iam::123456789012:user/eve' },
@@ -29,8 +29,8 @@ describe('a decision request', () => {
     { answer: 'approved' },
     { statement: '' },
     { statement: 'x'.repeat(1_001) },
-  ])('%j is refused', (of) => {
-    expect(decisionRequest.safeParse({ ...request, ...of }).success).toBe(false);
+  ])('%j is refused', (source) => {
+    expect(decisionRequest.safeParse({ ...request, ...source }).success).toBe(false);
   });
   test.each([
     '',
@@ -65,8 +65,8 @@ describe('a decision response', () => {
     { state: 'approved', counted: 0 },
     { state: 'denied', counted: 50 },
     { state: 'expired', quorum: 10 },
-  ])('%j is accepted', (of) => {
-    expect(decisionResponse.parse({ ...response, ...of })).toEqual({ ...response, ...of });
+  ])('%j is accepted', (source) => {
+    expect(decisionResponse.parse({ ...response, ...source })).toEqual({ ...response, ...source });
   });
   test.each([
     { token: 'x' },
@@ -78,8 +78,8 @@ describe('a decision response', () => {
     { quorum: 11 },
     { execution: 'a b' },
     { validator: '' },
-  ])('%j is refused', (of) => {
-    expect(decisionResponse.safeParse({ ...response, ...of }).success).toBe(false);
+  ])('%j is refused', (source) => {
+    expect(decisionResponse.safeParse({ ...response, ...source }).success).toBe(false);
   });
 });
 
@@ -88,8 +88,8 @@ describe('a failure', () => {
     {},
     { field: 'x'.repeat(400) },
     { message: 'x'.repeat(3_000), fix: 'y'.repeat(3_000) },
-  ])('%j is accepted', (of) => {
-    expect(decisionFailure.parse({ ...failure, ...of })).toEqual({ ...failure, ...of });
+  ])('%j is accepted', (source) => {
+    expect(decisionFailure.parse({ ...failure, ...source })).toEqual({ ...failure, ...source });
   });
   test.each(['Unexpected', '', 7, undefined])(
     'with the unknown code %j becomes WorkflowFailed and keeps its message',
@@ -101,8 +101,8 @@ describe('a failure', () => {
     },
   );
   test('with an overlong message is truncated', () => {
-    const of = { message: 'm'.repeat(3_001), fix: 'x'.repeat(3_001), field: 'y'.repeat(401) };
-    expect(decisionFailure.parse({ ...failure, ...of })).toEqual({
+    const source = { message: 'm'.repeat(3_001), fix: 'x'.repeat(3_001), field: 'y'.repeat(401) };
+    expect(decisionFailure.parse({ ...failure, ...source })).toEqual({
       code: 'PlanChanged',
       message: 'm'.repeat(3_000),
       fix: 'x'.repeat(3_000),
@@ -111,8 +111,8 @@ describe('a failure', () => {
   });
   test.each([{ message: '' }, { fix: '' }, { field: '' }, { message: 7 }, { stack: 'at' }])(
     '%j is refused',
-    (of) => {
-      expect(decisionFailure.safeParse({ ...failure, ...of }).success).toBe(false);
+    (source) => {
+      expect(decisionFailure.safeParse({ ...failure, ...source }).success).toBe(false);
     },
   );
 });

@@ -20,8 +20,8 @@ import { checkValidator } from './check.ts';
 /** The rules for an active-active validator (`custody: gate`). */
 
 type Fields = Record<string, unknown>;
-const activeActive = (of: Fields = {}) => makeConfig({ custody: 'gate', ...of });
-const policy = (of: Fields) => ({ policy: { approvers: ['role/approver'], ...of } });
+const activeActive = (fields: Fields = {}) => makeConfig({ custody: 'gate', ...fields });
+const policy = (fields: Fields) => ({ policy: { approvers: ['role/approver'], ...fields } });
 const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
 const alone = {
   nodes: [
@@ -29,9 +29,9 @@ const alone = {
   ],
 };
 
-const validate = (of: Fields): unknown => {
+const validate = (fields: Fields): unknown => {
   try {
-    return checkValidator(activeActive(of), registry).custody;
+    return checkValidator(activeActive(fields), registry).custody;
   } catch (error) {
     return error instanceof BatonError ? error.toJSON() : error;
   }
@@ -104,8 +104,8 @@ describe('the configuration', () => {
         'Take policy.drill out.',
       ),
     ],
-  ])('with %s is refused', (_, of, expected) => {
-    expect(validate(of)).toEqual(expected);
+  ])('with %s is refused', (_, fields, expected) => {
+    expect(validate(fields)).toEqual(expected);
   });
 });
 
@@ -170,7 +170,7 @@ test('doctor expects no lease, drill or fence, and checks each guard', () => {
   );
   const findingsFor = (check: string) =>
     findings
-      .filter((one) => one.check === check)
+      .filter((finding) => finding.check === check)
       .map(({ state, sentence: message }) => [state, message]);
   expect(findingsFor('lease')).toEqual([
     ['ok', 'Who may sign now: every member; the arbiter decides each signature.'],

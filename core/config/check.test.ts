@@ -7,25 +7,28 @@ import { checkValidator, findDuplicate } from './check.ts';
 /** Every cross-field rule of a validator, with the error that the operator sees. */
 
 type Fields = Record<string, unknown>;
-const policyWithVerdict = (of: Fields): Fields => ({ approvers: ['role/approver'], verdict: of });
-const policyWithEvidence = (kind: string, of: Fields = {}): Fields => ({
+const policyWithVerdict = (fields: Fields): Fields => ({
+  approvers: ['role/approver'],
+  verdict: fields,
+});
+const policyWithEvidence = (kind: string, fields: Fields = {}): Fields => ({
   approvers: ['role/approver'],
   evidence: [kind],
   assumptions: { [kind]: 'Twenty characters of it.' },
-  ...of,
+  ...fields,
 });
-const node = (name: string, id: string, of: Fields = {}): Fields => ({
+const node = (name: string, id: string, fields: Fields = {}): Fields => ({
   name,
   id,
   principal: `arn:aws:sts::123456789012:assumed-role/node/${id}`,
-  ...of,
+  ...fields,
 });
 const vantage = (name: string, port: number): Fields => ({ name, url: `http://127.0.0.1:${port}` });
 
 const drillIn = (from: string, to: string): Fields => ({ everyDays: 30, window: { from, to } });
 
-const validate = (of: Fields): unknown => {
-  const config = makeConfig(of);
+const validate = (fields: Fields): unknown => {
+  const config = makeConfig(fields);
   try {
     return checkValidator(config, registry) === config ? 'valid' : 'another value';
   } catch (error) {
@@ -290,8 +293,8 @@ describe('is refused', () => {
         fix: 'Widen the window, or lower policy.approvalMs.',
       },
     ],
-  ])('%s', (_, of, expected) => {
-    expect(validate(of)).toStrictEqual({ code: 'ConfigInvalid', ...expected });
+  ])('%s', (_, fields, expected) => {
+    expect(validate(fields)).toStrictEqual({ code: 'ConfigInvalid', ...expected });
   });
 });
 
@@ -363,8 +366,8 @@ describe('is valid', () => {
     ],
     ['no approvers in mode auto', { policy: { mode: 'auto' } }],
     ['no approvers in mode watch', { policy: { mode: 'watch' } }],
-  ])('%s', (_, of) => {
-    expect(validate(of)).toBe('valid');
+  ])('%s', (_, fields) => {
+    expect(validate(fields)).toBe('valid');
   });
 });
 

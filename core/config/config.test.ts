@@ -5,14 +5,14 @@ import { testSchemaRows, long, many } from '../../test/support/schema.ts';
 import { nodeLabel, policy, validatorConfig } from './config.ts';
 
 const base = (): Record<string, unknown> => {
-  const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
-  if (!one) throw new Error('no validator');
-  return one;
+  const [item] = (yaml() as { validators: Record<string, unknown>[] }).validators;
+  if (!item) throw new Error('no validator');
+  return item;
 };
 const night = { from: '22:00', to: '02:00' };
 const assumption = 'Twenty characters of';
-const messageAt = (of: Record<string, unknown>): string | undefined =>
-  validatorConfig.safeParse({ ...base(), ...of }).error?.issues[0]?.message;
+const messageAt = (options: Record<string, unknown>): string | undefined =>
+  validatorConfig.safeParse({ ...base(), ...options }).error?.issues[0]?.message;
 
 describe('one validator', () => {
   testSchemaRows(validatorConfig, base, [
@@ -100,8 +100,8 @@ describe('one validator', () => {
     const [node, vantage] = [base()['nodes'] as object[], base()['vantages'] as object[]].map(
       (list) => ({ ...list[0], extra: 1 }),
     );
-    for (const of of [{ extra: 1 }, { nodes: [node] }, { vantages: [vantage] }]) {
-      expect(messageAt(of)).toBe('Unrecognized key: "extra"');
+    for (const source of [{ extra: 1 }, { nodes: [node] }, { vantages: [vantage] }]) {
+      expect(messageAt(source)).toBe('Unrecognized key: "extra"');
     }
   });
 });
@@ -176,7 +176,7 @@ describe('policy', () => {
 });
 
 test('a file has version 1 and 1 to 1,000 validators', () => {
-  const valid = (of: unknown): boolean => validatorsFile.safeParse(of).success;
+  const valid = (options: unknown): boolean => validatorsFile.safeParse(options).success;
   expect(valid({ version: 1, validators: [base()] })).toBe(true);
   expect(valid({ version: 1, validators: many(1_000, base()) })).toBe(true);
   expect(valid({ version: 1, validators: many(1_001, base()) })).toBe(false);

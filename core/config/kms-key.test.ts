@@ -57,6 +57,6 @@ test.each<[string, Partial<KmsKeyInfo>, string | null]>([
     { publicKey: null },
     'its public key is null, the validator’s is AAAA',
   ],
-])('a key: %s', (_, of, expected) => {
-  expect(checkKmsKey({ ...validKey, ...of }, 'AAAA')).toBe(expected);
+])('a key: %s', (_, options, expected) => {
+  expect(checkKmsKey({ ...validKey, ...options }, 'AAAA')).toBe(expected);
 });

@@ -57,8 +57,8 @@ describe('power', () => {
 
 describe('two nodes', () => {
   const both = (first: unknown, second: unknown) =>
-    makeConfig((one) => {
-      const nodes = one['nodes'] as Record<string, unknown>[];
+    makeConfig((item) => {
+      const nodes = item['nodes'] as Record<string, unknown>[];
       for (const [index, value] of [first, second].entries()) {
         (nodes[index] as Record<string, unknown>)['power'] = value;
       }

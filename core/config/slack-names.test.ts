@@ -42,7 +42,7 @@ describe('Slack identifiers', () => {
       true,
       true,
     ]);
-    for (const one of invalid) expect(schema.safeParse(one).success, one).toBe(false);
+    for (const item of invalid) expect(schema.safeParse(item).success, item).toBe(false);
   });
   test('a message reference is exactly a channel and a timestamp', () => {
     expect(slackMessageRef.safeParse({ channel: 'C0A', ts: '1.1' }).success).toBe(true);

@@ -32,9 +32,9 @@ const ago = (...seconds: number[]): AssessInput['history'] =>
   seconds.map((s) => ({ execution: `x${s}`, atMs: 100_000_000 - s * 1_000 }));
 const drilled = (...seconds: number[]): AssessInput['history'] =>
   seconds.map((s) => ({ execution: `hub-1.t1.drill-there-${s}`, atMs: 100_000_000 - s * 1_000 }));
-const withBirchReport = (of: Partial<NodeReport>): AssessInput['reports'] => ({
+const withBirchReport = (options: Partial<NodeReport>): AssessInput['reports'] => ({
   [amber]: makeReport(),
-  [birch]: makeReport({ node: birch, ...of }),
+  [birch]: makeReport({ node: birch, ...options }),
 });
 const refused = (code: string, sentence: string, next: string): AssessmentFields => ({
   decision: 'refused',
@@ -44,8 +44,8 @@ const refused = (code: string, sentence: string, next: string): AssessmentFields
 });
 type AssessmentFields = Record<string, unknown>;
 /** Omits the preconditions, which have their own tests. */
-const assess = (of: AssessInput): AssessmentFields => {
-  const { gates, ...rest } = assessRequest(of);
+const assess = (input: AssessInput): AssessmentFields => {
+  const { gates, ...rest } = assessRequest(input);
   expect(gates.length).toBeGreaterThan(0);
   return rest;
 };
@@ -250,8 +250,8 @@ describe('refusals', () => {
       ),
     ],
   ];
-  test.each(cases)('%s', (_, of, expected) => {
-    expect(assess(makeAssessInput(of()))).toStrictEqual(expected);
+  test.each(cases)('%s', (_, source, expected) => {
+    expect(assess(makeAssessInput(source()))).toStrictEqual(expected);
   });
 });
 
@@ -301,8 +301,8 @@ describe('conditions that do not prevent a plan', () => {
       'the holder that never reported',
       () => ({ reports: { [birch]: makeReport({ node: birch }) } }),
     ],
-  ])('%s', (_, of) => {
-    expect(assessRequest(makeAssessInput(of()))).toMatchObject({
+  ])('%s', (_, source) => {
+    expect(assessRequest(makeAssessInput(source()))).toMatchObject({
       decision: 'proceed',
       plan: { candidate: birch },
     });
@@ -311,15 +311,15 @@ describe('conditions that do not prevent a plan', () => {
 
 describe('the choice of standby', () => {
   const heights = (b: number, c: number): AssessInput => {
-    const of = {
+    const source = {
       [amber]: makeReport(),
       [birch]: makeReport({ node: birch, height: b }),
       [cedar]: makeReport({ node: cedar, height: c }),
     };
-    return makeAssessInput({ config: makeConfig(withCedar), reports: of });
+    return makeAssessInput({ config: makeConfig(withCedar), reports: source });
   };
-  const getCandidate = (of: AssessInput): string => {
-    const found = assessRequest(of);
+  const getCandidate = (input: AssessInput): string => {
+    const found = assessRequest(input);
     return found.decision === 'proceed' ? found.plan.candidate : found.code;
   };
   test('is the highest ready one, and the first in the file on a tie', () => {
@@ -432,12 +432,16 @@ test('a holder that has relinquished its term gets a new one, above all that the
     ...makeReport({ relinquished: { term: t(1), watermark: null } }),
     rest: { table: 'table-a', term: 6 },
   };
-  const of = makeAssessInput({ reports: { [amber]: gaveUp }, request: { ...byHand, to: amber } });
+  const input = makeAssessInput({
+    reports: { [amber]: gaveUp },
+    request: { ...byHand, to: amber },
+  });
   const planMessage = (term: number): string =>
     `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term ${term}. Reason: Asked.`;
-  expect(assessRequest(of).sentence).toBe(planMessage(7));
+  expect(assessRequest(input).sentence).toBe(planMessage(7));
   expect(
-    assessRequest({ ...of, here: { problem: null, reports: [makeReport({ floor: 8 })] } }).sentence,
+    assessRequest({ ...input, here: { problem: null, reports: [makeReport({ floor: 8 })] } })
+      .sentence,
   ).toBe(planMessage(9));
 });
 
@@ -472,14 +476,14 @@ describe('lowering the starting watermark', () => {
 
 describe("a standby's readiness", () => {
   const reason = (
-    of: Partial<NodeReport>,
+    options: Partial<NodeReport>,
     head: number | null = 105,
     build: string | undefined = 'b1',
   ): string | null =>
     explainNotReady({
       config: makeConfig(),
       node: birch,
-      report: makeReport({ node: birch, ...of }),
+      report: makeReport({ node: birch, ...options }),
       head,
       build,
     });

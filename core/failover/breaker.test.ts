@@ -44,9 +44,9 @@ describe('the breaker', () => {
     });
   });
   test('a repeated suspicion is recorded once until it is cleared, and a different one is added', () => {
-    const one = afterSuspicion(none, two);
-    expect(addSuspicion(one, { ...two, what: 'Still.', atMs: 9 })).toBe(null);
-    const both = findFreeze(afterSuspicion(one, slashed));
+    const record = afterSuspicion(none, two);
+    expect(addSuspicion(record, { ...two, what: 'Still.', atMs: 9 })).toBe(null);
+    const both = findFreeze(afterSuspicion(record, slashed));
     expect(both?.open.map(({ number }) => number)).toEqual([1, 2]);
     expect(both?.sentence).toBe(
       [
@@ -54,16 +54,16 @@ describe('the breaker', () => {
         '2. hub-1: Block 9. (watch home, 1970-01-01 00:00:00 UTC)',
       ].join(' '),
     );
-    expect(findFreeze(afterSuspicion(one, { ...two, validator: hub2 }))?.last).toBe(2);
-    expect(findFreeze(afterSuspicion(afterClearance(one, 1), two))).toMatchObject({
+    expect(findFreeze(afterSuspicion(record, { ...two, validator: hub2 }))?.last).toBe(2);
+    expect(findFreeze(afterSuspicion(afterClearance(record, 1), two))).toMatchObject({
       last: 2,
       open: [{ number: 2 }],
     });
   });
   test('a clearance clears the suspicions that it names, and no later ones', () => {
-    const one = afterSuspicion(none, two);
-    expect(findFreeze(afterClearance(one, 1))).toBe(null);
-    expect(findFreeze(afterClearance(afterSuspicion(one, slashed), 1))).toMatchObject({
+    const record = afterSuspicion(none, two);
+    expect(findFreeze(afterClearance(record, 1))).toBe(null);
+    expect(findFreeze(afterClearance(afterSuspicion(record, slashed), 1))).toMatchObject({
       last: 2,
       open: [{ kind: 'slashed', number: 2 }],
     });
@@ -80,9 +80,9 @@ describe('the breaker', () => {
     );
   });
   test('a record whose `last` is not its newest suspicion is invalid', () => {
-    const one = { ...two, number: 1 };
-    expect(suspicions.safeParse({ last: 1, found: [one] }).success).toBe(true);
-    expect(suspicions.safeParse({ last: 2, found: [one] }).success).toBe(false);
+    const item = { ...two, number: 1 };
+    expect(suspicions.safeParse({ last: 1, found: [item] }).success).toBe(true);
+    expect(suspicions.safeParse({ last: 2, found: [item] }).success).toBe(false);
     expect(suspicions.safeParse({ last: 1, found: [] }).success).toBe(false);
   });
   test('after a record was lost, a new suspicion is above what was cleared', () => {
@@ -103,14 +103,14 @@ describe('the breaker', () => {
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let record = none;
         const open = new Set<string>();
-        for (const one of steps) {
-          if (one === 'clear') {
+        for (const step of steps) {
+          if (step === 'clear') {
             const last = findFreeze(record)?.last ?? null;
             if (last !== null) record = afterClearance(record, last);
             open.clear();
           } else {
-            record = afterSuspicion(record, { ...two, ...one });
-            open.add(`${one.kind} ${one.validator}`);
+            record = afterSuspicion(record, { ...two, ...step });
+            open.add(`${step.kind} ${step.validator}`);
           }
           expect(findFreeze(record)?.open.length ?? 0).toBe(open.size);
           if (record.suspicions) suspicions.parse(record.suspicions);

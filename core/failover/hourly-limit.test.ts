@@ -134,15 +134,15 @@ test('operators are notified once an hour for each cause', () => {
 });
 
 test('notifications and starts do not overwrite each other', () => {
-  const one = { id: 'one', by: 'limit' } as const;
+  const item = { id: 'one', by: 'limit' } as const;
   const counted = countStarts(undefined, [run('a')], at(begin)).next ?? undefined;
   for (const record of [undefined, counted]) {
-    expect(unmarkNotified(record, one, at(begin))).toBe(null);
+    expect(unmarkNotified(record, item, at(begin))).toBe(null);
   }
-  const notified = markNotified(counted, one, at(begin)) ?? undefined;
+  const notified = markNotified(counted, item, at(begin)) ?? undefined;
   expect(started(notified)).toEqual(['a']);
   expect(countStarts(notified, [run('b')], at(begin)).next).toMatchObject({
-    told: { ...one, atMs: begin },
+    told: { ...item, atMs: begin },
     started: [{}, {}],
   });
 });

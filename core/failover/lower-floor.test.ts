@@ -77,8 +77,8 @@ describe('a starting watermark above the duty that the chain waits for', () => {
       { lease: releasedLease(awaited, true), awaited, head: 100 },
       'fail over to it again',
     ],
-  ])('is not lowered %s', (_, of, reason) => {
-    expect(planLowering({ reports: {}, ...of })).toEqual({
+  ])('is not lowered %s', (_, options, reason) => {
+    expect(planLowering({ reports: {}, ...options })).toEqual({
       why: expect.stringContaining(reason) as string,
     });
   });

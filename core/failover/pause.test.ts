@@ -22,8 +22,8 @@ describe('a pause', () => {
   });
   test.each([{ untilMs: -1 }, { untilMs: 1.5 }, { untilMs: '1' }, { forMs: 1 }])(
     'with %j is invalid',
-    (of) => {
-      expect(pauseRecord.safeParse({ ...pause, ...of }).success).toBe(false);
+    (source) => {
+      expect(pauseRecord.safeParse({ ...pause, ...source }).success).toBe(false);
     },
   );
   test('may end at time 0', () => {

@@ -45,6 +45,6 @@ test.each<[string, Record<string, unknown>, boolean]>([
   ['cancelled by a very long name', { cancelledBy: 'x'.repeat(2_049) }, false],
   ['cancelled by a long name', { cancelledBy: 'x'.repeat(2_048) }, true],
   ['with another field', { colour: 'red' }, false],
-])('a record %s', (_, of, accepted) => {
-  expect(plannedMove.safeParse({ ...move, ...of }).success).toBe(accepted);
+])('a record %s', (_, options, accepted) => {
+  expect(plannedMove.safeParse({ ...move, ...options }).success).toBe(accepted);
 });

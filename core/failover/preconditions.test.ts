@@ -35,12 +35,12 @@ const frozen = {
   last: 1,
   sentence: 'The fleet is frozen.',
 };
-const rows = (of: Partial<AssessInput> = {}): string[] =>
-  assessRequest(makeAssessInput(of)).gates.map(({ gate, node, seen, required, verdict }) =>
+const rows = (options: Partial<AssessInput> = {}): string[] =>
+  assessRequest(makeAssessInput(options)).gates.map(({ gate, node, seen, required, verdict }) =>
     [gate, node ?? '-', seen, required, verdict].join(' | '),
   );
-const findRow = (gate: string, of: Partial<AssessInput> = {}): string | undefined =>
-  rows(of).find((row) => row.startsWith(`${gate} |`));
+const findRow = (gate: string, options: Partial<AssessInput> = {}): string | undefined =>
+  rows(options).find((row) => row.startsWith(`${gate} |`));
 
 test('lists every precondition of a request from Watch', () => {
   expect(rows()).toEqual([
@@ -206,14 +206,14 @@ describe('the request', () => {
       },
       'mode approve | 2 of role/a, user/b | asks',
     ],
-  ])('%s of %o', (gate, of, expected) => {
-    expect(findRow(gate, of)).toBe(`${gate} | - | ${expected}`);
+  ])('%s of %o', (gate, options, expected) => {
+    expect(findRow(gate, options)).toBe(`${gate} | - | ${expected}`);
   });
 });
 
 describe('a standby', () => {
-  const birchIs = (of: Parameters<typeof makeReport>[0]): Partial<AssessInput> => ({
-    reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, ...of }) },
+  const birchIs = (options: Parameters<typeof makeReport>[0]): Partial<AssessInput> => ({
+    reports: { [amber]: makeReport(), [birch]: makeReport({ node: birch, ...options }) },
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['reported', { reports: {} }, 'no report | a report | closed'],
@@ -252,8 +252,8 @@ describe('a standby', () => {
       'b2 (protocols 2-3) | works with b1 | closed',
     ],
     ['alive', { silent: [birch] }, 'no new reports | new reports | closed'],
-  ])('%s of %o', (gate, of, expected) => {
-    expect(findRow(gate, of)).toBe(`${gate} | ${birch} | ${expected}`);
+  ])('%s of %o', (gate, options, expected) => {
+    expect(findRow(gate, options)).toBe(`${gate} | ${birch} | ${expected}`);
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['not ready', { silent: [birch] }, 'none is ready | one that is ready | closed'],
@@ -274,14 +274,14 @@ describe('a standby', () => {
       },
       'no standby | a standby | closed',
     ],
-  ])('that is %s', (_, of, expected) => {
-    expect(findRow('candidate', of)).toBe(`candidate | - | ${expected}`);
+  ])('that is %s', (_, options, expected) => {
+    expect(findRow('candidate', options)).toBe(`candidate | - | ${expected}`);
   });
   test('that was not requested is not checked', () => {
     const three = makeConfig(withCedar);
-    const about = (of: Partial<AssessInput>): (string | null)[] => [
+    const about = (options: Partial<AssessInput>): (string | null)[] => [
       ...new Set(
-        assessRequest(makeAssessInput({ config: three, ...of })).gates.map(({ node }) => node),
+        assessRequest(makeAssessInput({ config: three, ...options })).gates.map(({ node }) => node),
       ),
     ];
     expect(about({})).toEqual([null, birch, cedar]);
@@ -301,14 +301,16 @@ describe('a holder that has relinquished its term', () => {
   test.each([distress, null])(
     'can get a new term, whether or not it reports a lost record (%j)',
     (distress) => {
-      const of = { ...gaveUp(distress), request: { ...byHand, to: amber } };
-      expect(findRow('distress', of)).toBe(`distress | ${amber} | none | none | open`);
-      expect(findRow('candidate', of)).toBe(`candidate | - | ${amber} | one that is ready | open`);
+      const source = { ...gaveUp(distress), request: { ...byHand, to: amber } };
+      expect(findRow('distress', source)).toBe(`distress | ${amber} | none | none | open`);
+      expect(findRow('candidate', source)).toBe(
+        `candidate | - | ${amber} | one that is ready | open`,
+      );
     },
   );
   test('is not ready while anything else is wrong with it', () => {
-    const of = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
-    expect(findRow('distress', of)).toBe(
+    const source = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
+    expect(findRow('distress', source)).toBe(
       `distress | ${amber} | DiskFull: RecordLost: | none | closed`,
     );
   });
@@ -335,12 +337,12 @@ describe('a holder that has relinquished its term', () => {
     ).toBe(`its guard reports: ${distress}`);
   });
   test('must have relinquished the current term', () => {
-    const of = {
+    const source = {
       ...gaveUp(null),
       lease: makeLease({ term: t(2) }),
       request: { ...byHand, to: amber },
     };
-    expect(findRow('candidate', of)).toBe(
+    expect(findRow('candidate', source)).toBe(
       `candidate | - | ${amber} | not the recorded active | closed`,
     );
   });
@@ -353,14 +355,14 @@ describe('lowering the starting watermark', () => {
     round: 0,
     step,
   });
-  const falls = (of: Partial<AssessInput> = {}): AssessInput =>
+  const falls = (options: Partial<AssessInput> = {}): AssessInput =>
     makeAssessInput({
       lease: makeLease({ watermark: at(102, 3) }),
       verdict: 'halted',
       waitsFor: 'validator',
       awaited: at(101, 2),
       request: { ...byHand, lowerFloor: true },
-      ...of,
+      ...options,
     });
   const required = 'below the duty that the chain waits for';
   test.each(['HELD', 'RELEASED'] as const)(
@@ -406,8 +408,8 @@ describe('lowering the starting watermark', () => {
       { awaited: null },
       'the vantages do not agree on a duty that the chain waits for',
     ],
-  ])('is refused when %s', (_, of, reason) => {
-    const found = assessRequest(falls(of));
+  ])('is refused when %s', (_, options, reason) => {
+    const found = assessRequest(falls(options));
     expect(found).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
@@ -443,7 +445,7 @@ test("the preconditions fit the state machine's payload, however long their text
     }),
   });
   const { gates } = assessRequest(long);
-  const shown = gates.map((one): Precondition => precondition.parse(one));
+  const shown = gates.map((gate): Precondition => precondition.parse(gate));
   expect(shown).toHaveLength(23);
   expect(Math.max(...shown.flatMap(({ seen, required }) => [seen.length, required.length]))).toBe(
     300,
@@ -479,6 +481,9 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
         'No standby is ready: birch: it was fenced and has not been readmitted (baton readmit).',
     },
   ],
-])('is refused when %s', (_, of, expected) => {
-  expect(assessRequest(makeAssessInput(of))).toMatchObject({ decision: 'refused', ...expected });
+])('is refused when %s', (_, options, expected) => {
+  expect(assessRequest(makeAssessInput(options))).toMatchObject({
+    decision: 'refused',
+    ...expected,
+  });
 });

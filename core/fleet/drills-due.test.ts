@@ -31,11 +31,11 @@ const drillPolicy = {
   approvers: ['role/approver'],
   drill: { everyDays: 30, window: { from: '02:00', to: '04:00' } },
 };
-const subject = (name = 'hub-1', of: Overrides = {}): DrillSubject => {
-  const { judgement, policy, nodes, ...rest } = of;
-  const config = makeConfig((one) => {
-    Object.assign(one, { id: name, policy: { ...drillPolicy, ...policy } });
-    if (nodes !== undefined) one['nodes'] = (one['nodes'] as unknown[]).slice(0, nodes);
+const subject = (name = 'hub-1', overrides: Overrides = {}): DrillSubject => {
+  const { judgement, policy, nodes, ...rest } = overrides;
+  const config = makeConfig((item) => {
+    Object.assign(item, { id: name, policy: { ...drillPolicy, ...policy } });
+    if (nodes !== undefined) item['nodes'] = (item['nodes'] as unknown[]).slice(0, nodes);
   });
   return {
     config,
@@ -48,14 +48,14 @@ const subject = (name = 'hub-1', of: Overrides = {}): DrillSubject => {
 };
 const findDue = (
   list: readonly DrillSubject[],
-  of: Partial<Parameters<typeof findDueDrills>[0]> = {},
-) => findDueDrills({ seen: list, unseen: [], running: [], nowMs: inWindow, ...of });
+  options: Partial<Parameters<typeof findDueDrills>[0]> = {},
+) => findDueDrills({ seen: list, unseen: [], running: [], nowMs: inWindow, ...options });
 const ago = (days: number, nowMs: number = inWindow): DrillSubject['history'] => [
   { atMs: nowMs - days * day },
   { atMs: nowMs - (days + 9) * day },
 ];
 /** After a drill's first leg: birch is the holder, and amber was fenced. */
-const away = (of: Overrides = {}, name = 'hub-1'): DrillSubject =>
+const away = (overrides: Overrides = {}, name = 'hub-1'): DrillSubject =>
   subject(name, {
     lease: makeLease({
       validator: id(name),
@@ -65,7 +65,7 @@ const away = (of: Overrides = {}, name = 'hub-1'): DrillSubject =>
       evidence: proof({ term: t(4) }),
     }),
     history: ago(0),
-    ...of,
+    ...overrides,
   });
 
 const there = {
@@ -93,8 +93,8 @@ describe('the first leg of a drill', () => {
     ['was moved today, and long ago', { history: [...ago(200), { atMs: inWindow }] }, false],
     ['has no drills configured', { policy: { drill: undefined } }, false],
     ['has one node', { nodes: 1 }, false],
-  ])('when it %s', (_, of, due) => {
-    const found = findDue([subject('hub-1', of)]);
+  ])('when it %s', (_, overrides, due) => {
+    const found = findDue([subject('hub-1', overrides)]);
     expect(found).toEqual(
       due ? { starts: [there], sentence: 'Due: hub-1.' } : noDrill('No drill is due now.'),
     );
@@ -172,8 +172,8 @@ describe('the return leg', () => {
     ['it was never away', { lease: { ...lease, holder: amber } }],
     ['the node is gone', { lease: { ...lease, evidence: proof({ node: cedar, term: t(4) }) } }],
     ['its drills are no longer configured', { policy: { drill: undefined } }],
-  ])('is not due when %s', (_, of) => {
-    expect(findDue([away(of)])).toEqual(noDrill('No drill is due now.'));
+  ])('is not due when %s', (_, overrides) => {
+    expect(findDue([away(overrides)])).toEqual(noDrill('No drill is due now.'));
   });
   test("is not due without the first leg's proof", () => {
     const { evidence: _, ...bare } = lease;
@@ -213,11 +213,11 @@ describe('no drill starts', () => {
     ['no standby', { judgement: { standbyNotReady: true } }, 'has no standby that is ready'],
     ['a suspicion', { verdict: 'suspect' }, 'is suspect'],
     ['a halted chain', { verdict: 'halted' }, 'is halted'],
-  ])('next to %s, anywhere in the fleet', (_, of, reason) => {
+  ])('next to %s, anywhere in the fleet', (_, overrides, reason) => {
     for (const other of [subject(), away()]) {
       const expected = noDrill(`No drill: hub-9 ${reason}.`);
-      expect(findDue([other, subject('hub-9', of)])).toEqual(expected);
-      expect(findDue([subject('hub-9', of), other])).toEqual(expected);
+      expect(findDue([other, subject('hub-9', overrides)])).toEqual(expected);
+      expect(findDue([subject('hub-9', overrides), other])).toEqual(expected);
     }
   });
   test('while any execution runs', () => {
@@ -240,24 +240,30 @@ describe('no drill starts', () => {
 });
 
 test('the same input gives the same names, and the two legs never share one', () => {
-  const one = fc.record({ moved: fc.nat(100), isAway: fc.boolean(), minute: fc.nat(1_439) });
+  const arbitrary = fc.record({ moved: fc.nat(100), isAway: fc.boolean(), minute: fc.nat(1_439) });
   fc.assert(
-    fc.property(fc.array(one, { minLength: 1, maxLength: 4 }), fc.nat(1_439), (list, minute) => {
-      const nowMs = epochMs(Date.parse('2026-03-04T00:00:00Z') + minute * 60_000);
-      const fleet = list.map(({ moved, isAway }, index) =>
-        isAway ? away({}, `hub-${index}`) : subject(`hub-${index}`, { history: ago(moved, nowMs) }),
-      );
-      const found = findDue(fleet, { nowMs });
-      expect(findDue(fleet, { nowMs })).toEqual(found);
-      const names = found.starts.map(({ execution }) => execution);
-      expect(new Set(names).size).toBe(names.length);
-      expect(new Set(found.starts.map(({ way }) => way)).size).toBeLessThanOrEqual(1);
-      for (const { validator, way, to } of found.starts) {
-        expect(way === 'back').toBe(to !== undefined);
-        const { lease } = fleet.find(({ config }) => config.id === validator) as DrillSubject;
-        expect(to).not.toBe(lease.holder);
-      }
-    }),
+    fc.property(
+      fc.array(arbitrary, { minLength: 1, maxLength: 4 }),
+      fc.nat(1_439),
+      (list, minute) => {
+        const nowMs = epochMs(Date.parse('2026-03-04T00:00:00Z') + minute * 60_000);
+        const fleet = list.map(({ moved, isAway }, index) =>
+          isAway
+            ? away({}, `hub-${index}`)
+            : subject(`hub-${index}`, { history: ago(moved, nowMs) }),
+        );
+        const found = findDue(fleet, { nowMs });
+        expect(findDue(fleet, { nowMs })).toEqual(found);
+        const names = found.starts.map(({ execution }) => execution);
+        expect(new Set(names).size).toBe(names.length);
+        expect(new Set(found.starts.map(({ way }) => way)).size).toBeLessThanOrEqual(1);
+        for (const { validator, way, to } of found.starts) {
+          expect(way === 'back').toBe(to !== undefined);
+          const { lease } = fleet.find(({ config }) => config.id === validator) as DrillSubject;
+          expect(to).not.toBe(lease.holder);
+        }
+      },
+    ),
   );
   expect(
     failoverName({

@@ -32,9 +32,9 @@ const recordAt = (
     by: 'the schedule',
     atMs: hour * hourMs,
     required,
-    tested: chosen.map((one) => ({
-      ...one,
-      code: failed[`${one.node} ${one.kind}`] ?? 'works',
+    tested: chosen.map((fence) => ({
+      ...fence,
+      code: failed[`${fence.node} ${fence.kind}`] ?? 'works',
       how: 'So.',
     })),
     before,
@@ -51,10 +51,10 @@ describe('the required fences', () => {
     ]);
   });
   test('are only those that the policy accepts, and power only if it is configured', () => {
-    const some = makeConfig((one) => {
-      one['policy'] = { approvers: ['role/approver'], evidence: ['relinquished', 'powered-off'] };
-      (one['nodes'] as Record<string, unknown>[])[1] = {
-        ...(one['nodes'] as Record<string, unknown>[])[1],
+    const some = makeConfig((item) => {
+      item['policy'] = { approvers: ['role/approver'], evidence: ['relinquished', 'powered-off'] };
+      (item['nodes'] as Record<string, unknown>[])[1] = {
+        ...(item['nodes'] as Record<string, unknown>[])[1],
         power: false,
       };
     });

@@ -4,12 +4,12 @@ import { makeSurveyResult } from '../../test/support/survey-reports.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { formatSurveySummary, computeTotals, type FleetFacts } from './survey-totals.ts';
 
-const fleetFacts = (of: Partial<FleetFacts> = {}): FleetFacts => ({
+const fleetFacts = (options: Partial<FleetFacts> = {}): FleetFacts => ({
   unseen: [],
   alertTestAgeDays: 3,
   frozen: null,
   table: { state: 'safe', sentence: 'The table has one Region.' },
-  ...of,
+  ...options,
 });
 const withFindings = makeSurveyResult({
   guardsSilent: [amber, birch],

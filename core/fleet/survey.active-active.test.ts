@@ -40,7 +40,7 @@ describe('custody gate', () => {
     });
   });
   test('a guard that has reported since the previous survey is alive', () => {
-    const one = (sequence: number) =>
+    const item = (sequence: number) =>
       evaluateActiveActive(
         {
           config: makeConfig(),
@@ -49,8 +49,8 @@ describe('custody gate', () => {
         },
         { paused: false },
       );
-    expect(one(2)).toEqual(noFindings);
-    expect(one(1)).toEqual({ ...noFindings, standbyNotReady: true, guardsSilent: [birch] });
+    expect(item(2)).toEqual(noFindings);
+    expect(item(1)).toEqual({ ...noFindings, standbyNotReady: true, guardsSilent: [birch] });
   });
   test('another poll is needed for a guard that has not reported, but not for several signers', () => {
     const nodes = [amber, birch];

@@ -16,7 +16,7 @@ import {
 const nodes = [amber, birch];
 const now = epochMs(1_700_000_000_000);
 const noFindings = makeSurveyResult();
-const evaluate = (of: ReportSnapshots) =>
+const evaluate = (snapshots: ReportSnapshots) =>
   evaluateValidator(
     {
       config: makeConfig(),
@@ -25,7 +25,7 @@ const evaluate = (of: ReportSnapshots) =>
       quarantined: [],
       open: undefined,
       history: [{ atMs: now }],
-      ...of,
+      ...snapshots,
     },
     { paused: false, nowMs: now },
   );

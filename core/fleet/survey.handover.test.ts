@@ -102,7 +102,7 @@ const buildPolls = (
  * Amber stops signing at 0, and birch starts afterwards. Either amber dies, and its last write may
  * arrive at any time, or it stays alive and reports that it has stopped.
  */
-const handOverWith = (of: {
+const handOverWith = (options: {
   latestOpenMs: number;
   startsMs: fc.Arbitrary<number>;
   gone: fc.Arbitrary<boolean>;
@@ -110,10 +110,10 @@ const handOverWith = (of: {
   fc.record({
     amberTimes: times,
     birchTimes: times,
-    opensMs: fc.integer({ min: 1, max: of.latestOpenMs }),
-    gone: of.gone,
+    opensMs: fc.integer({ min: 1, max: options.latestOpenMs }),
+    gone: options.gone,
     lateMs: fc.integer({ min: 0, max: 40_000 }),
-    reading: reading(of.startsMs),
+    reading: reading(options.startsMs),
   });
 /** The whole handover within one poll. */
 const sudden = handOverWith({
@@ -131,18 +131,18 @@ const handOver = fc.oneof(
 );
 type HandOver = typeof handOver extends fc.Arbitrary<infer T> ? T : never;
 
-const pollsFor = (of: HandOver): ReportSnapshot[] => {
-  const writes = buildWrites(of.amberTimes, (atMs) => atMs < 0);
+const pollsFor = (options: HandOver): ReportSnapshot[] => {
+  const writes = buildWrites(options.amberTimes, (atMs) => atMs < 0);
   const before = writes.filter(({ sentMs }) => sentMs < 0);
   const last = before.at(-1);
   const left =
-    of.gone && last
-      ? [...before.slice(0, -1), { ...last, landsMs: last.landsMs + of.lateMs }]
+    options.gone && last
+      ? [...before.slice(0, -1), { ...last, landsMs: last.landsMs + options.lateMs }]
       : writes;
   return buildPolls(
-    of.reading,
+    options.reading,
     left,
-    buildWrites(of.birchTimes, (atMs) => atMs >= of.opensMs),
+    buildWrites(options.birchTimes, (atMs) => atMs >= options.opensMs),
   );
 };
 
@@ -164,8 +164,8 @@ const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
 describe('a handover', () => {
   test('is never mistaken for two signers, in any interleaving with the survey', () => {
     fc.assert(
-      fc.property(handOver, (of) => {
-        expect(signersIn(pollsFor(of))).toEqual([]);
+      fc.property(handOver, (options) => {
+        expect(signersIn(pollsFor(options))).toEqual([]);
       }),
       { numRuns: 3_000 },
     );
@@ -175,7 +175,7 @@ describe('a handover', () => {
     const fewer = fc.check(
       fc.property(
         sudden,
-        (of) => findContinuousSigners(nodes, pollsFor(of).slice(0, count)).length < 2,
+        (options) => findContinuousSigners(nodes, pollsFor(options).slice(0, count)).length < 2,
       ),
       { numRuns: 100_000, seed: 1, endOnFailure: true },
     );
@@ -190,10 +190,10 @@ test('two nodes that really sign concurrently are found by one survey', () => {
       quick,
       quick,
       reading(fc.integer({ min: beginMs + 5_000, max: -10_000 })),
-      (one, other, read) => {
+      (item, other, read) => {
         const signs = () => true;
         expect(
-          signersIn(buildPolls(read, buildWrites(one, signs), buildWrites(other, signs))),
+          signersIn(buildPolls(read, buildWrites(item, signs), buildWrites(other, signs))),
         ).toEqual(nodes);
       },
     ),

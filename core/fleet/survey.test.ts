@@ -40,7 +40,7 @@ const dayMs = 86_400_000;
 const now = epochMs(1_700_000_000_000);
 const nodes = [amber, birch];
 
-const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
+const surveyed = (options: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
   config: makeConfig(),
   lease: makeLease(),
   claimRunning: true,
@@ -48,10 +48,10 @@ const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
   quarantined: [],
   open: undefined,
   history: [{ atMs: now }],
-  ...of,
+  ...options,
 });
-const evaluate = (of: Partial<SurveyedValidator> = {}) =>
-  evaluateValidator(surveyed(of), { paused: false, nowMs: now });
+const evaluate = (options: Partial<SurveyedValidator> = {}) =>
+  evaluateValidator(surveyed(options), { paused: false, nowMs: now });
 const noFindings = makeSurveyResult();
 
 test('a healthy fleet has no findings', () => {
@@ -233,9 +233,11 @@ describe("a standby's lag", () => {
 });
 
 describe('an unarmed guard', () => {
-  const unarmed = (of: Partial<NodeReport>, more: Partial<SurveyedValidator> = {}): boolean =>
-    evaluate({ polls: [makeReports(1), makeReports(2), makeReports(3, { amber: of })], ...more })
-      .guardUnarmed;
+  const unarmed = (options: Partial<NodeReport>, more: Partial<SurveyedValidator> = {}): boolean =>
+    evaluate({
+      polls: [makeReports(1), makeReports(2), makeReports(3, { amber: options })],
+      ...more,
+    }).guardUnarmed;
   test('is one that is not armed, or is armed for another term', () => {
     expect(unarmed({})).toBe(false);
     expect(unarmed({ armed: false })).toBe(true);
@@ -275,18 +277,20 @@ describe('an unarmed guard', () => {
 
 describe('a standby', () => {
   const notReady = (
-    of: Partial<NodeReport> | null,
+    options: Partial<NodeReport> | null,
     more: Partial<SurveyedValidator> = {},
   ): boolean =>
-    evaluate({ polls: [makeReports(1, { birch: of }), makeReports(2, { birch: of })], ...more })
-      .standbyNotReady;
+    evaluate({
+      polls: [makeReports(1, { birch: options }), makeReports(2, { birch: options })],
+      ...more,
+    }).standbyNotReady;
   test.each<[string, Partial<NodeReport> | null]>([
     ['never reported', null],
     ['is not synced', { synced: false }],
     ['is behind the holder', { height: 94 }],
     ['is of another build', { build: 'b2 (protocols 2-3)' }],
-  ])('that %s is not ready', (_, of) => {
-    expect(notReady(of)).toBe(true);
+  ])('that %s is not ready', (_, options) => {
+    expect(notReady(options)).toBe(true);
   });
   test('at the maximum allowed lag is ready', () => {
     expect(notReady({ height: 95 })).toBe(false);
@@ -336,8 +340,8 @@ describe('a standby', () => {
   test('one ready standby is enough, and a single-node validator needs none', () => {
     const three = makeConfig(withCedar);
     expect(evaluate({ config: three }).standbyNotReady).toBe(false);
-    const one: ValidatorConfig = { ...makeConfig(), nodes: makeConfig().nodes.slice(0, 1) };
-    expect(evaluate({ config: one }).standbyNotReady).toBe(false);
+    const item: ValidatorConfig = { ...makeConfig(), nodes: makeConfig().nodes.slice(0, 1) };
+    expect(evaluate({ config: item }).standbyNotReady).toBe(false);
   });
   test('is not ready if no report could be read', () => {
     expect(evaluate({ polls: [] }).standbyNotReady).toBe(true);
@@ -397,8 +401,9 @@ describe('an operator', () => {
 });
 
 describe('a pending approval', () => {
-  const waits = (of: Parameters<typeof makeApproval>[0]): number =>
-    evaluate({ open: makeApproval({ expiresAtMs: now + 60_000, ...of }) }).approvalWaitingSeconds;
+  const waits = (options: Parameters<typeof makeApproval>[0]): number =>
+    evaluate({ open: makeApproval({ expiresAtMs: now + 60_000, ...options }) })
+      .approvalWaitingSeconds;
   test('is timed from its creation', () => {
     expect(waits({ createdAtMs: now - 61_999 })).toBe(61);
     expect(waits({ createdAtMs: now + 5_000 })).toBe(0);
@@ -410,8 +415,8 @@ describe('a pending approval', () => {
     ['approved', { state: 'approved' }],
     ['denied', { state: 'denied' }],
     ['over', { expiresAtMs: now }],
-  ])('is no longer pending when it is %s', (_, of) => {
-    expect(waits({ createdAtMs: now - 60_000, ...of })).toBe(0);
+  ])('is no longer pending when it is %s', (_, options) => {
+    expect(waits({ createdAtMs: now - 60_000, ...options })).toBe(0);
   });
   test('is pending until the moment it expires', () => {
     expect(waits({ createdAtMs: now - 60_000, expiresAtMs: now + 1 })).toBe(60);

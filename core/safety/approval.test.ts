@@ -10,11 +10,11 @@ import {
   type Decision,
 } from './approval.ts';
 
-const approvalBy = (by: string, of: Partial<Decision> = {}): Decision => ({
+const approvalBy = (by: string, options: Partial<Decision> = {}): Decision => ({
   by,
   answer: 'approve',
   atMs: 10,
-  ...of,
+  ...options,
 });
 type Refusal = Extract<DecideOutcome, { outcome: 'refused' }>;
 const refused = (code: Refusal['code'], reason: string): Refusal => ({
@@ -25,12 +25,12 @@ const refused = (code: Refusal['code'], reason: string): Refusal => ({
 const eve = 'arn:aws:iam::123456789012:user/eve';
 
 /** The record as RequestApproval writes it. */
-const attestation = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
+const attestation = (options: Partial<ApprovalRecord> = {}): ApprovalRecord =>
   makeApproval({
     purpose: 'attestation',
     node: amber,
     sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
-    ...of,
+    ...options,
   });
 const example = refused(
   'ApprovalInvalid',
@@ -375,8 +375,8 @@ describe('checkApproval', () => {
       planHash,
       no('1 of 2 people approved'),
     ],
-  ])('rejects %s', (_, record, of, hash, expected) => {
-    expect(checkApproval({ record, plan: of, planHash: hash })).toStrictEqual(expected);
+  ])('rejects %s', (_, record, options, hash, expected) => {
+    expect(checkApproval({ record, plan: options, planHash: hash })).toStrictEqual(expected);
   });
   test('accepts two approvals for a quorum of two', () => {
     const two = { ...decision, decisions: [approvalBy(alex), approvalBy(sam)] };

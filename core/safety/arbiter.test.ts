@@ -21,7 +21,7 @@ const at = (height: number, round = 0, step = 3): Watermark => ({
   round,
   step,
 });
-const [one, two] = ['a'.repeat(64), 'b'.repeat(64)];
+const [item, two] = ['a'.repeat(64), 'b'.repeat(64)];
 const opened: Arbiter = {
   validator: v,
   phase: 'open',
@@ -30,7 +30,7 @@ const opened: Arbiter = {
   version: 1,
   attempt: attempt('open'),
 };
-const claim = (duty: Watermark, content = one, node = amber): DutyClaim =>
+const claim = (duty: Watermark, content = item, node = amber): DutyClaim =>
   buildClaim({
     validator: v,
     node,
@@ -42,7 +42,7 @@ const claim = (duty: Watermark, content = one, node = amber): DutyClaim =>
     },
   });
 const stored = {
-  content: one,
+  content: item,
   signature: 'c3RvcmVk',
   time: { seconds: '5', nanos: 6 },
   signer: birch,
@@ -59,7 +59,7 @@ const closed: Arbiter = { ...held, phase: 'closed', version: 3, attempt: attempt
 
 test('a duty above the watermark wins and becomes the watermark', () => {
   const claimed = {
-    content: one,
+    content: item,
     signature: 'QQ==',
     time: { seconds: '7', nanos: 8 },
     signer: 'i-0a11ce0000000001',
@@ -73,7 +73,7 @@ test('a duty above the watermark wins and becomes the watermark', () => {
       watermark: at(11),
       claimed,
       version: 2,
-      attempt: `i-0a11ce0000000001/${one}`,
+      attempt: `i-0a11ce0000000001/${item}`,
     },
   });
 });
@@ -93,11 +93,11 @@ test('without an arbiter nothing is signed', () => {
   expect(applyClaim(undefined, claim(at(11)))).toEqual({ outcome: 'refused', found: undefined });
 });
 test('the same message returns the stored signature and its timestamp, to any node', () => {
-  expect(applyClaim(held, claim(at(11), one, amber))).toEqual({
+  expect(applyClaim(held, claim(at(11), item, amber))).toEqual({
     outcome: 'repeat',
     claimed: stored,
   });
-  expect(applyClaim(held, claim(at(11), one, birch))).toEqual({
+  expect(applyClaim(held, claim(at(11), item, birch))).toEqual({
     outcome: 'repeat',
     claimed: stored,
   });
@@ -120,7 +120,11 @@ test('heights and slots are never compared', () => {
   });
 });
 test('precheckClaim returns what a claim would, unless the claim could win', () => {
-  const sought = (duty: Watermark, content = one) => ({ validator: v, duty, claimed: { content } });
+  const sought = (duty: Watermark, content = item) => ({
+    validator: v,
+    duty,
+    claimed: { content },
+  });
   expect(precheckClaim(opened, sought(at(11)))).toBeNull();
   expect(precheckClaim(held, sought(at(12)))).toBeNull();
   expect(precheckClaim(held, sought(at(11)))).toEqual({ outcome: 'repeat', claimed: stored });
@@ -166,16 +170,16 @@ test.each([at(11), at(12), at(99)])(
   },
 );
 test('retries of a claim share an attempt id, and claims of two nodes do not', () => {
-  expect(claim(at(11)).attempt).toBe(`i-0a11ce0000000001/${one}`);
+  expect(claim(at(11)).attempt).toBe(`i-0a11ce0000000001/${item}`);
   expect(claim(at(11), two, birch).attempt).toBe(`i-0b0b000000000002/${two}`);
 });
 test('an item with an incomplete claim is invalid', () => {
-  const withClaim = (of: object) =>
-    arbiter.safeParse({ ...held, claimed: { ...stored, ...of } }).success;
+  const withClaim = (source: object) =>
+    arbiter.safeParse({ ...held, claimed: { ...stored, ...source } }).success;
   expect(withClaim({})).toBe(true);
   expect(withClaim({ time: null })).toBe(true);
   expect(arbiter.safeParse(opened).success).toBe(true);
-  for (const content of ['a', `${one}a`, `x${one}`, one.toUpperCase()]) {
+  for (const content of ['a', `${item}a`, `x${item}`, item.toUpperCase()]) {
     expect(withClaim({ content })).toBe(false);
   }
   for (const signature of ['', 'no base64', 'QQ==\n']) expect(withClaim({ signature })).toBe(false);
@@ -263,7 +267,7 @@ test('an item keeps its lane', () => {
       lane: 'avote',
       node: amber,
       duty: at(11),
-      claimed: { content: one, signature: 'QQ==', time: null },
+      claimed: { content: item, signature: 'QQ==', time: null },
     }).lane,
   ).toBe('avote');
   expect(arbiter.safeParse({ ...opened, lane: 'a#b' }).success).toBe(false);

@@ -144,9 +144,13 @@ describe('stopped', () => {
 });
 
 describe('lapsed', () => {
-  const of = { waitedMs: 18_579.9, timing: { drift: 0.05, marginMs: durationMs(2_000) }, atMs: 5 };
+  const source = {
+    waitedMs: 18_579.9,
+    timing: { drift: 0.05, marginMs: durationMs(2_000) },
+    atMs: 5,
+  };
   test('the proof states the time waited and the time required', () => {
-    expect(proveLapsed(lease, makeReport(), of)).toStrictEqual({
+    expect(proveLapsed(lease, makeReport(), source)).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -159,34 +163,38 @@ describe('lapsed', () => {
     });
   });
   test('explains why there is no proof', () => {
-    expect(proveLapsed(fenced, makeReport(), of)).toStrictEqual(notFencing);
-    expect(proveLapsed(lease, undefined, of)).toStrictEqual(
+    expect(proveLapsed(fenced, makeReport(), source)).toStrictEqual(notFencing);
+    expect(proveLapsed(lease, undefined, source)).toStrictEqual(
       noProof('the recorded active never reported'),
     );
-    expect(proveLapsed(lease, makeReport({ node: birch }), of)).toStrictEqual(
+    expect(proveLapsed(lease, makeReport({ node: birch }), source)).toStrictEqual(
       noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
-    expect(proveLapsed(otherValidator, makeReport(), of)).toStrictEqual(
+    expect(proveLapsed(otherValidator, makeReport(), source)).toStrictEqual(
       noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
-      expect(proveLapsed(lease, makeReport(wrong), of)).toStrictEqual(
+      expect(proveLapsed(lease, makeReport(wrong), source)).toStrictEqual(
         noProof('its guard did not declare itself armed for term 1'),
       );
     }
-    expect(proveLapsed(lease, makeReport(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
+    expect(proveLapsed(lease, makeReport(), { ...source, waitedMs: 18_578.9 })).toStrictEqual(
       noProof('18578 of 18579 ms have passed'),
     );
   });
 });
 
 describe('attested', () => {
-  const statementBy = (by: string, statement: string, of: Partial<Decision> = {}): Decision => ({
+  const statementBy = (
+    by: string,
+    statement: string,
+    options: Partial<Decision> = {},
+  ): Decision => ({
     by,
     answer: 'approve',
     statement,
     atMs: 2,
-    ...of,
+    ...options,
   });
   const input = makeApproval({
     purpose: 'attestation',

@@ -33,21 +33,21 @@ import { lapseMs, usablePromiseMs } from './timing.ts';
 
 const at = (ms: number): MonotonicMs => monotonicMs(ms);
 const timing = { drift: 0.05, marginMs: durationMs(2_000), stopMs: durationMs(3_000) };
-const responder = (of: Partial<ResponderState> = {}): ResponderState => ({
+const responder = (options: Partial<ResponderState> = {}): ResponderState => ({
   validator: v,
   hold: createHoldState(birch, { relinquished: 0, highestTermSeen: 1 }),
   promises: { untilMs: at(500) },
   writer: { mode: 'writer', ackedMs: at(0) },
   idle: true,
   peers: [amber, cedar],
-  ...of,
+  ...options,
 });
 const refusalFor = (
-  of: Partial<ResponderState>,
+  options: Partial<ResponderState>,
   fields: Partial<PromiseRequest> = {},
   nowMs = at(1_000),
 ): string => {
-  const before = responder(of);
+  const before = responder(options);
   const { answer: response, promises } = respondToRequest(
     before,
     makePromiseRequest(fields),
@@ -123,7 +123,7 @@ describe('a promise request', () => {
     const response = { ...makePromiseRequest(), outcome: 'promised', why: 'x' };
     expect(promiseRequest.safeParse(makePromiseRequest()).success).toBe(true);
     expect(promiseResponse.safeParse(response).success).toBe(true);
-    for (const of of [
+    for (const source of [
       { promiseMs: 0 },
       { promiseMs: 60_001 },
       { promiseMs: 1.5 },
@@ -133,11 +133,11 @@ describe('a promise request', () => {
       { nonce: `b${'a'.repeat(64)}` },
       { more: 1 },
     ]) {
-      expect(promiseRequest.safeParse({ ...makePromiseRequest(), ...of }).success).toBe(false);
-      expect(promiseResponse.safeParse({ ...response, ...of }).success).toBe(false);
+      expect(promiseRequest.safeParse({ ...makePromiseRequest(), ...source }).success).toBe(false);
+      expect(promiseResponse.safeParse({ ...response, ...source }).success).toBe(false);
     }
-    for (const of of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
-      expect(promiseResponse.safeParse({ ...response, ...of }).success).toBe(false);
+    for (const source of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
+      expect(promiseResponse.safeParse({ ...response, ...source }).success).toBe(false);
     }
     expect(
       promiseResponse.safeParse({ ...response, why: 'x'.repeat(200), promiseMs: 60_000 }).success,
@@ -206,11 +206,11 @@ describe('a round of requests', () => {
     promiseMs: durationMs(15_000),
     requests: questions,
   };
-  const response = (index: number, of: Partial<PromiseResponse> = {}): PromiseResponse => ({
+  const response = (index: number, options: Partial<PromiseResponse> = {}): PromiseResponse => ({
     ...(questions[index] ?? makePromiseRequest()),
     outcome: 'promised',
     why: 'w',
-    ...of,
+    ...options,
   });
   const none = (node: string): string => `${node} gives no answer that counts`;
   test('counts if every declared peer has promised', () => {
@@ -241,8 +241,8 @@ describe('a round of requests', () => {
     { term: t(2) },
     { promiseMs: durationMs(15_001) },
     { nonce: 'b'.repeat(64) },
-  ])('a response to another request does not count: %o', (of) => {
-    expect(checkUnanimous(round, [birch], [response(0, of)])).toBe(none(birch));
+  ])('a response to another request does not count: %o', (options) => {
+    expect(checkUnanimous(round, [birch], [response(0, options)])).toBe(none(birch));
   });
 });
 
@@ -273,8 +273,8 @@ describe("the holder's deadline", () => {
         fc.double({ min: -1, max: 1, noNaN: true }),
         fc.double({ min: -1, max: 1, noNaN: true }),
         (promise, drift, a, b) => {
-          const of = { drift, stopMs: durationMs(0), marginMs: durationMs(0) };
-          const signsFor = usablePromiseMs(durationMs(promise), of) / (1 + a * drift);
+          const source = { drift, stopMs: durationMs(0), marginMs: durationMs(0) };
+          const signsFor = usablePromiseMs(durationMs(promise), source) / (1 + a * drift);
           expect(signsFor).toBeLessThanOrEqual(promise / (1 + b * drift) + 1e-6);
         },
       ),
@@ -367,7 +367,7 @@ test('a clone of a holder under policy ask does not open when the report stops c
 });
 
 describe('a lapse under policy ask', () => {
-  const of = { waitedMs: 100_000, timing, atMs: 0 };
+  const source = { waitedMs: 100_000, timing, atMs: 0 };
   const holder = makeReport({ asks: [birch, cedar] });
   const candidateReport = (more: object = {}) =>
     makeReport({ node: birch, floor: 2, promised: false, ...more });
@@ -376,11 +376,11 @@ describe('a lapse under policy ask', () => {
     lease = fencing(),
     report = holder,
   ): string => {
-    const found = proveLapsed(lease, report, { ...of, candidate });
+    const found = proveLapsed(lease, report, { ...source, candidate });
     return found.outcome === 'none' ? found.reason : '';
   };
   test("is proven by the candidate's report", () => {
-    expect(proveLapsed(fencing(), holder, { ...of, candidate: candidateReport() })).toEqual({
+    expect(proveLapsed(fencing(), holder, { ...source, candidate: candidateReport() })).toEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -425,7 +425,7 @@ describe('a lapse under policy ask', () => {
   });
   test('still needs the wait', () => {
     expect(
-      proveLapsed(fencing(), holder, { ...of, waitedMs: 18_578, candidate: candidateReport() }),
+      proveLapsed(fencing(), holder, { ...source, waitedMs: 18_578, candidate: candidateReport() }),
     ).toEqual({
       outcome: 'none',
       reason: '18578 of 18579 ms have passed',

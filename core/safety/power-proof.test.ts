@@ -72,13 +72,15 @@ interface Overrides {
   ask?: PowerRequest;
   report?: NodeReport | undefined;
 }
-const prove = (reading: PowerReading, of: Overrides = {}) =>
-  provePoweredOff(of.lease ?? lease, {
-    request: of.ask ?? requestFor(of.power ?? (reading.kind === 'webhook' ? webhook : redfish)),
-    ordered: of.ordered ?? true,
+const prove = (reading: PowerReading, overrides: Overrides = {}) =>
+  provePoweredOff(overrides.lease ?? lease, {
+    request:
+      overrides.ask ??
+      requestFor(overrides.power ?? (reading.kind === 'webhook' ? webhook : redfish)),
+    ordered: overrides.ordered ?? true,
     reading,
     atMs: 9,
-    report: of.report,
+    report: overrides.report,
   });
 
 describe('a reading that the power is off', () => {

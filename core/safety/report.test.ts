@@ -3,14 +3,14 @@ import { amber, birch, makeLease, makeReport, t } from '../../test/support/core.
 import { getHandover, nodeReport, type NodeReport } from './report.ts';
 
 const reportWithHandover = (
-  of: { term?: number; signedIn?: number; node?: typeof amber } = {},
+  options: { term?: number; signedIn?: number; node?: typeof amber } = {},
 ): NodeReport =>
   makeReport({
-    node: of.node ?? amber,
+    node: options.node ?? amber,
     relinquished: {
-      term: t(of.term ?? 4),
+      term: t(options.term ?? 4),
       watermark: null,
-      handover: { term: t(of.signedIn ?? 3), bytes: 'dG93ZXI=' },
+      handover: { term: t(options.signedIn ?? 3), bytes: 'dG93ZXI=' },
     },
   });
 const lease = makeLease({ term: t(4), holder: amber, releasedTerm: t(3) });

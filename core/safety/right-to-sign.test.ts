@@ -206,7 +206,7 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
               timing: { drift: 0.05, marginMs: durationMs(1) },
               atMs: 0,
             }),
-          ].find((one) => one.outcome === 'proof');
+          ].find((proof) => proof.outcome === 'proof');
           return found?.outcome === 'proof'
             ? recordProof(driven, { evidence: found.evidence, attempt: id })
             : null;
@@ -236,25 +236,25 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
           }
         }
       };
-      for (const one of moves) {
-        if (one.kind === 'drive') drive();
-        else if (one.kind === 'wait') world.nowMs += one.ms;
-        else if (one.kind === 'reboot') {
-          boots.set(one.node, (boots.get(one.node) ?? 0) + 1);
+      for (const move of moves) {
+        if (move.kind === 'drive') drive();
+        else if (move.kind === 'wait') world.nowMs += move.ms;
+        else if (move.kind === 'reboot') {
+          boots.set(move.node, (boots.get(move.node) ?? 0) + 1);
           holds.set(
-            one.node,
-            createHoldState(one.node, {
-              relinquished: world.relinquished.get(one.node) ?? 0,
+            move.node,
+            createHoldState(move.node, {
+              relinquished: world.relinquished.get(move.node) ?? 0,
               highestTermSeen: 0,
             }),
           );
         } else {
           responses.push({
-            at: world.nowMs + one.delayMs,
-            node: one.node,
+            at: world.nowMs + move.delayMs,
+            node: move.node,
             sentMs: world.nowMs,
             lease: world.lease,
-            boot: boots.get(one.node) ?? 0,
+            boot: boots.get(move.node) ?? 0,
           });
         }
         deliverResponses();

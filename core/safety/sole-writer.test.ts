@@ -27,17 +27,17 @@ const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
 const writerTiming = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: true };
 const timing = { drift: 0.05, marginMs: durationMs(2_000) };
 const at = monotonicMs;
-const stored = (of: Partial<NodeReport> = {}): NodeReport =>
-  makeReport({ writer: other, sequence: 7, after: 6, ...of });
+const stored = (options: Partial<NodeReport> = {}): NodeReport =>
+  makeReport({ writer: other, sequence: 7, after: 6, ...options });
 const own = (sequence: number, after: number): NodeReport =>
   makeReport({ writer: me, sequence, after });
-const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
+const nowAt = (ms: number, options: Partial<TakeoverInput> = {}): TakeoverInput => ({
   nowMs: at(ms),
   timing,
   idleReportMs: durationMs(30_000),
   lease: makeLease(),
   ended: false,
-  ...of,
+  ...options,
 });
 const seenAt = (ms: number, report: NodeReport | undefined): WriterState =>
   onReportRead(createWriterState(me), report, at(ms));
@@ -78,10 +78,10 @@ describe('a starting guard', () => {
     ],
   ])(
     'waits longer if the previous guard %s, because it may be alive and report rarely',
-    (_, of, longer) => {
+    (_, options, longer) => {
       // 30,000 × 1.05 ÷ 0.95 + 2,000.
       const requiredMs = longer ? 35_158 : 18_579;
-      const state = seenAt(0, stored(of));
+      const state = seenAt(0, stored(options));
       expect(checkTakeover(state, nowAt(requiredMs - 1))).toContain(
         `stand still for ${requiredMs} ms`,
       );
@@ -383,7 +383,7 @@ describe('the writer state', () => {
     expect(reasonFor(undefined)).toContain('a person states the end of it here.');
   });
   test('a mismatched disk gives up the declared term, unless it was already relinquished', () => {
-    const of = (relinquished: number | null) =>
+    const source = (relinquished: number | null) =>
       findLostTerm(
         stored({
           armedTerm: t(4),
@@ -393,11 +393,11 @@ describe('the writer state', () => {
         }),
         null,
       );
-    expect(of(null)).toEqual({ relinquished: { term: 4, watermark: null } });
-    expect(of(3)).toEqual({ relinquished: { term: 4, watermark: null } });
+    expect(source(null)).toEqual({ relinquished: { term: 4, watermark: null } });
+    expect(source(3)).toEqual({ relinquished: { term: 4, watermark: null } });
     expect([
-      of(4),
-      of(5),
+      source(4),
+      source(5),
       findLostTerm(undefined, null),
       findLostTerm(makeReport({ armedTerm: undefined }), null),
     ]).toEqual([{}, {}, {}, {}]);

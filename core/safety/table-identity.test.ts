@@ -18,13 +18,13 @@ const copy: TableFacts = {
   id: 'table-b',
   restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/baton', atMs: 0 },
 };
-const adoption = (of: Partial<Adoption> = {}): Adoption => ({
+const adoption = (options: Partial<Adoption> = {}): Adoption => ({
   table: copy.id,
   validators: [v],
   without: [],
   by: 'me',
   atMs: 1,
-  ...of,
+  ...options,
 });
 const nodes = [
   { id: amber, name: 'amber' },
@@ -34,20 +34,20 @@ const nodes = [
 const reportOn = (
   node: typeof amber,
   id?: string,
-  of: Partial<ReportWithTable> = {},
+  options: Partial<ReportWithTable> = {},
 ): ReportWithTable =>
   makeReport({
     node,
     armedTerm: undefined,
     ...(id === undefined ? {} : { rest: { table: id, term: 1 } }),
-    ...of,
+    ...options,
   });
 const allReportsOn = (id?: string): Record<string, ReportWithTable | undefined> => ({
   [amber]: reportOn(amber, id),
   [birch]: reportOn(birch, id),
   [cedar]: reportOn(cedar, id),
 });
-const findProblem = (of: Partial<TableStatus> = {}): ReturnType<typeof checkTableIdentity> =>
+const findProblem = (options: Partial<TableStatus> = {}): ReturnType<typeof checkTableIdentity> =>
   checkTableIdentity({
     validator: v,
     nodes,
@@ -56,10 +56,10 @@ const findProblem = (of: Partial<TableStatus> = {}): ReturnType<typeof checkTabl
     reports: allReportsOn(copy.id),
     lease: makeLease(),
     relinquishes: true,
-    ...of,
+    ...options,
   });
-const findReason = (of: Partial<TableStatus> = {}): string | null =>
-  findProblem(of)?.sentence ?? null;
+const findReason = (options: Partial<TableStatus> = {}): string | null =>
+  findProblem(options)?.sentence ?? null;
 
 describe('a table that was never restored', () => {
   const here = { table: original, adoption: undefined };
@@ -108,7 +108,7 @@ describe('a restored table', () => {
       expect(
         findReason({
           reports,
-          adoption: adoption({ without: without.map((one) => ({ ...one, ...other })) }),
+          adoption: adoption({ without: without.map((item) => ({ ...item, ...other })) }),
         }),
       ).not.toBe(null);
     }
@@ -128,10 +128,13 @@ describe('a restored table', () => {
 });
 
 describe('a lease that was restored from a backup', () => {
-  const put = (of: Partial<ReportWithTable>, node = birch): ReturnType<typeof checkTableIdentity> =>
+  const put = (
+    options: Partial<ReportWithTable>,
+    node = birch,
+  ): ReturnType<typeof checkTableIdentity> =>
     findProblem({
       table: original,
-      reports: { ...allReportsOn(original.id), [node]: reportOn(node, original.id, of) },
+      reports: { ...allReportsOn(original.id), [node]: reportOn(node, original.id, options) },
       lease: makeLease({ term: t(1) }),
     });
   test('releases no key while a node holds a term that the lease does not know', () => {
@@ -202,7 +205,7 @@ test('a lapse proves nothing if the guard reads another table, or the table is u
 });
 
 describe('a starting guard gives up', () => {
-  const of = (more: Partial<Parameters<typeof findAbandonedTerm>[0]>): number =>
+  const source = (more: Partial<Parameters<typeof findAbandonedTerm>[0]>): number =>
     findAbandonedTerm({
       node: amber,
       moved: false,
@@ -212,17 +215,17 @@ describe('a starting guard gives up', () => {
       ...more,
     });
   test('nothing in the table that it used before', () => {
-    expect(of({})).toBe(0);
-    expect(of({ lease: undefined, highestTermSeen: 9 })).toBe(0);
+    expect(source({})).toBe(0);
+    expect(source({ lease: undefined, highestTermSeen: 9 })).toBe(0);
   });
   test('every term that it was given, after a move from another table', () => {
-    expect(of({ moved: true })).toBe(1);
-    expect(of({ moved: true, lease: makeLease({ term: t(4) }) })).toBe(4);
-    expect(of({ moved: true, lease: makeLease({ term: t(4), holder: birch }) })).toBe(1);
-    expect(of({ moved: true, report: undefined, lease: makeLease({ holder: birch }) })).toBe(0);
-    expect(of({ moved: true, report: undefined, lease: undefined })).toBe(0);
+    expect(source({ moved: true })).toBe(1);
+    expect(source({ moved: true, lease: makeLease({ term: t(4) }) })).toBe(4);
+    expect(source({ moved: true, lease: makeLease({ term: t(4), holder: birch }) })).toBe(1);
+    expect(source({ moved: true, report: undefined, lease: makeLease({ holder: birch }) })).toBe(0);
+    expect(source({ moved: true, report: undefined, lease: undefined })).toBe(0);
   });
   test('every term that it was given, if the lease is older than a term that it has seen', () => {
-    expect(of({ highestTermSeen: 2, report: makeReport({ armedTerm: t(2) }) })).toBe(2);
+    expect(source({ highestTermSeen: 2, report: makeReport({ armedTerm: t(2) }) })).toBe(2);
   });
 });

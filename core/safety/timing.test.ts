@@ -11,9 +11,9 @@ import { durationMs } from './time.ts';
 import { lapseMs, timing, usablePromiseMs, type Timing } from './timing.ts';
 
 const defaults = (): Timing => timing.parse({});
-const refusal = (of: Partial<Timing>): unknown => {
+const refusal = (options: Partial<Timing>): unknown => {
   try {
-    return checkTiming({ ...defaults(), ...of });
+    return checkTiming({ ...defaults(), ...options });
   } catch (error) {
     return error instanceof BatonError ? { ...error.toJSON() } : error;
   }
@@ -106,33 +106,33 @@ describe('checkTiming', () => {
 });
 
 describe('policy ask', () => {
-  const of = (overrides: Partial<Timing> = {}): Timing => ({ ...defaults(), ...overrides });
+  const source = (overrides: Partial<Timing> = {}): Timing => ({ ...defaults(), ...overrides });
   test('the usable time of a promise is shorter than the promise', () => {
-    expect(usablePromiseMs(durationMs(15_000), of())).toBe(8_571);
-    expect(usablePromiseMs(durationMs(5_000), of())).toBe(0);
+    expect(usablePromiseMs(durationMs(15_000), source())).toBe(8_571);
+    expect(usablePromiseMs(durationMs(5_000), source())).toBe(0);
     expect(
       usablePromiseMs(
         durationMs(4),
-        of({ drift: 0.33, stopMs: durationMs(0), marginMs: durationMs(0) }),
+        source({ drift: 0.33, stopMs: durationMs(0), marginMs: durationMs(0) }),
       ),
     ).toBe(2);
   });
   test('the defaults leave time to request promises', () => {
-    expect(explainAskTiming(of())).toEqual({
+    expect(explainAskTiming(source())).toEqual({
       safe: true,
       sentence:
         'poll 3000 + 2 × read timeout 2000 = 7000 ms; lease − stop − margin = 10000 ms; a promise of 15000 ms is good for 8571 ms: both are longer',
     });
-    expect(checkAskTiming(of())).toEqual(of());
+    expect(checkAskTiming(source())).toEqual(source());
   });
   test.each<Partial<Timing>>([
     { leaseMs: durationMs(12_000) },
     { promiseMs: durationMs(13_264) },
     { pollMs: durationMs(4_571) },
   ])('timing that leaves no time is refused: %o', (overrides) => {
-    expect(explainAskTiming(of(overrides)).safe).toBe(false);
-    expect(explainAskTiming(of(overrides)).sentence).toContain('both must be longer');
-    expect(() => checkAskTiming(of(overrides))).toThrow(
+    expect(explainAskTiming(source(overrides)).safe).toBe(false);
+    expect(explainAskTiming(source(overrides)).sentence).toContain('both must be longer');
+    expect(() => checkAskTiming(source(overrides))).toThrow(
       expect.objectContaining({
         code: 'TimingUnsafe',
         field: 'timing.promiseMs',
@@ -144,8 +144,8 @@ describe('policy ask', () => {
     );
   });
   test('one millisecond more is enough', () => {
-    expect(explainAskTiming(of({ leaseMs: durationMs(12_001) })).safe).toBe(true);
-    expect(explainAskTiming(of({ promiseMs: durationMs(13_265) })).safe).toBe(true);
-    expect(explainAskTiming(of({ pollMs: durationMs(4_570) })).safe).toBe(true);
+    expect(explainAskTiming(source({ leaseMs: durationMs(12_001) })).safe).toBe(true);
+    expect(explainAskTiming(source({ promiseMs: durationMs(13_265) })).safe).toBe(true);
+    expect(explainAskTiming(source({ pollMs: durationMs(4_570) })).safe).toBe(true);
   });
 });

@@ -173,17 +173,17 @@ describe('the last duty that a fenced node may have signed', () => {
           height,
           fc.nat({ max: 50 }),
           fc.integer({ min: 1, max: 50 }),
-          (head, one, other, maxLag, margin) => {
+          (head, item, other, maxLag, margin) => {
             const startingWatermark = findLastPossibleDuty({
               duty: slots,
               evidence: {},
               head,
               margin,
-              nodes: { heights: [one, other], maxLag },
+              nodes: { heights: [item, other], maxLag },
             });
-            expect(startingWatermark === null).toBe(Math.max(one, other) > head + maxLag);
+            expect(startingWatermark === null).toBe(Math.max(item, other) > head + maxLag);
             if (startingWatermark)
-              expect(getHeight(startingWatermark)).toBe(Math.max(head, one, other) + margin);
+              expect(getHeight(startingWatermark)).toBe(Math.max(head, item, other) + margin);
           },
         ),
       );
@@ -264,28 +264,28 @@ test('getHeight returns the height or the slot, depending on the kind', () => {
 });
 
 describe('the starting watermark of a new term', () => {
-  const of = { duty: consensus, evidence: {}, head: 9, margin: 2 } as const;
+  const source = { duty: consensus, evidence: {}, head: 9, margin: 2 } as const;
   test('covers what may have been signed', () => {
-    expect(computeStartingWatermark({ ...of, before: null })).toEqual(at(11, 2_147_483_647, 3));
-    expect(computeStartingWatermark({ ...of, before: at(3, 0, 1) })).toEqual(
+    expect(computeStartingWatermark({ ...source, before: null })).toEqual(at(11, 2_147_483_647, 3));
+    expect(computeStartingWatermark({ ...source, before: at(3, 0, 1) })).toEqual(
       at(11, 2_147_483_647, 3),
     );
   });
   test('never falls below the previous one', () => {
-    expect(computeStartingWatermark({ ...of, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
+    expect(computeStartingWatermark({ ...source, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
     expect(
       computeStartingWatermark({
-        ...of,
+        ...source,
         evidence: { watermark: at(7, 1, 2) },
         before: at(12, 0, 1),
       }),
     ).toEqual(at(12, 0, 1));
   });
   test('is unknown if the last duty is unknown, whatever the previous one was', () => {
-    expect(computeStartingWatermark({ ...of, head: null, before: at(12, 0, 1) })).toBe(null);
+    expect(computeStartingWatermark({ ...source, head: null, before: at(12, 0, 1) })).toBe(null);
   });
   test('does not compare heights with slots', () => {
-    expect(() => computeStartingWatermark({ ...of, before: slot(3) })).toThrow(RangeError);
+    expect(() => computeStartingWatermark({ ...source, before: slot(3) })).toThrow(RangeError);
   });
 });
 
@@ -432,10 +432,10 @@ describe('Ethereum: slot, source and target are compared separately', () => {
     expect(getHeight(ethereumWatermark(70, 1, 2))).toBe(70);
   });
   test("a last duty with any part below its term's starting watermark is discarded", () => {
-    const of = (before: Watermark) =>
+    const source = (before: Watermark) =>
       validateLastDuty({ lastDuty: ethereumWatermark(70, 1, 2), before, signedAbove: false });
-    expect(of(ethereumWatermark(60, 1, 2))).toEqual(ethereumWatermark(70, 1, 2));
-    expect(of(ethereumWatermark(60, 1, 3))).toBe(undefined);
-    expect(of(ethereumWatermark(60, 2, 2))).toBe(undefined);
+    expect(source(ethereumWatermark(60, 1, 2))).toEqual(ethereumWatermark(70, 1, 2));
+    expect(source(ethereumWatermark(60, 1, 3))).toBe(undefined);
+    expect(source(ethereumWatermark(60, 2, 2))).toBe(undefined);
   });
 });

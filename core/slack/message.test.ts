@@ -16,15 +16,15 @@ import {
 const nowMs = 1_700_000_000_000;
 const until = '<!date^1700000900^{date_short_pretty} {time_secs}|2023-11-14 22:28:20 UTC>';
 const then = '<!date^1700000000^{date_short_pretty} {time_secs}|2023-11-14 22:13:20 UTC>';
-const waiting = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
+const waiting = (options: Partial<ApprovalRecord> = {}): ApprovalRecord =>
   makeApproval({
     expiresAtMs: nowMs + 900_000,
     token: 'task-token',
     sentence: 'Fence amber, then let birch sign for hub-1. Reason: it <died>.',
-    ...of,
+    ...options,
   });
 const link = 'https://console.example.com/one';
-const at = (of: Partial<MessageContext> = {}): MessageContext => ({ nowMs, link, ...of });
+const at = (options: Partial<MessageContext> = {}): MessageContext => ({ nowMs, link, ...options });
 const section = (text: string) => ({
   type: 'section',
   text: { type: 'mrkdwn', text, verbatim: true },
@@ -235,8 +235,8 @@ describe('a closed request has no buttons', () => {
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], {}],
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], { over: true }],
     ['Withdrawn', { quorum: 2 }, [], { over: true }],
-  ])('%s', (header, of, lines, shown) => {
-    expect(buildSlackMessage(waiting({ ...of, accepts: ['stopped'] }), at(shown))).toEqual({
+  ])('%s', (header, options, lines, shown) => {
+    expect(buildSlackMessage(waiting({ ...options, accepts: ['stopped'] }), at(shown))).toEqual({
       text: `${header}: hub-1`,
       blocks: [{ type: 'header', text: plain(`${header}: hub-1`) }, planSection, ...lines, footer],
     });
@@ -248,8 +248,8 @@ describe('a closed request has no buttons', () => {
     [false, {}, { nowMs: nowMs + 900_000 }],
     [false, {}, { over: true }],
     [false, { state: 'approved' }, {}],
-  ])('open is %s: %#', (open, of, shown) => {
-    expect(isOpen(waiting(of), at(shown))).toBe(open);
+  ])('open is %s: %#', (open, options, shown) => {
+    expect(isOpen(waiting(options), at(shown))).toBe(open);
   });
 });
 
@@ -310,8 +310,8 @@ test("the message for any record is within Slack's limits, and never contains th
         quorum: fc.integer({ min: 1, max: 10 }),
         expiresAtMs: fc.nat(8_640_000_000_000),
       }),
-      (of) => {
-        const { sentence: description, ...rest } = of;
+      (options) => {
+        const { sentence: description, ...rest } = options;
         const record = waiting({
           ...rest,
           sentence: description || '.',

@@ -21,11 +21,11 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 const nowMs = 1_700_000_000_000;
 const otherSecret = 'another-signing-secret';
 const body = bytes('payload=%7B%7D');
-const at = (offsetMs: number, of: { secret?: string; body?: Uint8Array } = {}) => {
+const at = (offsetMs: number, options: { secret?: string; body?: Uint8Array } = {}) => {
   const timestamp = String((nowMs + offsetMs) / 1_000);
   return {
     timestamp,
-    signature: signRequest(of.secret ?? signingSecret, timestamp, of.body ?? body),
+    signature: signRequest(options.secret ?? signingSecret, timestamp, options.body ?? body),
     body,
   };
 };
@@ -112,8 +112,8 @@ describe('a signature', () => {
   });
 });
 
-const parseClick = (of: Readonly<Record<string, unknown>>) =>
-  parseSlackRequest(bytes(toFormBody(makeClickPayload(of))));
+const parseClick = (options: Readonly<Record<string, unknown>>) =>
+  parseSlackRequest(bytes(toFormBody(makeClickPayload(options))));
 const [action] = makeClickPayload()['actions'] as [Record<string, unknown>];
 const catchFailure = (work: () => unknown): unknown => {
   try {
@@ -303,8 +303,8 @@ describe('a button press', () => {
   });
 });
 
-const parseSubmission = (of: Parameters<typeof makeSubmission>[0]) =>
-  parseSlackRequest(bytes(toFormBody(makeSubmission(of))));
+const parseSubmission = (options: Parameters<typeof makeSubmission>[0]) =>
+  parseSlackRequest(bytes(toFormBody(makeSubmission(options))));
 
 describe('a dialog submission', () => {
   const form = {
@@ -411,9 +411,9 @@ describe('a dialog submission', () => {
 
 describe('validateForm', () => {
   const node = ['amber', 'i-0a11ce0000000001'];
-  const wrong = (of: { statement?: string; node?: string }) =>
+  const wrong = (options: { statement?: string; node?: string }) =>
     validateForm(
-      { ...(parseSubmission({}) as Parameters<typeof validateForm>[0]), node: 'amber', ...of },
+      { ...(parseSubmission({}) as Parameters<typeof validateForm>[0]), node: 'amber', ...options },
       node,
     );
   const name = {
@@ -444,7 +444,7 @@ describe('validateForm', () => {
     [{ node: 'hub-1' }, name],
     [{ node: '' }, name],
     [{ statement: 'Off.', node: 'birch' }, name],
-  ])('%#', (of, expected) => {
-    expect(wrong(of)).toEqual(expected);
+  ])('%#', (options, expected) => {
+    expect(wrong(options)).toEqual(expected);
   });
 });

@@ -15,7 +15,7 @@ import {
 const fleet = Array.from({ length: 10_000 }, (_, index) => validatorId.parse(`val-${index}`));
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, shard) => shard);
 const countByShard = (live: readonly number[]): number[] =>
-  live.map((shard) => fleet.filter((one) => pickShard(one, live) === shard).length);
+  live.map((shard) => fleet.filter((item) => pickShard(item, live) === shard).length);
 
 test('a shard index starts at 0, is below the count, and defaults to a single watcher', () => {
   const parses = (value: unknown): boolean =>
@@ -37,8 +37,8 @@ test('a shard index starts at 0, is below the count, and defaults to a single wa
     { shard: -1, shards: 2 },
     { shard: 0.5, shards: 2 },
   ];
-  for (const one of [...bad, { shards: 0 }, { shards: 1.5 }, { shards: 101 }]) {
-    expect(parses(one)).toBe(false);
+  for (const item of [...bad, { shards: 0 }, { shards: 1.5 }, { shards: 101 }]) {
+    expect(parses(item)).toBe(false);
   }
   expect(shardFields.shard.safeParse(99).success).toBe(true);
   expect(shardFields.shard.safeParse(100).success).toBe(false);
@@ -48,7 +48,7 @@ describe('pickShard', () => {
   test('returns null for no watchers, and the only one of one', () => {
     expect(pickShard(validatorId.parse('hub-1'), [])).toBeNull();
     expect(pickShard(validatorId.parse('hub-1'), [7])).toBe(7);
-    expect(new Set(fleet.map((one) => pickShard(one, [0])))).toEqual(new Set([0]));
+    expect(new Set(fleet.map((item) => pickShard(item, [0])))).toEqual(new Set([0]));
   });
   test('is the same on every machine and in every version', () => {
     const names = [
@@ -75,14 +75,14 @@ describe('pickShard', () => {
     [10, [1007, 985, 1025, 1024, 969, 994, 1016, 985, 1010, 985]],
   ])('spreads 10,000 validators evenly over %i watchers, and leaves none out', (count, counts) => {
     expect(countByShard(upTo(count))).toEqual(counts);
-    expect(counts.reduce((sum, one) => sum + one, 0)).toBe(10_000);
+    expect(counts.reduce((sum, count) => sum + count, 0)).toBe(10_000);
   });
   test('an added watcher takes its share, and nothing moves between the others', () => {
     for (const count of [1, 2, 4, 9]) {
       const moved = fleet.filter(
-        (one) => pickShard(one, upTo(count)) !== pickShard(one, upTo(count + 1)),
+        (item) => pickShard(item, upTo(count)) !== pickShard(item, upTo(count + 1)),
       );
-      expect(new Set(moved.map((one) => pickShard(one, upTo(count + 1))))).toEqual(
+      expect(new Set(moved.map((item) => pickShard(item, upTo(count + 1))))).toEqual(
         new Set([count]),
       );
       expect(Math.abs(moved.length * (count + 1) - 10_000)).toBeLessThan(600);
@@ -91,13 +91,13 @@ describe('pickShard', () => {
   test('picks a live watcher, regardless of their order and of another one leaving', () => {
     const shards = fc.uniqueArray(fc.integer({ min: 0, max: 99 }), { minLength: 2, maxLength: 12 });
     fc.assert(
-      fc.property(shards, fc.constantFrom(...fleet), (live, one) => {
-        const found = pickShard(one, live);
+      fc.property(shards, fc.constantFrom(...fleet), (live, item) => {
+        const found = pickShard(item, live);
         expect(live).toContain(found);
         for (const gone of live.filter((shard) => shard !== found)) {
           expect(
             pickShard(
-              one,
+              item,
               live.filter((shard) => shard !== gone),
             ),
           ).toBe(found);
@@ -110,18 +110,18 @@ describe('pickShard', () => {
 describe('getShardKey', () => {
   const at = (kind: string, vantages: { name: string; url: string }[]) =>
     getShardKey({ chain: { kind }, vantages });
-  const [one, two] = [
+  const [item, two] = [
     { name: 'one', url: 'http://a.example:1' },
     { name: 'two', url: 'http://b.example:1' },
   ];
   test("is the chain's kind, and the vantages' names and URLs in any order", () => {
-    expect(at('cometbft', [one, two])).toBe(at('cometbft', [two, one]));
-    expect(at('cometbft', [one, two])).not.toBe(at('solana', [one, two]));
-    expect(at('cometbft', [one, two])).not.toBe(at('cometbft', [one]));
-    expect(at('cometbft', [one, two])).not.toBe(
-      at('cometbft', [one, { ...two, url: 'http://c.example:1' }]),
+    expect(at('cometbft', [item, two])).toBe(at('cometbft', [two, item]));
+    expect(at('cometbft', [item, two])).not.toBe(at('solana', [item, two]));
+    expect(at('cometbft', [item, two])).not.toBe(at('cometbft', [item]));
+    expect(at('cometbft', [item, two])).not.toBe(
+      at('cometbft', [item, { ...two, url: 'http://c.example:1' }]),
     );
-    expect(at('cometbft', [one, two])).not.toBe(at('cometbft', [one, { ...two, name: 'three' }]));
+    expect(at('cometbft', [item, two])).not.toBe(at('cometbft', [item, { ...two, name: 'three' }]));
   });
 });
 
@@ -187,7 +187,10 @@ describe('the shard plan', () => {
         planShards(
           [
             ...members,
-            ...buildFleet([['x', 1]]).map((one) => ({ ...one, validator: validatorId.parse('x') })),
+            ...buildFleet([['x', 1]]).map((member) => ({
+              ...member,
+              validator: validatorId.parse('x'),
+            })),
           ],
           2,
         ),

@@ -4,7 +4,7 @@ import { checkStillSigning, type VantageView, type SigningCheck } from './still-
 const view = (
   vantage: string,
   observation: VantageView['observation'],
-  of: Partial<VantageView> = {},
+  options: Partial<VantageView> = {},
 ): VantageView => ({
   vantage,
   observation,
@@ -12,7 +12,7 @@ const view = (
   lastSigned: null,
   sentence: `${observation}.`,
   since: { blocks: 3, ms: 18_000 },
-  ...of,
+  ...options,
 });
 const required = { blocks: 3, ms: 0 };
 const none = { head: null, since: null };

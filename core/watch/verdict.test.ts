@@ -18,10 +18,10 @@ const letters: Record<string, Observation> = {
 const rounds = (text: string): Sample[] =>
   text
     .split(' ')
-    .filter((one) => one !== '')
-    .map((one) => ({
+    .filter((item) => item !== '')
+    .map((item) => ({
       observations: Object.fromEntries(
-        [...one].map((letter, index) => [`v${index}`, letters[letter] ?? 'unobservable']),
+        [...item].map((letter, index) => [`v${index}`, letters[letter] ?? 'unobservable']),
       ),
     }));
 

@@ -79,8 +79,8 @@ describe('a failover', () => {
     });
   });
   test('whose outputs are not JSON has no milestones', () => {
-    const events = makeFailoverEvents(false).map((one) =>
-      one.output === undefined ? one : { ...one, output: '{' },
+    const events = makeFailoverEvents(false).map((event) =>
+      event.output === undefined ? event : { ...event, output: '{' },
     );
     expect(
       buildFailoverView(name, { status: 'SUCCEEDED' }, events, nowMs).milestones.map(

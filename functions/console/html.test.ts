@@ -29,7 +29,7 @@ describe('a value', () => {
     expect(
       toHtmlString(
         html`<ul>
-          ${['<a>', 'b'].map((one) => html`<li>${one}</li>`)}
+          ${['<a>', 'b'].map((item) => html`<li>${item}</li>`)}
         </ul>`,
       ),
     ).toBe('<ul>\n<li>&lt;a&gt;</li><li>b</li>\n</ul>');

@@ -15,7 +15,7 @@ import { renderDocument, styleSheet, renderWidget, type PageView } from './page.
 import { buildValidatorView } from './validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 
-const of = { watchAlive: true, atMs: nowMs, dryRun: false };
+const source = { watchAlive: true, atMs: nowMs, dryRun: false };
 const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
 const mode = { kind: 'widget', endpoint, theme: 'dark' } as const;
 const fleet = (
@@ -23,12 +23,12 @@ const fleet = (
   filter: Partial<FleetFilter> = {},
 ): PageView => ({
   page: 'fleet',
-  view: buildFleetView(snapshots, of),
+  view: buildFleetView(snapshots, source),
   filter: { ...defaultFilter, ...filter },
 });
-const one = (snapshots: ValidatorSnapshot): PageView => ({
+const item = (snapshots: ValidatorSnapshot): PageView => ({
   page: 'validator',
-  view: buildValidatorView(snapshots, of),
+  view: buildValidatorView(snapshots, source),
 });
 const failover: PageView = {
   page: 'failover',
@@ -48,7 +48,7 @@ const all: readonly [string, PageView][] = [
   ['empty fleet', fleet([])],
   ...Object.entries(states).map(([state, make]): [string, PageView] => [
     `validator that is ${state}`,
-    one(make('hub-1')),
+    item(make('hub-1')),
   ]),
   ['failover', failover],
   ['trouble', errorPage],
@@ -117,7 +117,7 @@ describe('hostile text', () => {
   );
   test.each<[string, PageView]>([
     ['fleet', fleet([snapshots], { find: '"><script>alert(3)</script>' })],
-    ['validator', one(snapshots)],
+    ['validator', item(snapshots)],
     ['failover', { page: 'failover', view }],
     [
       'trouble',
@@ -166,11 +166,11 @@ describe('the fleet', () => {
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
   });
   test('shows a banner when health is unknown', () => {
-    const view = buildFleetView([makeSnapshot()], { ...of, watchAlive: false });
+    const view = buildFleetView([makeSnapshot()], { ...source, watchAlive: false });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
   });
   test('shows a banner in a dry run', () => {
-    const view = buildFleetView([makeSnapshot()], { ...of, dryRun: true });
+    const view = buildFleetView([makeSnapshot()], { ...source, dryRun: true });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain(
       '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
     );

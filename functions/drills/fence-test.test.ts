@@ -30,7 +30,7 @@ describe('fence-test', () => {
     ]);
     expect(world.fences.record).toMatchObject({ validator: v, by: 'the schedule' });
     expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], makeLease()]);
-    expect(world.fences.sent.map((one) => one.split('/')[0])).toEqual([amber, birch]);
+    expect(world.fences.sent.map((item) => item.split('/')[0])).toEqual([amber, birch]);
     expect(new Set(world.fences.sent).size).toBe(2);
   });
   test.each([
@@ -77,10 +77,10 @@ describe('fence-test', () => {
   });
   test('a machine with a management controller is tested through it', async () => {
     const world = createWorld();
-    world.config = makeConfig((one) => {
+    world.config = makeConfig((item) => {
       const power = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'amber' };
-      (one['nodes'] as Record<string, unknown>[])[0] = {
-        ...(one['nodes'] as Record<string, unknown>[])[0],
+      (item['nodes'] as Record<string, unknown>[])[0] = {
+        ...(item['nodes'] as Record<string, unknown>[])[0],
         power,
       };
     });

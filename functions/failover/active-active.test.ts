@@ -19,9 +19,9 @@ import { assess } from './assess.ts';
 
 const activeActive = (): FakeWorld => {
   const world = new FakeWorld();
-  world.config = makeConfig((one) => {
-    one['custody'] = 'gate';
-    withCedar(one);
+  world.config = makeConfig((item) => {
+    item['custody'] = 'gate';
+    withCedar(item);
   });
   world.lease = undefined;
   world.silent = new Set();

@@ -56,15 +56,15 @@ const move = {
   reason: 'Upgrade.',
 };
 const three = makeConfig(withCedar);
-const world = (change: (of: World) => void = () => undefined): World => {
-  const of = new World();
-  of.planned = move;
-  of.config = three;
-  change(of);
-  return of;
+const world = (change: (world: World) => void = () => undefined): World => {
+  const world = new World();
+  world.planned = move;
+  world.config = three;
+  change(world);
+  return world;
 };
-const runAssess = async (of: World, input = request) =>
-  contract.output.parse(await call(of, assess, input));
+const runAssess = async (world: World, input = request) =>
+  contract.output.parse(await call(world, assess, input));
 
 describe('a planned move whose window has opened', () => {
   test('is planned again, and waits for approval no longer than its window', async () => {
@@ -83,51 +83,55 @@ describe('a planned move whose window has opened', () => {
     });
   });
   test('after a failover to a third node moves from that node, in the new term', async () => {
-    const moved = world((of) => {
-      of.lease = makeLease({ term: t(4), holder: cedar, releasedTerm: t(4) });
-      of.reports.set(cedar, makeReport({ node: cedar }));
-      of.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
+    const moved = world((world) => {
+      world.lease = makeLease({ term: t(4), holder: cedar, releasedTerm: t(4) });
+      world.reports.set(cedar, makeReport({ node: cedar }));
+      world.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
     });
     expect(await runAssess(moved)).toMatchObject({
       decision: 'proceed',
       plan: { term: 4, holder: cedar, candidate: birch },
     });
   });
-  test.each<[string, (of: World) => void, string]>([
+  test.each<[string, (world: World) => void, string]>([
     [
       'after a failover to the very node that it was to',
-      (of) => (of.lease = makeLease({ term: t(2), holder: birch })),
+      (world) => (world.lease = makeLease({ term: t(2), holder: birch })),
       'CandidateIsHolder',
     ],
     [
       'while a failover is under way',
-      (of) => {
-        of.lease = fencing();
-        of.running = true;
+      (world) => {
+        world.lease = fencing();
+        world.running = true;
       },
       'ClaimRunning',
     ],
-    ['whose node is no longer ready', (of) => of.silent.add(birch), 'CandidateNotReady'],
+    ['whose node is no longer ready', (world) => world.silent.add(birch), 'CandidateNotReady'],
     [
       'whose node was taken out of the file',
-      (of) => (of.config = makeConfig(withOneNode)),
+      (world) => (world.config = makeConfig(withOneNode)),
       'NoCandidate',
     ],
     [
       'of a paused validator',
-      (of) => (of.paused = { by: robin, reason: 'Holidays.', atMs: 1 }),
+      (world) => (world.paused = { by: robin, reason: 'Holidays.', atMs: 1 }),
       'Paused',
     ],
-    ['that was cancelled', (of) => (of.planned = { ...move, cancelledBy: robin }), 'Cancelled'],
     [
-      'that another one replaced',
-      (of) => (of.planned = { ...move, execution: run('planned-two') }),
+      'that was cancelled',
+      (world) => (world.planned = { ...move, cancelledBy: robin }),
       'Cancelled',
     ],
-    ['of which there is no record', (of) => (of.planned = undefined), 'Cancelled'],
+    [
+      'that another one replaced',
+      (world) => (world.planned = { ...move, execution: run('planned-two') }),
+      'Cancelled',
+    ],
+    ['of which there is no record', (world) => (world.planned = undefined), 'Cancelled'],
     [
       'in a stack that moves nothing',
-      (of) => (of.settings = { dryRun: true, approvalRequired: true }),
+      (world) => (world.settings = { dryRun: true, approvalRequired: true }),
       'DryRun',
     ],
   ])('%s is refused', async (_, change, code) => {
@@ -153,7 +157,7 @@ test('a move that starts immediately needs no record', async () => {
   const { notBefore: _, notAfter: __, ...now } = request;
   expect(
     await runAssess(
-      world((of) => (of.planned = undefined)),
+      world((world) => (world.planned = undefined)),
       now,
     ),
   ).toMatchObject({ decision: 'proceed' });
@@ -169,9 +173,9 @@ describe('the input of a planned move', () => {
     ['one that ends before it begins', { notAfter: request.notBefore }],
     ['one at a moment that is none', { notBefore: '2023-11-31T25:13:20Z' }],
     ['one in another time zone', { notBefore: '2023-11-14T22:12:20+01:00' }],
-  ])('is not %s', (_, of) => {
-    expect(executionInput.safeParse({ ...input, ...of }).success).toBe(false);
-    expect(contract.input.safeParse({ ...request, ...of }).success).toBe(false);
+  ])('is not %s', (_, options) => {
+    expect(executionInput.safeParse({ ...input, ...options }).success).toBe(false);
+    expect(contract.input.safeParse({ ...request, ...options }).success).toBe(false);
     expect(executionInput.safeParse(input).success).toBe(true);
     expect(contract.input.parse({ ...input, execution })).toEqual(request);
   });

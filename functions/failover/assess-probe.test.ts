@@ -15,7 +15,7 @@ const operator = { kind: 'operator', by: robin, reason: 'It is dead.' } as const
 const verdict = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
 const runAssess = async (
   change: (world: FakeWorld) => void,
-  of: { kind?: 'failover' | 'switchover'; cause?: typeof operator | typeof verdict } = {},
+  options: { kind?: 'failover' | 'switchover'; cause?: typeof operator | typeof verdict } = {},
 ) => {
   const world = new FakeWorld();
   change(world);
@@ -24,7 +24,7 @@ const runAssess = async (
     execution: run('one'),
     kind: 'failover',
     cause: verdict,
-    ...of,
+    ...options,
   } as const;
   const { decision } = await call(world, assess, input);
   return { decision, afterMs: world.clock.monotonicMs() };

@@ -25,9 +25,9 @@ import { takeTerm } from './take-term.ts';
 const day = 86_400_000;
 const suspect = (
   world: FakeWorld,
-  of: { kind?: 'two-signers' | 'slashed'; validator?: string } = {},
+  options: { kind?: 'two-signers' | 'slashed'; validator?: string } = {},
 ): void => {
-  const { kind = 'slashed', validator = 'hub-9' } = of;
+  const { kind = 'slashed', validator = 'hub-9' } = options;
   const found = [
     { number: 1, kind, validator: validator as ValidatorId, what: 'Seen.', by: 'survey', atMs: 0 },
   ];
@@ -153,9 +153,9 @@ describe('a frozen fleet: no key is released', () => {
     const world = fencedWorld();
     const deps = world.deps();
     const releaseTo = deps.keys.releaseTo.bind(deps.keys);
-    deps.keys.releaseTo = async (of, signal) => {
+    deps.keys.releaseTo = async (options, signal) => {
       suspect(world);
-      return releaseTo(of, signal);
+      return releaseTo(options, signal);
     };
     await expect(
       call(world, releaseKey, { ...driven, candidate: birch }, deps),
@@ -210,7 +210,7 @@ describe('what freezes the fleet', () => {
       expect(world.breaker.suspicions?.found).toMatchObject([
         { kind: 'slashed', validator: v, by: 'watch home', what: 'east: Block 9 holds evidence.' },
       ]);
-      expect(world.notices.filter((one) => one.includes('frozen'))).toEqual([
+      expect(world.notices.filter((notice) => notice.includes('frozen'))).toEqual([
         'Baton: the fleet is frozen, hub-1 may be slashed',
       ]);
     }

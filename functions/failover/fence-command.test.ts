@@ -30,7 +30,7 @@ const done = (attempt: number): CommandResult => ({
 const poll = async (waitedMs: number, commands?: SentCommands) => {
   const deps = world.deps();
   deps.fenceCommand.result = async ({ commandId }) => results[commandId] ?? { outcome: 'pending' };
-  const of = {
+  const source = {
     deps,
     config: world.config,
     lease: fencing(),
@@ -38,9 +38,9 @@ const poll = async (waitedMs: number, commands?: SentCommands) => {
     waitedMs,
     signal: never,
   };
-  return stopByCommand(of, commands ?? (await readSentCommands(of)));
+  return stopByCommand(source, commands ?? (await readSentCommands(source)));
 };
-const sent = (): string[] => world.sent.map((one) => one.replace(`${amber}/`, ''));
+const sent = (): string[] => world.sent.map((item) => item.replace(`${amber}/`, ''));
 
 beforeEach(() => {
   world = new FakeWorld();

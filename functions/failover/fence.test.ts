@@ -38,8 +38,8 @@ describe('fence', () => {
     world.lease = fencing();
     return world;
   };
-  const goodOutput = (of: Record<string, unknown> = {}) =>
-    makeFenceOutput({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...of });
+  const goodOutput = (options: Record<string, unknown> = {}) =>
+    makeFenceOutput({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...options });
   test('accepts a relinquish immediately, before sending any command', async () => {
     const world = createWorld();
     world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
@@ -160,8 +160,8 @@ describe('fence', () => {
       return { outcome: 'pending' };
     };
     await call(world, fence, { ...input, holder: birch, waitedMs: 20_000 }, deps);
-    expect(world.sent.map((one) => one.split('/')[0])).toEqual([birch]);
-    expect(targets.filter((one) => !one.endsWith(birch))).toEqual([]);
+    expect(world.sent.map((item) => item.split('/')[0])).toEqual([birch]);
+    expect(targets.filter((target) => !target.endsWith(birch))).toEqual([]);
     expect(targets).toContain(`off ${birch}`);
   });
   test('only accepted kinds are tried', async () => {
@@ -294,11 +294,11 @@ describe('a power switch outside EC2', () => {
   const remote = (evidence: string[] = ['relinquished', 'powered-off']): FakeWorld => {
     const world = new FakeWorld();
     world.lease = fencing();
-    world.config = makeConfig((one) => {
-      one['policy'] = { approvers: ['role/approver'], evidence };
+    world.config = makeConfig((item) => {
+      item['policy'] = { approvers: ['role/approver'], evidence };
       const power = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'amber' };
-      (one['nodes'] as Record<string, unknown>[])[0] = {
-        ...(one['nodes'] as Record<string, unknown>[])[0],
+      (item['nodes'] as Record<string, unknown>[])[0] = {
+        ...(item['nodes'] as Record<string, unknown>[])[0],
         power,
       };
     });

@@ -17,11 +17,11 @@ const tower = (signedIn: number, term = 2) =>
   });
 test('the handover data goes with the key if the holder relinquished in this term', async () => {
   const sealedAfter = async (
-    of: Parameters<typeof proof>[0],
+    options: Parameters<typeof proof>[0],
     report = tower(1),
   ): Promise<unknown> => {
     const world = new FakeWorld();
-    world.lease = fencing({ phase: 'FENCED', evidence: proof(of) });
+    world.lease = fencing({ phase: 'FENCED', evidence: proof(options) });
     world.reports.set(amber, report);
     await call(world, releaseKey, { ...driven, candidate: birch });
     return world.lease.sealed?.handover;

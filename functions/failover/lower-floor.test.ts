@@ -50,8 +50,8 @@ const getPlan = async (world: FakeWorld): Promise<Plan> => {
 
 describe('Assess', () => {
   test('plans it for the current holder, states the risk, and requires approval under any policy', async () => {
-    const world = stuck((one) => {
-      one.config = makeConfig({ policy: { mode: 'auto' } });
+    const world = stuck((world) => {
+      world.config = makeConfig({ policy: { mode: 'auto' } });
     });
     const found = await requestLowering(world);
     expect(found).toMatchObject({
@@ -95,7 +95,7 @@ describe('Assess', () => {
 });
 
 /** Runs the workflow up to Reinstate, with approvals from the given approvers. */
-const runReinstate = async (of: {
+const runReinstate = async (options: {
   approvedBy: readonly string[];
   change?: (world: FakeWorld, plan: Plan) => Plan | undefined;
   later?: (world: FakeWorld) => void;
@@ -112,7 +112,7 @@ const runReinstate = async (of: {
     approvers: [...plan.approval.approvers],
     quorum: 1,
     state: 'approved',
-    decisions: of.approvedBy.map((by) => ({ by, answer: 'approve', atMs: 1 })),
+    decisions: options.approvedBy.map((by) => ({ by, answer: 'approve', atMs: 1 })),
     expiresAtMs: 10_000_000_000_000,
     sentence: 'x',
     token: 'x',
@@ -125,9 +125,9 @@ const runReinstate = async (of: {
     approvalId: record.id,
   });
   if (taken.state !== 'taken') throw new Error(taken.sentence);
-  of.later?.(world);
+  options.later?.(world);
   const { validator, term, claim, holder } = taken;
-  const given = of.change?.(world, plan) ?? plan;
+  const given = options.change?.(world, plan) ?? plan;
   const input = {
     validator,
     term,

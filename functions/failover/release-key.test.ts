@@ -21,18 +21,18 @@ import { releaseKey } from './release-key.ts';
 import { settle } from './settle.ts';
 import { verify } from './verify.ts';
 
-const setLease = (of?: Partial<Lease>) => (world: FakeWorld) => {
-  world.lease = fencing(of);
+const setLease = (options?: Partial<Lease>) => (world: FakeWorld) => {
+  world.lease = fencing(options);
 };
-const setReport = (node: NodeId, of: Partial<NodeReport>) => (world: FakeWorld) => {
-  world.reports.set(node, makeReport({ node, ...of }));
+const setReport = (node: NodeId, options: Partial<NodeReport>) => (world: FakeWorld) => {
+  world.reports.set(node, makeReport({ node, ...options }));
 };
 
 describe('release-key', () => {
   const input = { ...driven, candidate: birch };
-  const fenced = (of: Parameters<typeof proof>[0] = {}): FakeWorld => {
+  const fenced = (options: Parameters<typeof proof>[0] = {}): FakeWorld => {
     const world = new FakeWorld();
-    world.lease = fencing({ phase: 'FENCED', evidence: proof(of) });
+    world.lease = fencing({ phase: 'FENCED', evidence: proof(options) });
     return world;
   };
   test('releases to the candidate with the exact watermark of the proof', async () => {
@@ -119,9 +119,9 @@ describe('release-key', () => {
     const deps = world.deps();
     const principals: string[] = [];
     const { releaseTo } = deps.keys;
-    deps.keys.releaseTo = async (of) => {
-      principals.push(of.principal);
-      return releaseTo(of);
+    deps.keys.releaseTo = async (options) => {
+      principals.push(options.principal);
+      return releaseTo(options);
     };
     await call(world, releaseKey, input, deps);
     expect(principals).toEqual([`arn:aws:sts::123456789012:assumed-role/node/${birch}`]);

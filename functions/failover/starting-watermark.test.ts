@@ -20,7 +20,7 @@ const last = at(80, 0, 3);
  * The starting watermark after amber reported its last vote. The chain shows amber's signatures at
  * these heights, and a probe reads five blocks.
  */
-const getStartingWatermark = (of: {
+const getStartingWatermark = (options: {
   signed: readonly number[];
   head: number;
   mark?: Watermark;
@@ -30,19 +30,19 @@ const getStartingWatermark = (of: {
   const lease = makeLease({
     term: t(2),
     phase: 'FENCED',
-    watermark: of.before ?? at(50),
-    evidence: proof({ node: amber, watermark: of.mark ?? last }),
+    watermark: options.before ?? at(50),
+    evidence: proof({ node: amber, watermark: options.mark ?? last }),
   });
   world.reports.clear();
   const deps = world.deps();
   const hasSignedAbove = async (_: unknown, above: number): Promise<boolean | null> => {
-    if (of.signed.some((height) => height > Math.max(above, of.head - 5))) return true;
-    return of.head <= above + 5 ? false : null;
+    if (options.signed.some((height) => height > Math.max(above, options.head - 5))) return true;
+    return options.head <= above + 5 ? false : null;
   };
   const chains = { ...deps.chains, hasSignedAbove };
   return requireStartingWatermark(
     { ...deps, chains },
-    { config: world.config, lease, head: of.head, candidate: undefined },
+    { config: world.config, lease, head: options.head, candidate: undefined },
     never,
   );
 };

@@ -41,8 +41,8 @@ const variables = {
 } as const;
 
 /**
- * Reads and validates one environment variable. @throws BatonError ConfigInvalid naming the
- * variable.
+ * Reads and validates one environment variable.
+ * @throws BatonError ConfigInvalid naming the variable.
  */
 export const readEnv = <N extends keyof typeof variables>(
   name: N,

@@ -143,8 +143,8 @@ export const parseJsonBody = (event: unknown): unknown => {
 };
 
 /**
- * Parses the body and validates it against `schema`. @throws BatonError InputInvalid naming the
- * field.
+ * Parses the body and validates it against `schema`.
+ * @throws BatonError InputInvalid naming the field.
  */
 export const parseBody = <S extends z.ZodType>(event: unknown, schema: S): z.output<S> =>
   parseWith(schema, parseJsonBody(event), { what: 'body', code: 'InputInvalid' });

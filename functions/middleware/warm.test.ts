@@ -26,11 +26,11 @@ const warm = { warm: true };
 const requests: string[] = [];
 const server = createServer((request, response) => {
   void readRequestBytes(request, 100_000, () => new Error('too large')).then((body) => {
-    const { TableName: _table, ...of } = JSON.parse(body.toString('utf8') || '{}') as Record<
+    const { TableName: _table, ...source } = JSON.parse(body.toString('utf8') || '{}') as Record<
       string,
       unknown
     >;
-    requests.push(`${String(request.headers['x-amz-target'])} ${JSON.stringify(of)}`);
+    requests.push(`${String(request.headers['x-amz-target'])} ${JSON.stringify(source)}`);
     const missing = String(request.headers['x-amz-target']).startsWith('AmazonSSM');
     response
       .writeHead(missing ? 400 : 200, { 'content-type': 'application/x-amz-json-1.0' })
@@ -54,7 +54,7 @@ beforeAll(async () => {
     Object.fromEntries(services) as Record<string, string>,
     credentials,
   ];
-  for (const [name, value] of all.flatMap((one) => Object.entries(one))) vi.stubEnv(name, value);
+  for (const [name, value] of all.flatMap((item) => Object.entries(item))) vi.stubEnv(name, value);
 });
 afterAll(async () => {
   vi.unstubAllEnvs();
@@ -99,7 +99,7 @@ describe('a warm-up', () => {
         written.mockRestore();
       }
       // A missing parameter is also looked up under the name of its copy.
-      expect(requests.filter((one) => !one.includes('.moving'))).toEqual(
+      expect(requests.filter((request) => !request.includes('.moving'))).toEqual(
         reads[name] === undefined ? [] : [reads[name]],
       );
     },

@@ -30,8 +30,8 @@ describe('a failover that ended', () => {
     exit('Fence', nowMs + 3_000, { state: 'fenced', kind: 'powered-off' }),
     exit('Verify', nowMs + 41_250, { state: 'signing' }),
   ];
-  const done = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
-    const world = makeWaitingWorld({ state: 'approved', ...of });
+  const done = (options: Partial<ApprovalRecord> = {}): FakeWorld => {
+    const world = makeWaitingWorld({ state: 'approved', ...options });
     world.described = {
       status: 'SUCCEEDED',
       sentence:

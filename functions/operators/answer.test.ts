@@ -15,7 +15,7 @@ const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const buildEvent = (
   by: unknown,
   body: unknown,
-  of: Record<string, unknown> = {},
+  options: Record<string, unknown> = {},
 ): Record<string, unknown> => ({
   version: '2.0',
   routeKey: 'POST /answers',
@@ -27,11 +27,14 @@ const buildEvent = (
   },
   body: typeof body === 'string' ? body : JSON.stringify(body),
   isBase64Encoded: false,
-  ...of,
+  ...options,
 });
-const withOpenRequest = (of: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
+const withOpenRequest = (options: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
   const world = new FakeWorld();
-  world.approvals.set(id, makeApproval({ expiresAtMs: 2_000_000_000_000, token: secret, ...of }));
+  world.approvals.set(
+    id,
+    makeApproval({ expiresAtMs: 2_000_000_000_000, token: secret, ...options }),
+  );
   return world;
 };
 const call = async (

@@ -125,9 +125,9 @@ describe('secrets never appear on a page', () => {
       at.world.approvals.set(record.id, record);
       at.world.execution = { status: 'RUNNING' };
       at.world.running = true;
-      at.world.events = makeFailoverEvents(true).map((one, id) => ({
+      at.world.events = makeFailoverEvents(true).map((event, id) => ({
         id,
-        ...one,
+        ...event,
         input: '{"token":"TASK-TOKEN"}',
       }));
       const text = await show({ page, validator: 'hub-1', execution: 'hub-1.t1.9c2e' }, at);
@@ -143,7 +143,7 @@ describe('a failover', () => {
   test('is rendered from its history', async () => {
     const at = watched();
     at.world.execution = { status: 'SUCCEEDED', sentence: 'birch signs.' };
-    at.world.events = makeFailoverEvents(false).map((one, id) => ({ id, ...one }));
+    at.world.events = makeFailoverEvents(false).map((event, id) => ({ id, ...event }));
     expect(await show({ page: 'failover', execution: run('hub-1.t1.9c2e') }, at)).toContain(
       'Timeline of hub-1.t1.9c2e',
     );
@@ -233,9 +233,9 @@ describe('several watchers', () => {
     expect(text).not.toContain('WatcherSilent');
   });
   test('a silent one is named, and health is known from the others', async () => {
-    for (const one of ['home', 'home#2']) {
-      const text = await withSilent([one]);
-      expect(text).toContain(`Silent: ${one}.`);
+    for (const item of ['home', 'home#2']) {
+      const text = await withSilent([item]);
+      expect(text).toContain(`Silent: ${item}.`);
       expect(text).toContain('hub-1 signs.');
     }
     expect(await withSilent(['home', 'home#1'])).toContain('Silent: home, home#1.');

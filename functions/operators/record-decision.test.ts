@@ -18,13 +18,13 @@ const approval: DecisionRequest = {
   answer: 'approve',
   plan: 'f'.repeat(12),
 };
-const withOpenRequest = (of: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
+const withOpenRequest = (options: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
   const world = new FakeWorld();
-  world.approvals.set(id, makeApproval({ expiresAtMs: later, ...of }));
+  world.approvals.set(id, makeApproval({ expiresAtMs: later, ...options }));
   return world;
 };
-const submit = (world: FakeWorld, by: string, of: Partial<DecisionRequest> = {}) =>
-  recordDecision({ by, request: { ...approval, ...of } }, world.deps(), never);
+const submit = (world: FakeWorld, by: string, options: Partial<DecisionRequest> = {}) =>
+  recordDecision({ by, request: { ...approval, ...options } }, world.deps(), never);
 /** As RequestApproval writes it. */
 const attestation = {
   purpose: 'attestation',
@@ -283,8 +283,8 @@ describe('a repeated decision', () => {
 });
 
 describe('approvers are notified of a decision', () => {
-  const withNotices = (of: Parameters<typeof makeApproval>[0] = {}) => {
-    const world = withOpenRequest(of);
+  const withNotices = (options: Parameters<typeof makeApproval>[0] = {}) => {
+    const world = withOpenRequest(options);
     const notices: Notice[] = [];
     const send = async (notice: Notice): Promise<boolean> => notices.push(notice) > 0;
     const submitting = (by: string, request: Partial<DecisionRequest> = {}) =>
@@ -339,8 +339,8 @@ describe('an attestation is checked against the chain', () => {
     purpose: 'attestation',
     statement: 'I cut the power of amber at the PDU.',
   } as const;
-  const attest = (world: FakeWorld, of: Partial<DecisionRequest> = {}) =>
-    world.clock.run(submit(world, alex, { ...input, ...of }));
+  const attest = (world: FakeWorld, options: Partial<DecisionRequest> = {}) =>
+    world.clock.run(submit(world, alex, { ...input, ...options }));
   const stake =
     'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
   /** One block per second. */

@@ -35,7 +35,7 @@ const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
 const typedStatement = 'I pulled the plug of rack 7.';
 
-const withOpenRequest = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
+const withOpenRequest = (options: Partial<ApprovalRecord> = {}): FakeWorld => {
   const world = new FakeWorld();
   world.slack.up = true;
   world.slack.settings = settings;
@@ -50,7 +50,7 @@ const withOpenRequest = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
   };
   world.approvals.set(
     id,
-    makeApproval({ ...attestation, expiresAtMs: nowMs + 60_000, token: secret, ...of }),
+    makeApproval({ ...attestation, expiresAtMs: nowMs + 60_000, token: secret, ...options }),
   );
   return stopSigning(world);
 };
@@ -74,25 +74,32 @@ const send = async (world: FakeWorld, payload: Record<string, unknown>) => {
   };
 };
 const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
-const click = (world: FakeWorld, of: { user?: string; action?: string; value?: string } = {}) =>
+const click = (
+  world: FakeWorld,
+  options: { user?: string; action?: string; value?: string } = {},
+) =>
   send(
     world,
     makeClickPayload({
-      user: { id: of.user ?? 'U0ALEX', team_id: team },
+      user: { id: options.user ?? 'U0ALEX', team_id: team },
       actions: [
-        { ...button, action_id: of.action ?? 'baton_attest', value: of.value ?? `${id}.${plan}` },
+        {
+          ...button,
+          action_id: options.action ?? 'baton_attest',
+          value: options.value ?? `${id}.${plan}`,
+        },
       ],
     }),
   );
 const submit = (
   world: FakeWorld,
-  of: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
+  source: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
 ) =>
   send(
     world,
     makeSubmission({
-      ...of,
-      more: { user: { id: of.user ?? 'U0ALEX', team_id: team }, ...of.more },
+      ...source,
+      more: { user: { id: source.user ?? 'U0ALEX', team_id: team }, ...source.more },
     }),
   );
 const counted = (world: FakeWorld) =>
@@ -161,8 +168,8 @@ describe('a click on Attest', () => {
     ['what nobody knows', {}, { value: `${'b'.repeat(32)}.${plan}` }, 'there is no such approval'],
     ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
     ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
-  ])('by or about %s opens no dialog and explains why', async (_, of, how, reason) => {
-    const world = withOpenRequest(of);
+  ])('by or about %s opens no dialog and explains why', async (_, options, how, reason) => {
+    const world = withOpenRequest(options);
     const before = world.approvals.get(id);
     expect(await click(world, how)).toEqual({ status: 200, body: '' });
     expect(replies(world)).toEqual([
@@ -272,16 +279,16 @@ describe('a submitted dialog', () => {
       { statement: 'Not counted: it has more than 1000 letters.' },
     ],
     ['neither', { statement: null, node: '' }, about],
-  ])('with %s shows the error at its field', async (_, of, errors) => {
+  ])('with %s shows the error at its field', async (_, source, errors) => {
     const world = withOpenRequest();
-    expect(await submit(world, of)).toEqual({
+    expect(await submit(world, source)).toEqual({
       status: 200,
       body: { response_action: 'errors', errors },
     });
     expect([counted(world), world.sentDecisions, world.slack.updated]).toEqual([[], [], []]);
   });
-  const metadata = (approval: string, of: string): { view: Record<string, unknown> } => ({
-    view: { private_metadata: `${approval}.${of} C0BATON 1700000000.000100` },
+  const metadata = (approval: string, source: string): { view: Record<string, unknown> } => ({
+    view: { private_metadata: `${approval}.${source} C0BATON 1700000000.000100` },
   });
   test.each<[string, Partial<ApprovalRecord>, Parameters<typeof submit>[1], string]>([
     ['a stranger', {}, { user: 'U0EVE' }, 'T0BATON/U0EVE is not among the approvers'],
@@ -317,21 +324,24 @@ describe('a submitted dialog', () => {
     ['an approval', { purpose: 'approval' }, {}, 'hub-1 is not waiting for an attestation'],
     ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
     ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
-  ])('by or about %s is replaced by a dialog that explains why', async (_, of, how, reason) => {
-    const world = withOpenRequest(of);
-    const before = world.approvals.get(id);
-    const { status, body } = await submit(world, how);
-    expect([status, world.approvals.get(id), world.sentDecisions]).toEqual([200, before, []]);
-    const { response_action: action, view } = body as {
-      response_action: string;
-      view: Record<string, unknown>;
-    };
-    expect(action).toBe('update');
-    expect(asSlackTakesIt.safeParse(view).error?.issues).toBe(undefined);
-    expect(JSON.stringify(view)).toContain('Not counted: ');
-    expect(JSON.stringify(view)).toContain(reason);
-    expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
-  });
+  ])(
+    'by or about %s is replaced by a dialog that explains why',
+    async (_, options, how, reason) => {
+      const world = withOpenRequest(options);
+      const before = world.approvals.get(id);
+      const { status, body } = await submit(world, how);
+      expect([status, world.approvals.get(id), world.sentDecisions]).toEqual([200, before, []]);
+      const { response_action: action, view } = body as {
+        response_action: string;
+        view: Record<string, unknown>;
+      };
+      expect(action).toBe('update');
+      expect(asSlackTakesIt.safeParse(view).error?.issues).toBe(undefined);
+      expect(JSON.stringify(view)).toContain('Not counted: ');
+      expect(JSON.stringify(view)).toContain(reason);
+      expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
+    },
+  );
   test('stays open if the outcome is unknown, and resubmitting counts once', async () => {
     const world = withOpenRequest();
     world.sendErrors = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];

@@ -29,20 +29,20 @@ const robinInSlack = 'slack/T0BATON/U0ROBIN/robin';
 const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
 
-const withOpenRequest = (of: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
+const withOpenRequest = (options: Parameters<typeof makeApproval>[0] = {}): FakeWorld => {
   const world = new FakeWorld();
   world.slack.up = true;
   world.slack.settings = settings;
   const approvers = ['role/approver', alexInSlack, samInSlack, robinInSlack];
   world.approvals.set(
     id,
-    makeApproval({ expiresAtMs: nowMs + 60_000, token: secret, approvers, ...of }),
+    makeApproval({ expiresAtMs: nowMs + 60_000, token: secret, approvers, ...options }),
   );
   return world;
 };
 const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
 const clickPayload = (
-  of: {
+  options: {
     user?: string;
     answer?: 'approve' | 'deny';
     value?: string;
@@ -51,15 +51,15 @@ const clickPayload = (
 ): string =>
   toFormBody(
     makeClickPayload({
-      user: { id: of.user ?? 'U0ALEX', team_id: team },
+      user: { id: options.user ?? 'U0ALEX', team_id: team },
       actions: [
         {
           ...button,
-          action_id: `baton_${of.answer ?? 'approve'}`,
-          value: of.value ?? `${id}.${plan}`,
+          action_id: `baton_${options.answer ?? 'approve'}`,
+          value: options.value ?? `${id}.${plan}`,
         },
       ],
-      ...of.more,
+      ...options.more,
     }),
   );
 const buildHandler = (world: FakeWorld) =>
@@ -87,9 +87,9 @@ const send = async (
 };
 const click = (
   world: FakeWorld,
-  of: Parameters<typeof clickPayload>[0] = {},
+  options: Parameters<typeof clickPayload>[0] = {},
   event: Parameters<typeof makeSlackEvent>[2] = {},
-) => send(world, makeSlackEvent(clickPayload(of), nowMs, event));
+) => send(world, makeSlackEvent(clickPayload(options), nowMs, event));
 const decisions = (world: FakeWorld): string[] =>
   (world.approvals.get(id)?.decisions ?? []).map(({ by, answer }) => `${by} ${answer}`);
 const expectUnchanged = (world: FakeWorld): void => {
@@ -209,9 +209,9 @@ describe('an accepted click', () => {
 
 describe('nothing is parsed unless Slack has signed it', () => {
   const good = (): ReturnType<typeof makeSlackEvent> => makeSlackEvent(clickPayload(), nowMs);
-  const headers = (of: Record<string, unknown>) => ({
+  const headers = (options: Record<string, unknown>) => ({
     ...good(),
-    headers: { ...(good()['headers'] as Record<string, unknown>), ...of },
+    headers: { ...(good()['headers'] as Record<string, unknown>), ...options },
   });
   const at = (offsetMs: number) =>
     makeSlackEvent(clickPayload(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
@@ -382,10 +382,10 @@ describe('an unauthorized or late click is explained to the user and not counted
       not('it is approved already', 'x'),
     ],
     ['what nobody answered', { state: 'expired' }, {}, not('it is expired already', 'x')],
-  ])('%s', async (_, record, of, reply) => {
+  ])('%s', async (_, record, options, reply) => {
     const world = withOpenRequest(record);
     const before = world.approvals.get(id);
-    expect(await click(world, of)).toEqual({ status: 200, told: {} });
+    expect(await click(world, options)).toEqual({ status: 200, told: {} });
     expect([world.approvals.get(id), world.sentDecisions]).toEqual([before, []]);
     expect(world.slack.replies).toEqual([
       {

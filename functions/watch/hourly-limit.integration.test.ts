@@ -66,9 +66,9 @@ const createChain = (count: number, change: (world: FakeWorld) => void = () => u
 };
 type Chain = ReturnType<typeof createChain>;
 
-const runWatch = (of: Chain, forMs: number, input = {}, deps = of.deps()) => {
-  const endsMs = of.world.clock.monotonicMs() + forMs;
-  return watch(input, deps, never, () => endsMs - of.world.clock.monotonicMs());
+const runWatch = (options: Chain, forMs: number, input = {}, deps = options.deps()) => {
+  const endsMs = options.world.clock.monotonicMs() + forMs;
+  return watch(input, deps, never, () => endsMs - options.world.clock.monotonicMs());
 };
 
 describe('two vantages with the same fault', () => {
@@ -81,7 +81,7 @@ describe('two vantages with the same fault', () => {
     expect(chain.notices).toHaveLength(1);
     const [{ subject, message } = { subject: '', message: '' }] = chain.notices;
     expect(subject).toBe(`Baton: failovers of ${hub} are held back`);
-    const moved = chain.world.started.map((one) => one.split('.')[0]).join(', ');
+    const moved = chain.world.started.map((item) => item.split('.')[0]).join(', ');
     expect(message.split('\n')).toEqual([
       `300 of 300 validators of ${hub} fail at once. Baton started 5 failovers within an hour (${moved}).`,
       'It holds the rest back: at most 5 may start automatically on one chain.',
@@ -115,8 +115,8 @@ describe('two vantages with the same fault', () => {
   test('on one chain do not block failovers on another', async () => {
     const chain = createChain(30);
     await chain.world.clock.run(runWatch(chain, 42_000));
-    chain.world.config = makeConfig((one) =>
-      Object.assign(one['chain'] as object, { chainId: 'other' }),
+    chain.world.config = makeConfig((item) =>
+      Object.assign(item['chain'] as object, { chainId: 'other' }),
     );
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(10);
@@ -168,7 +168,7 @@ test('the state machine pages an operator for exactly the refusals that keep the
   const listed = /\$states\.input\.code in \[([^\]]+)\]/
     .exec(machine)?.[1]
     ?.split(', ')
-    .map((one) => one.slice(1, -1));
+    .map((item) => item.slice(1, -1));
   expect(listed?.toSorted()).toEqual(pagingRefusals.toSorted());
 });
 
@@ -233,10 +233,10 @@ describe('the count', () => {
     const deps = chain.deps();
     const start = deps.workflow.start.bind(deps.workflow);
     let tries = 0;
-    deps.workflow.start = async (...of) => {
+    deps.workflow.start = async (...options) => {
       tries += 1;
       if (tries === 1) throw new Error('no answer');
-      return start(...of);
+      return start(...options);
     };
     await chain.world.clock.run(runWatch(chain, 62_000, {}, deps));
     expect(chain.world.started).toHaveLength(1);
@@ -252,7 +252,7 @@ describe('the count', () => {
 });
 
 describe('assess', () => {
-  const of = (execution: ExecutionName) => ({ ...verdictRequest, execution });
+  const source = (execution: ExecutionName) => ({ ...verdictRequest, execution });
   const counted = async (world: FakeWorld) => (await world.deps().limits.read(hub))?.started ?? [];
   const failing = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
     const world = failingWorld();
@@ -264,9 +264,9 @@ describe('assess', () => {
     world.clock.run(assess(request, world.deps(), never, () => 60_000));
   test('counts what a watcher of an earlier release started, and refuses what is over the limit', async () => {
     const world = failing();
-    expect(await runAssess(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await runAssess(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await runAssess(world, of(run('two')))).toMatchObject({
+    expect(await runAssess(world, source(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, source(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, source(run('two')))).toMatchObject({
       decision: 'refused',
       code: 'HeldBack',
       next: 'baton breaker',
@@ -274,9 +274,9 @@ describe('assess', () => {
   });
   test("never limits an operator's request", async () => {
     const world = failing();
-    await runAssess(world, of(run('one')));
+    await runAssess(world, source(run('one')));
     const byHand = {
-      ...of(run('two')),
+      ...source(run('two')),
       cause: { kind: 'operator' as const, by: robin, reason: 'It burns.' },
     };
     expect(await runAssess(world, byHand)).toMatchObject({ decision: 'proceed' });
@@ -289,7 +289,7 @@ describe('assess', () => {
     const world = failing(change);
     const { limits, clock } = world.deps();
     await limits.count(hub, { execution: run('one'), nowMs: clock.epochMs() });
-    expect(await runAssess(world, of(run('one')))).toMatchObject({ decision: 'refused' });
+    expect(await runAssess(world, source(run('one')))).toMatchObject({ decision: 'refused' });
     expect((await counted(world)).map(({ refused }) => refused)).toEqual(keepsSlot ? [true] : []);
     expect(
       await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() }),

@@ -43,7 +43,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
   const configs = new Map(fleet.map((id) => [id, { ...makeConfig(), id }]));
   const hash = hashJson(makeConfig());
   const start = (
-    of: { shard: number; shards: number },
+    options: { shard: number; shards: number },
     lastMs: number,
     { fleet: read = fleet, chainOf = tenEach }: FleetAsRead = {},
   ) => {
@@ -75,7 +75,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
       ...deps.chains,
       probe: async (config, vantage) => {
         if (vantage === config.vantages[0]?.name) {
-          looks.push({ validator: config.id, by: of.shard, atMs: world.clock.monotonicMs() });
+          looks.push({ validator: config.id, by: options.shard, atMs: world.clock.monotonicMs() });
         }
         const observation = failing.has(config.id) ? 'failing' : 'signing';
         const seen = { head: 1, lastSigned: 1 };
@@ -91,11 +91,11 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
       chains,
       measure: {
         ...measured,
-        add: (name: string, value: number) => figures.push(`${of.shard} ${name} ${value}`),
+        add: (name: string, value: number) => figures.push(`${options.shard} ${name} ${value}`),
       },
     };
     const fromMs = world.clock.monotonicMs();
-    return watch(of, own, never, () => fromMs + lastMs - world.clock.monotonicMs());
+    return watch(options, own, never, () => fromMs + lastMs - world.clock.monotonicMs());
   };
   /** The longest time that any validator went unprobed between these two moments. */
   const longestGapMs = (fromMs: number, toMs: number): number => {
@@ -129,19 +129,21 @@ describe('ten watchers', () => {
     const results = await world.clock.run(Promise.all(ten));
     // They start together after 10 s, and know of each other from their second round.
     for (const atMs of [15_000, 20_000, 25_000, 30_000]) {
-      const round = looks.filter((one) => one.atMs === atMs);
+      const round = looks.filter((look) => look.atMs === atMs);
       // A failing validator also gets fast probes.
       const healthy = round.filter(({ validator }) => !failing.has(validator));
       expect(healthy.length).toBe(10_000 - failing.size);
       expect(new Set(round.map(({ validator }) => validator)).size).toBe(10_000);
     }
     const by = new Map(
-      looks.filter(({ atMs }) => atMs === 15_000).map(({ validator, by: one }) => [validator, one]),
+      looks
+        .filter(({ atMs }) => atMs === 15_000)
+        .map(({ validator, by: item }) => [validator, item]),
     );
     expect(
-      looks.filter(({ validator, by: one, atMs }) => atMs > 15_000 && by.get(validator) !== one),
+      looks.filter(({ validator, by: item, atMs }) => atMs > 15_000 && by.get(validator) !== item),
     ).toEqual([]);
-    const started = results.flatMap((one) => one.started);
+    const started = results.flatMap((result) => result.started);
     expect(started.length).toBe(100);
     expect(new Set(started.map((name) => name.split('.')[0]))).toEqual(new Set(failing));
   }, 60_000);
@@ -174,7 +176,9 @@ describe('watchers that have read different fleets', () => {
     async (_, read) => {
       const { world, looks, start, longestGapMs } = createHarness(read.fleet ?? fleet);
       await world.clock.run(
-        Promise.all(three.map((of) => start(of, 61_000, of.shard === 1 ? read : { fleet }))),
+        Promise.all(
+          three.map((options) => start(options, 61_000, options.shard === 1 ? read : { fleet })),
+        ),
       );
       expect(longestGapMs(10_000, 45_000)).toBe(5_000);
       // Some are probed more than once, which is harmless.
@@ -185,7 +189,9 @@ describe('watchers that have read different fleets', () => {
     const { world, looks, start, longestGapMs } = createHarness(fleet);
     const both = async (minute: number, read: FleetAsRead): Promise<void> => {
       await world.clock.sleep(durationMs(minute * 60_000));
-      await Promise.all(three.map((of) => start(of, 120_000, of.shard === 1 ? read : {})));
+      await Promise.all(
+        three.map((options) => start(options, 120_000, options.shard === 1 ? read : {})),
+      );
     };
     await world.clock.run(Promise.all([both(0, { chainOf: () => null }), both(1, {})]));
     expect(longestGapMs(10_000, 150_000)).toBeLessThanOrEqual(10_000);
@@ -196,7 +202,7 @@ describe('watchers that have read different fleets', () => {
   test('a validator whose configuration is unreadable is probed once', async () => {
     const { world, looks, start } = createHarness(fleet);
     const read: FleetAsRead = { chainOf: (id) => (id === 'v-7' ? null : tenEach(id)) };
-    await world.clock.run(Promise.all(three.map((of) => start(of, 61_000, read))));
+    await world.clock.run(Promise.all(three.map((options) => start(options, 61_000, read))));
     expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(
       new Map(fleet.map((id) => [id, 1])),
     );
@@ -214,13 +220,17 @@ describe('watchers that start and stop', () => {
       new Map(fleet.map((id) => [id, 1])),
     );
     expect(longestGapMs(10_000, 45_000)).toBe(5_000);
-    expect(figures.filter((one) => one.includes('WatchRounds'))).toEqual([]);
+    expect(figures.filter((figure) => figure.includes('WatchRounds'))).toEqual([]);
   });
   test('rounds are counted when all are alive', async () => {
     const { world, figures, start } = createHarness(fleet);
     await world.clock.run(Promise.all([0, 1].map((shard) => start({ shard, shards: 2 }, 41_000))));
-    expect(figures.filter((one) => one === '0 WatchRounds 1').length).toBeGreaterThanOrEqual(4);
-    expect(figures.filter((one) => one === '1 WatchRounds 1').length).toBeGreaterThanOrEqual(4);
+    expect(figures.filter((figure) => figure === '0 WatchRounds 1').length).toBeGreaterThanOrEqual(
+      4,
+    );
+    expect(figures.filter((figure) => figure === '1 WatchRounds 1').length).toBeGreaterThanOrEqual(
+      4,
+    );
   });
   test('from one to two: no validator misses a round, and about half of them move', async () => {
     const { world, looks, start, longestGapMs } = createHarness(fleet);

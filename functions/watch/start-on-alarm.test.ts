@@ -6,10 +6,12 @@ import { createHandler } from '../middleware/handler.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 
 const reason = 'Threshold Crossed: 3 datapoints were greater than the threshold (0.0).';
-const alarmEvent = (of: { id?: string; name?: string; value?: string; reason?: string } = {}) =>
+const alarmEvent = (
+  options: { id?: string; name?: string; value?: string; reason?: string } = {},
+) =>
   contract.input.parse({
     version: '0',
-    id: of.id ?? 'c4c1c1c9-6542-e61b-6ef0-8c4d36933a92',
+    id: options.id ?? 'c4c1c1c9-6542-e61b-6ef0-8c4d36933a92',
     'detail-type': 'CloudWatch Alarm State Change',
     source: 'aws.cloudwatch',
     account: '123456789012',
@@ -17,12 +19,12 @@ const alarmEvent = (of: { id?: string; name?: string; value?: string; reason?: s
     region: 'us-east-1',
     resources: ['arn:aws:cloudwatch:us-east-1:123456789012:alarm:x'],
     detail: {
-      alarmName: of.name ?? 'baton-failover-hub-1',
+      alarmName: options.name ?? 'baton-failover-hub-1',
       configuration: { metrics: [] },
       state: {
-        value: of.value ?? 'ALARM',
+        value: options.value ?? 'ALARM',
         timestamp: '2026-01-01T00:00:00.000+0000',
-        ...(of.reason === '' ? {} : { reason: of.reason ?? reason }),
+        ...(options.reason === '' ? {} : { reason: options.reason ?? reason }),
       },
       previousState: { value: 'OK' },
     },
@@ -179,8 +181,8 @@ describe('an event', () => {
       'of an alarm whose name has no end',
       { detail: { ...alarmEvent().detail, alarmName: 'x'.repeat(256) } },
     ],
-  ])('%s is refused', async (_, of) => {
-    await expect(invoke({ ...alarmEvent(), ...of })).rejects.toMatchObject({
+  ])('%s is refused', async (_, options) => {
+    await expect(invoke({ ...alarmEvent(), ...options })).rejects.toMatchObject({
       code: 'InputInvalid',
     });
   });

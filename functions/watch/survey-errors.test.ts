@@ -98,7 +98,7 @@ describe('read errors', () => {
       const world = makeHealthyWorld();
       world[how].add('watch');
       await runSurvey(world);
-      expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([
+      expect(world.measured.figures.filter((figure) => figure.includes('/'))).toEqual([
         'LeaseTerm/hub-1 1',
         'LeasePhase/hub-1 0',
       ]);
@@ -108,7 +108,7 @@ describe('read errors', () => {
     const world = makeHealthyWorld();
     world.down.add('lease');
     await runSurvey(world);
-    expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([]);
+    expect(world.measured.figures.filter((figure) => figure.includes('/'))).toEqual([]);
   });
   test('for one validator do not affect the others', async () => {
     const world = makeHealthyWorld();
@@ -162,7 +162,7 @@ describe('a large fleet', () => {
       sentence: 'Looked at 75 of 75 validators.',
     });
     expect(peak).toBe(20);
-    const terms = world.measured.figures.filter((one) => one.startsWith('LeaseTerm/'));
+    const terms = world.measured.figures.filter((figure) => figure.startsWith('LeaseTerm/'));
     expect([terms.length, terms[0], terms[49]]).toEqual([
       50,
       'LeaseTerm/hub-0 1',

@@ -27,7 +27,7 @@ const createHarness = async () => {
   /** Returns the notices sent during the next minutes. */
   const runForMinutes = async (count: number): Promise<Notice[]> => {
     const sent: Notice[] = [];
-    const notify = { send: async (one: Notice) => state.takes && sent.push(one) > 0 };
+    const notify = { send: async (notice: Notice) => state.takes && sent.push(notice) > 0 };
     for (let minute = 0; minute < count; minute += 1) {
       await world.clock.run(
         Promise.all([

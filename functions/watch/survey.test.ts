@@ -259,7 +259,7 @@ test('for a paused validator, only two signers are reported', async () => {
   world.lease = fencing();
   world.history = [];
   expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
-  expect(world.measured.figures.filter((one) => !/ 0$/.test(one))).toEqual([
+  expect(world.measured.figures.filter((figure) => !/ 0$/.test(figure))).toEqual([
     'SurveyDone 1',
     'Validators 1',
     'ValidatorsPaused 1',
@@ -322,7 +322,7 @@ test('the scheduled event is accepted, and an overlong vantage name is not', asy
     validators: 1,
     sentence: 'Looked at 1 of 1 validators.',
   });
-  expect(world.measured.figures.filter((one) => /^(Done|StepMs)/.test(one))).toEqual([]);
+  expect(world.measured.figures.filter((figure) => /^(Done|StepMs)/.test(figure))).toEqual([]);
   await expect(
     handler({ vantage: 'x'.repeat(41) }, context, undefined as never),
   ).rejects.toMatchObject({ code: 'InputInvalid' });

@@ -49,8 +49,10 @@ test('a slow validator is probed less often and delays no other', async () => {
 test('a validator whose probe hangs is unobservable, and all others are probed every round', async () => {
   const { world, deps } = slowWorld(new Set(['v-3']), 9_000_000);
   await watchUntil(world, 62_000, deps);
-  expect(world.measured.figures.filter((one) => one === 'FleetHealthy 29').length).toBe(11);
-  expect(world.measured.figures.filter((one) => one === 'FleetUnobservable 1').length).toBe(11);
+  expect(world.measured.figures.filter((figure) => figure === 'FleetHealthy 29').length).toBe(11);
+  expect(world.measured.figures.filter((figure) => figure === 'FleetUnobservable 1').length).toBe(
+    11,
+  );
 });
 
 test('a probe that finishes after the watcher has ended has no effect', async () => {
@@ -85,10 +87,10 @@ const failing = async (failedStarts = 0) => {
   const deps = world.deps();
   let requests = 0;
   const start = deps.workflow.start.bind(deps.workflow);
-  deps.workflow.start = async (of, signal) => {
+  deps.workflow.start = async (options, signal) => {
     requests += 1;
     if (requests <= failedStarts) throw new Error('throttled');
-    return start(of, signal);
+    return start(options, signal);
   };
   const { started } = await watchUntil(world, 60_000, deps);
   return { asked: requests, started };
@@ -109,9 +111,9 @@ test('a steady state is written only until its samples stop changing', async () 
   const deps = world.deps();
   let writes = 0;
   const writeWatch = deps.records.writeWatch.bind(deps.records);
-  deps.records.writeWatch = async (...of) => {
+  deps.records.writeWatch = async (...options) => {
     writes += 1;
-    return writeWatch(...of);
+    return writeWatch(...options);
   };
   const { rounds } = await watchUntil(world, 120_000, deps);
   expect(rounds).toBe(22);

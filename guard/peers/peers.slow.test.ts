@@ -33,12 +33,12 @@ import { encodeSignedLine } from './wire.ts';
 
 const controllers: AbortController[] = [];
 afterEach(() => {
-  for (const one of controllers.splice(0)) one.abort();
+  for (const controller of controllers.splice(0)) controller.abort();
 });
 const signal = (): AbortSignal => {
-  const one = new AbortController();
-  controllers.push(one);
-  return one.signal;
+  const controller = new AbortController();
+  controllers.push(controller);
+  return controller.signal;
 };
 const encodePublicKey = (key: KeyObject): string => rawPublicKeyOf(key).toString('base64');
 const [amberKey, birchKey, strangerKey] = [
@@ -62,9 +62,9 @@ const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PromiseR
     privateKey: birchKey.privateKey,
     keys: new Map([[amber, amberKey.publicKey]]),
     timeoutMs: durationMs(timeoutMs),
-    respond: (one) => {
-      requests.push(one);
-      return respondToRequest(idle(), one, monotonicMs(1_000)).answer;
+    respond: (item) => {
+      requests.push(item);
+      return respondToRequest(idle(), item, monotonicMs(1_000)).answer;
     },
   });
   return { port: await server.listen({ host: '127.0.0.1', port: 0 }, signal()), asked: requests };
@@ -264,7 +264,7 @@ describe('a response', () => {
 /**
  * amber is the holder and cannot read the lease. birch is a standby. Each keeps its own promises.
  */
-const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) => {
+const pair = async (options: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) => {
   const ports = [await freePort(), await freePort()];
   const all = [
     { node: amber, key: amberKey, address: `127.0.0.1:${ports[0] ?? 0}` },
@@ -275,18 +275,18 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
   const run = signal();
   const promised = all.map(({ node, key, address }, index) => {
     const now = systemClock.monotonicMs();
-    const lastReport: NodeReport = makeReport({ node, asks: of.asks ?? [birch] });
+    const lastReport: NodeReport = makeReport({ node, asks: options.asks ?? [birch] });
     const state: { promises: Promises } = { promises: { untilMs: now } };
     const held: HoldState = {
       ...createHoldState(node, { relinquished: 0, highestTermSeen: 1 }),
       ...(index === 0 ? { term: t(1), deadlineMs: monotonicMs(now + 9_000) } : {}),
     };
     const nodes = all
-      .filter((one) => one.node !== node)
-      .map((one) => ({
-        node: one.node,
-        address: one.address,
-        publicKey: encodePublicKey(one.key.publicKey),
+      .filter((item) => item.node !== node)
+      .map((item) => ({
+        node: item.node,
+        address: item.address,
+        publicKey: encodePublicKey(item.key.publicKey),
       }));
     const own = new Peers({
       config: {
@@ -311,7 +311,7 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
     });
     const view: GuardView = {
       hold: () => held,
-      idle: () => index === 0 || (of.birchIdle ?? true),
+      idle: () => index === 0 || (options.birchIdle ?? true),
       readFailed: () => index === 0,
       extend: ({ sentMs }) => rounds.push(sentMs),
     };
@@ -344,13 +344,13 @@ describe('two guards', () => {
 });
 
 describe('the configuration', () => {
-  const node = (of: object = {}) => ({
+  const node = (source: object = {}) => ({
     node: birch,
     address: 'birch.internal:7946',
     publicKey: encodePublicKey(birchKey.publicKey),
-    ...of,
+    ...source,
   });
-  const of = (more: Partial<PeersConfig> = {}) => ({
+  const source = (more: Partial<PeersConfig> = {}) => ({
     node: amber,
     onControlPlaneLoss: 'ask',
     peers: peersShape.parse({
@@ -369,8 +369,8 @@ describe('the configuration', () => {
   };
   test('is accepted', () => {
     expect(() => {
-      checkPeers(of());
-      checkPeers({ ...of(), onControlPlaneLoss: 'stop', peers: undefined });
+      checkPeers(source());
+      checkPeers({ ...source(), onControlPlaneLoss: 'stop', peers: undefined });
     }).not.toThrow();
     expect(parseAddress('[::1]:80')).toEqual({ host: '::1', port: 80 });
     expect(parseAddress('birch:7946')).toEqual({ host: 'birch', port: 7_946 });
@@ -381,13 +381,13 @@ describe('the configuration', () => {
     ).toBe(true);
   });
   test('is refused if policy ask is not allowed or cannot work', () => {
-    refused({ ...of(), onControlPlaneLoss: 'stop' }, 'peers');
-    refused({ ...of(), chain: { kind: 'systemd' } }, 'onControlPlaneLoss');
-    refused({ ...of(), peers: undefined }, 'peers');
-    refused(of({ listen: '0.0.0.0:0' }), 'peers');
-    refused(of({ listen: '0.0.0.0:65536' }), 'peers');
-    refused(of({ nodes: [node({ node: amber })] as PeersConfig['nodes'] }), 'peers.nodes');
-    refused({ ...of(), timing: timing.parse({ promiseMs: 8_000 }) }, 'timing.promiseMs');
+    refused({ ...source(), onControlPlaneLoss: 'stop' }, 'peers');
+    refused({ ...source(), chain: { kind: 'systemd' } }, 'onControlPlaneLoss');
+    refused({ ...source(), peers: undefined }, 'peers');
+    refused(source({ listen: '0.0.0.0:0' }), 'peers');
+    refused(source({ listen: '0.0.0.0:65536' }), 'peers');
+    refused(source({ nodes: [node({ node: amber })] as PeersConfig['nodes'] }), 'peers.nodes');
+    refused({ ...source(), timing: timing.parse({ promiseMs: 8_000 }) }, 'timing.promiseMs');
   });
   test.each([
     { node: birch },
@@ -400,7 +400,7 @@ describe('the configuration', () => {
       publicKey: encodePublicKey(strangerKey.publicKey),
       ...same,
     };
-    refused(of({ nodes: [node(), other] as PeersConfig['nodes'] }), 'peers.nodes');
+    refused(source({ nodes: [node(), other] as PeersConfig['nodes'] }), 'peers.nodes');
   });
   test.each(['birch', 'birch:', ':7946', 'a b:1', 'birch:123456', '::1:80'])(
     'the address %s is refused',

@@ -20,8 +20,8 @@ afterAll(() => {
 });
 
 test('two builds produce the same bytes, and the checksums match', async () => {
-  const [one, two] = [join(dir, 'one'), join(dir, 'two')];
-  expect(await bundleGuard({ outdir: one })).toBe(await bundleGuard({ outdir: two }));
+  const [item, two] = [join(dir, 'one'), join(dir, 'two')];
+  expect(await bundleGuard({ outdir: item })).toBe(await bundleGuard({ outdir: two }));
   expect(
     execFileSync('sha256sum', ['-c', '--strict', 'SHA256SUMS'], { cwd: two, encoding: 'utf8' }),
   ).toBe(
@@ -50,14 +50,14 @@ test('the executable runs without Node, ignores NODE_OPTIONS, and is reproducibl
   skip,
 }) => {
   if (!elf) skip(skipReason);
-  const [one, two] = [join(dir, 'three'), join(dir, 'four')];
-  expect(await bundleGuard({ outdir: one, node })).toBe(await bundleGuard({ outdir: two, node }));
+  const [item, two] = [join(dir, 'three'), join(dir, 'four')];
+  expect(await bundleGuard({ outdir: item, node })).toBe(await bundleGuard({ outdir: two, node }));
   const env = { PATH: '/nonexistent', NODE_OPTIONS: '--require=/nonexistent.cjs' };
-  expect(execFileSync(join(one, 'baton-guard'), ['--version'], { encoding: 'utf8', env })).toBe(
+  expect(execFileSync(join(item, 'baton-guard'), ['--version'], { encoding: 'utf8', env })).toBe(
     `${formatVersion()}\n`,
   );
   expect(() =>
-    execFileSync(join(one, 'baton-guard'), ['--check-config', '/nonexistent'], {
+    execFileSync(join(item, 'baton-guard'), ['--check-config', '/nonexistent'], {
       encoding: 'utf8',
       env,
     }),

@@ -25,8 +25,8 @@ test("no bundle contains zod's other locales, because a namespace import lets es
   const listSources = ({ file }: Bundle): readonly string[] =>
     (JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] }).sources;
   expect(
-    bundles.flatMap((one) =>
-      listSources(one).filter((source) => /zod\/v4\/locales\/(?!en\.|index\.)/.test(source)),
+    bundles.flatMap((bundle) =>
+      listSources(bundle).filter((source) => /zod\/v4\/locales\/(?!en\.|index\.)/.test(source)),
     ),
   ).toEqual([]);
 });

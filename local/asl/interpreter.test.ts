@@ -12,12 +12,12 @@ import { type TaskReply, TaskTokens } from './tokens.ts';
 type States = Record<string, unknown>;
 const machine = (states: States, startAt = Object.keys(states)[0] ?? ''): string =>
   JSON.stringify({ QueryLanguage: 'JSONata', StartAt: startAt, States: states });
-const task = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
+const task = (options: Record<string, unknown> = {}): Record<string, unknown> => ({
   Type: 'Task',
   Resource: 'arn:task',
   TimeoutSeconds: 10,
   End: true,
-  ...of,
+  ...options,
 });
 const caught = { ErrorEquals: ['States.ALL'], Next: 'Caught', Output: '{% $states.errorOutput %}' };
 
@@ -30,7 +30,7 @@ interface RunOutcome {
 
 const execute = async (
   states: States,
-  of: {
+  options: {
     input?: unknown;
     reply?: (
       call: number,
@@ -52,9 +52,9 @@ const execute = async (
     random: () => 0.5,
     signal: new AbortController().signal,
     onEvent: (event) => events.push(event),
-    execution: { id: 'arn:x', name: 'x', input: of.input ?? {} },
+    execution: { id: 'arn:x', name: 'x', input: options.input ?? {} },
     invoke: (call) =>
-      of.reply?.((calls += 1), call.args, tokens, clock) ??
+      options.reply?.((calls += 1), call.args, tokens, clock) ??
       Promise.resolve({ ok: true, result: {} }),
   });
   const result = await clock.run(run.run());
@@ -296,9 +296,9 @@ describe('Wait until a timestamp', () => {
       expect(result).toMatchObject({ status: 'FAILED', error: 'States.QueryEvaluationError' });
     },
   );
-  test.each([{}, { Seconds: 1, Timestamp: 'x' }])('%j is not a valid Wait', (of) => {
+  test.each([{}, { Seconds: 1, Timestamp: 'x' }])('%j is not a valid Wait', (source) => {
     expect(() =>
-      loadDefinition(machine({ Later: { Type: 'Wait', End: true, ...of } }), {}),
+      loadDefinition(machine({ Later: { Type: 'Wait', End: true, ...source } }), {}),
     ).toThrow('expected either Seconds or Timestamp');
   });
 });

@@ -21,10 +21,10 @@ afterEach(() => server?.close());
 
 const setUp = async (
   launched: Launched = {},
-  of: { lagMs?: number; settleMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {},
+  options: { lagMs?: number; settleMs?: number; state?: 'running' | 'stopped' | 'terminated' } = {},
 ) => {
   const log: string[] = [];
-  let state = of.state ?? 'running';
+  let state = options.state ?? 'running';
   const machine = {
     reachable: () => true,
     run: () => Promise.resolve({ exitCode: 0, stdout: '', stderr: '' }),
@@ -40,8 +40,8 @@ const setUp = async (
     localEc2({
       machines,
       clock: systemClock,
-      settleMs: of.settleMs ?? 0,
-      lagMs: of.lagMs ?? 0,
+      settleMs: options.settleMs ?? 0,
+      lagMs: options.lagMs ?? 0,
       launched: launchedBy,
     }),
   ]);

@@ -24,7 +24,7 @@ const getPrincipal = (id: string): string =>
   deployment.functions.find(({ logicalId }) => logicalId === id)?.principal ?? '';
 const readAs = async (
   arn: string,
-  of: { Name?: string; WithDecryption?: boolean } = {},
+  options: { Name?: string; WithDecryption?: boolean } = {},
 ): Promise<string> => {
   const client = new SSMClient({
     region: 'us-east-1',
@@ -33,7 +33,7 @@ const readAs = async (
     maxAttempts: 1,
   });
   const { Parameter } = await client.send(
-    new GetParameterCommand({ Name: '/baton/slack', WithDecryption: true, ...of }),
+    new GetParameterCommand({ Name: '/baton/slack', WithDecryption: true, ...options }),
   );
   return Parameter?.Value ?? '';
 };

@@ -34,28 +34,28 @@ afterEach(() => {
 
 const createMachine = (
   clock: Clock,
-  of: Partial<LocalMachine> & { answer?: ScriptResult },
+  source: Partial<LocalMachine> & { answer?: ScriptResult },
 ): LocalMachine => ({
   reachable: () => true,
   powerOff: async () => undefined,
   state: () => 'running',
   run: async () => {
     ran.push(clock.monotonicMs());
-    return of.answer ?? { exitCode: 0, stdout: 'done', stderr: '' };
+    return source.answer ?? { exitCode: 0, stdout: 'done', stderr: '' };
   },
-  ...of,
+  ...source,
 });
 
 /** The status of one command after each of these delays in milliseconds. */
 const pollStatuses = async (
-  of: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentQuirk },
+  source: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentQuirk },
   afterMs: readonly number[],
 ): Promise<unknown[]> => {
   const clock = new VirtualClock();
-  const machine = createMachine(clock, of);
+  const machine = createMachine(clock, source);
   const ssm = new LocalSsm({
     ...{ machines: { get: () => machine }, clock, documents: { say: document }, visibleAfterMs: 0 },
-    whim: () => of.whim ?? {},
+    whim: () => source.whim ?? {},
   });
   const poll = async (): Promise<unknown[]> => {
     const sent = (await ssm.handle(

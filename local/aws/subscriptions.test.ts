@@ -16,19 +16,19 @@ import {
 } from './subscriptions.ts';
 
 const topic = 'arn:aws:sns:us-east-1:123456789012:topic';
-const one: Published = {
+const item: Published = {
   topic,
   subject: 'Baton: hub-1 is halted',
   message: 'It is.',
   attributes: { kind: 'trouble', validator: 'hub-1' },
 };
-const subscription = (of: Partial<Subscription> = {}): Subscription => ({
+const subscription = (options: Partial<Subscription> = {}): Subscription => ({
   arn: `${topic}:1`,
   topic,
   name: 'baton-relay',
   filter: undefined,
   retries: 2,
-  ...of,
+  ...options,
 });
 
 /** Sleeps return immediately, and are recorded. */
@@ -83,13 +83,13 @@ const event = {
 describe('a published message', () => {
   test('reaches the function in the format of SNS', async () => {
     const { deliveries, got } = deliveriesTo([subscription()]);
-    deliveries.publish(one);
+    deliveries.publish(item);
     await deliveries.settled();
     expect(got).toEqual([{ name: 'baton-relay', event }]);
   });
   test('has no subject if none was given', async () => {
     const { deliveries, got } = deliveriesTo([subscription()]);
-    deliveries.publish({ ...one, subject: '', attributes: {} });
+    deliveries.publish({ ...item, subject: '', attributes: {} });
     await deliveries.settled();
     expect(got).toMatchObject([
       { event: { Records: [{ Sns: { Subject: null, MessageAttributes: {} } }] } },
@@ -100,7 +100,7 @@ describe('a published message', () => {
       subscription({ topic: 'arn:other' }),
       subscription({ filter: { kind: ['waiting'] } }),
     ]);
-    deliveries.publish(one);
+    deliveries.publish(item);
     await deliveries.settled();
     expect(got).toEqual([]);
   });
@@ -111,7 +111,7 @@ describe('a published message', () => {
       errorMessage: 'telegram refused it',
     };
     const { deliveries, got, slept } = deliveriesTo([subscription()], [failed, failed, failed]);
-    deliveries.publish(one);
+    deliveries.publish(item);
     await deliveries.settled();
     expect(got).toEqual(
       [event, event, event].map((each) => ({ name: 'baton-relay', event: each })),
@@ -126,7 +126,7 @@ describe('a published message', () => {
       [subscription({ retries: 1 })],
       [{ ok: false, errorType: 'E', errorMessage: 'e' }],
     );
-    deliveries.publish(one);
+    deliveries.publish(item);
     await deliveries.settled();
     expect([got.length, deliveries.letters]).toEqual([2, []]);
   });
@@ -141,10 +141,10 @@ test.each([
   [{ kind: [{ exists: false }] }, false],
   [{ execution: ['a', { prefix: '' }] }, false],
 ])('the filter %j accepts it: %s', (filter, through) => {
-  expect(passesFilter(filter, one.attributes)).toBe(through);
+  expect(passesFilter(filter, item.attributes)).toBe(through);
 });
 test('an unsupported filter is rejected, not ignored', () => {
-  expect(() => passesFilter({ kind: [{ 'anything-but': ['test'] }] }, one.attributes)).toThrow(
+  expect(() => passesFilter({ kind: [{ 'anything-but': ['test'] }] }, item.attributes)).toThrow(
     'the filter {"anything-but":["test"]} is not known here',
   );
 });
@@ -204,17 +204,17 @@ describe('both ways of publishing', async () => {
     });
     await new Notify({ client, topic }).send({
       kind: 'trouble',
-      subject: one.subject,
-      message: one.message,
+      subject: item.subject,
+      message: item.message,
       validator: 'hub-1',
     });
     const attribute = (value: string) => ({ DataType: 'String', StringValue: value });
     const task = {
       TopicArn: topic,
-      Subject: one.subject,
-      Message: one.message,
+      Subject: item.subject,
+      Message: item.message,
       MessageAttributes: { kind: attribute('trouble'), validator: attribute('hub-1') },
     };
-    expect([...published, toPublished(task)]).toEqual([one, one]);
+    expect([...published, toPublished(task)]).toEqual([item, item]);
   });
 });

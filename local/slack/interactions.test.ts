@@ -30,8 +30,14 @@ const state = async (user: string): Promise<Record<string, unknown[]>> =>
   >;
 
 describe('a button press', () => {
-  const press = (of: Readonly<Record<string, unknown>> = {}): Promise<unknown> =>
-    page('press', { user: 'U0ALEX', ts: '1700000000.000001', block: 'a', action: 'go', ...of });
+  const press = (options: Readonly<Record<string, unknown>> = {}): Promise<unknown> =>
+    page('press', {
+      user: 'U0ALEX',
+      ts: '1700000000.000001',
+      block: 'a',
+      action: 'go',
+      ...options,
+    });
   beforeEach(async () => {
     await harness.call('chat.postMessage', {
       channel: 'C0BATON',
@@ -115,8 +121,8 @@ describe('a button press', () => {
     ['somebody in no block', { block: 'b' }],
     ['somebody on no button', { action: 'stop' }],
     ['somebody with more', { more: 1 }],
-  ])('by %s is not sent', async (_, of) => {
-    expect([await press(of), harness.got]).toEqual([404, []]);
+  ])('by %s is not sent', async (_, options) => {
+    expect([await press(options), harness.got]).toEqual([404, []]);
   });
   test.each([201, 302, 400, 500])(
     'that gets status %i from the app shows a warning, and is not retried',
@@ -145,7 +151,7 @@ describe('a button press', () => {
       Promise.all(
         ['U0ALEX', 'U0SAM'].map(
           async (user) =>
-            (await state(user))['whispers']?.map((one) => (one as { blocks: unknown }).blocks) ??
+            (await state(user))['whispers']?.map((item) => (item as { blocks: unknown }).blocks) ??
             [],
         ),
       );
@@ -224,18 +230,18 @@ describe('a button press', () => {
 });
 
 describe('a submitted dialog', () => {
-  const open = async (of: Readonly<Record<string, unknown>> = {}): Promise<string> => {
+  const open = async (options: Readonly<Record<string, unknown>> = {}): Promise<string> => {
     const opened = await harness.call('views.open', {
       trigger_id: harness.slack.workspace.trigger('U0ALEX'),
-      view: modal(of),
+      view: modal(options),
     });
     return (opened['view'] as { id: string }).id;
   };
   const submit = (
     view: string,
     what: string,
-    of: Readonly<Record<string, unknown>> = {},
-  ): Promise<unknown> => page('submit', { user: 'U0ALEX', view, values: { what }, ...of });
+    options: Readonly<Record<string, unknown>> = {},
+  ): Promise<unknown> => page('submit', { user: 'U0ALEX', view, values: { what }, ...options });
   const shown = () => harness.slack.workspace.getTopView('U0ALEX');
 
   test('reaches the app as Slack sends it, and is closed by an empty response', async () => {

@@ -17,8 +17,8 @@ beforeEach(async () => {
 afterEach(() => harness.close());
 
 const channel = 'C0BATON';
-const post = (of: Readonly<Record<string, unknown>> = {}): Promise<Record<string, unknown>> =>
-  harness.call('chat.postMessage', { channel, text: 'x', ...of });
+const post = (options: Readonly<Record<string, unknown>> = {}): Promise<Record<string, unknown>> =>
+  harness.call('chat.postMessage', { channel, text: 'x', ...options });
 const trigger = (): string => harness.slack.workspace.trigger('U0ALEX');
 const open = (view: unknown, id = trigger()): Promise<Record<string, unknown>> =>
   harness.call('views.open', { trigger_id: id, view });
@@ -121,8 +121,8 @@ describe('a message', () => {
     ['a text that is too long', { text: 'x'.repeat(40_001) }, 'msg_too_long'],
     ['blocks as a text', { blocks: '[]' }, 'invalid_blocks_format'],
     ['a thread that is not there', { thread_ts: '1.1' }, 'cannot_reply_to_message'],
-  ])('with %s is refused', async (_, of, error) => {
-    expect(await post(of)).toEqual(slackError(error));
+  ])('with %s is refused', async (_, options, error) => {
+    expect(await post(options)).toEqual(slackError(error));
     expect(harness.slack.workspace.messages.size).toBe(0);
   });
   test('without a channel is refused, naming the field', async () => {
@@ -155,7 +155,8 @@ describe('a message', () => {
 });
 
 describe('a block', () => {
-  const many = <T>(count: number, one: T): T[] => Array.from({ length: count }, () => one);
+  const many = <T>(count: number, nullable: T): T[] =>
+    Array.from({ length: count }, () => nullable);
   test.each<[string, unknown[], string]>([
     ['of no kind', [{ type: 'marquee' }], 'unsupported type [json-pointer:/blocks/0/type]'],
     [
@@ -403,8 +404,8 @@ describe('a dialog', () => {
       },
       '`min_length` must be less than `max_length` [json-pointer:/view/blocks/0/element]',
     ],
-  ])('with %s is refused', async (_, of, complaint) => {
-    expect(await open(modal(of))).toEqual({
+  ])('with %s is refused', async (_, options, complaint) => {
+    expect(await open(modal(options))).toEqual({
       ok: false,
       error: 'invalid_arguments',
       response_metadata: { messages: [`[ERROR] ${complaint}`] },
@@ -422,8 +423,8 @@ describe('a dialog', () => {
       id: string;
       hash: string;
     };
-    const update = (of: Readonly<Record<string, unknown>>) =>
-      harness.call('views.update', { view: modal({ title: plain('Anew') }), ...of });
+    const update = (options: Readonly<Record<string, unknown>>) =>
+      harness.call('views.update', { view: modal({ title: plain('Anew') }), ...options });
     expect(await update({ view_id: 'V0' })).toEqual(slackError('not_found'));
     expect(await update({ view_id: id, hash: 'other' })).toEqual(slackError('hash_conflict'));
     expect(await update({ view_id: id, hash })).toMatchObject({

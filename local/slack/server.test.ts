@@ -12,7 +12,7 @@ afterAll(() => harness.close());
 /** Sends a request with headers that fetch would not allow. */
 const send = (
   path: string,
-  of: {
+  options: {
     readonly method?: string;
     readonly headers?: Record<string, string>;
     readonly body?: string;
@@ -22,7 +22,7 @@ const send = (
     (resolve, reject) => {
       const sent = request(
         `${harness.slack.url}${path}`,
-        { method: of.method ?? 'GET', headers: of.headers },
+        { method: options.method ?? 'GET', headers: options.headers },
         (response) => {
           let text = '';
           response.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
@@ -31,7 +31,7 @@ const send = (
           });
         },
       );
-      sent.on('error', reject).end(of.body);
+      sent.on('error', reject).end(options.body);
     },
   );
 const ownHost = (): string => new URL(harness.slack.url).host;

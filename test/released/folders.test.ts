@@ -86,7 +86,7 @@ describe.each(releases)('%s', (release) => {
     });
 
     const hash = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
-    const precommit = (of: Partial<Vote> = {}): Vote => ({
+    const precommit = (options: Partial<Vote> = {}): Vote => ({
       kind: 'vote',
       type: 2,
       height: 5n,
@@ -96,7 +96,7 @@ describe.each(releases)('%s', (release) => {
       address: new Uint8Array(20),
       index: 0,
       extension: new Uint8Array(0),
-      ...of,
+      ...options,
     });
     test('lets CometBFT repeat the same message, but no other at that height', () => {
       const { plain } = sample<{ plain: Record<string, string> }>(release, 'keys.json');

@@ -55,7 +55,7 @@ const listFields = (
     ...listFields(inner, `${path}${name}.`),
   ]),
   ...(items === undefined ? [] : listFields(items, `${path}[].`)),
-  ...[...anyOf, ...oneOf].flatMap((one) => listFields(one, path)),
+  ...[...anyOf, ...oneOf].flatMap((shape) => listFields(shape, path)),
 ];
 
 describe.each(releases)('%s', (release) => {
@@ -66,7 +66,7 @@ describe.each(releases)('%s', (release) => {
     const taken = (command: CommandUnknownOpts | undefined, options: readonly Option[]): void => {
       for (const { flags, choices } of options) {
         const now = command?.options.find(
-          (one) => normalizeFlags(one.flags) === normalizeFlags(flags),
+          (option) => normalizeFlags(option.flags) === normalizeFlags(flags),
         );
         expect(now, flags).toBeDefined();
         if (now?.argChoices) {
@@ -85,7 +85,7 @@ describe.each(releases)('%s', (release) => {
     test.each(Object.keys(then.commands))(
       'baton %s still accepts its options and arguments',
       (name) => {
-        const command = program.commands.find((one) => one.name() === name);
+        const command = program.commands.find((command) => command.name() === name);
         const before = then.commands[name];
         taken(command, before?.options ?? []);
         for (const [index, argument] of (command?.registeredArguments ?? []).entries()) {
@@ -128,10 +128,11 @@ describe.each(releases)('%s', (release) => {
 
   describe('validators.yaml', () => {
     const value = parse(readFileSync(sampleFile(release, 'validators.yaml'), 'utf8')) as unknown;
-    const listPaths = (of: unknown, path = ''): string[] => {
-      if (Array.isArray(of)) return of.flatMap((one: unknown) => listPaths(one, `${path}[].`));
-      if (of === null || typeof of !== 'object') return [];
-      return Object.entries(of).flatMap(([name, inner]) => [
+    const listPaths = (options: unknown, path = ''): string[] => {
+      if (Array.isArray(options))
+        return options.flatMap((item: unknown) => listPaths(item, `${path}[].`));
+      if (options === null || typeof options !== 'object') return [];
+      return Object.entries(options).flatMap(([name, inner]) => [
         `${path}${name}`,
         ...listPaths(inner, `${path}${name}.`),
       ]);

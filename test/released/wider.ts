@@ -18,12 +18,12 @@ const upperLimits = ['maximum', 'maxLength', 'maxItems'] as const;
 const lowerLimits = ['minimum', 'minLength', 'minItems'] as const;
 
 const getAlternatives = ({ oneOf, anyOf }: Shape): readonly Shape[] | undefined => oneOf ?? anyOf;
-const getEnumValues = (of: Shape): readonly unknown[] | undefined =>
-  of.enum ?? ('const' in of ? [of.const] : undefined);
+const getEnumValues = (shape: Shape): readonly unknown[] | undefined =>
+  shape.enum ?? ('const' in shape ? [shape.const] : undefined);
 
 const limits = (written: Shape, accepted: Shape): string[] => {
-  const number = (of: Shape, limit: string, without: number): number =>
-    typeof of[limit] === 'number' ? of[limit] : without;
+  const number = (shape: Shape, limit: string, without: number): number =>
+    typeof shape[limit] === 'number' ? shape[limit] : without;
   return [
     ...upperLimits.filter(
       (limit) => number(written, limit, Infinity) > number(accepted, limit, Infinity),
@@ -46,7 +46,7 @@ const limits = (written: Shape, accepted: Shape): string[] => {
 
 const fields = (written: Shape, accepted: Shape, at: string): string[] => {
   const known = accepted.properties ?? {};
-  return Object.entries(written.properties ?? {}).flatMap(([name, one]) => {
+  return Object.entries(written.properties ?? {}).flatMap(([name, shape]) => {
     const field = at === '' ? name : `${at}.${name}`;
     const other = known[name];
     if (other === undefined) {
@@ -56,7 +56,7 @@ const fields = (written: Shape, accepted: Shape, at: string): string[] => {
       accepted.required?.includes(name) === true && written.required?.includes(name) !== true;
     return [
       ...(missing ? [`${field}: it may be missing`] : []),
-      ...findWidenings(one, other, field),
+      ...findWidenings(shape, other, field),
     ];
   });
 };

@@ -26,10 +26,14 @@ export const alertDeps = (
       up('alert-test');
       return world.alertTest;
     },
-    begin: async (of) => {
+    begin: async (required) => {
       up('alert-test');
-      const { acknowledged, unansweredSinceMs = of.sentAtMs } = world.alertTest ?? {};
-      world.alertTest = { ...of, unansweredSinceMs, ...(acknowledged ? { acknowledged } : {}) };
+      const { acknowledged, unansweredSinceMs = required.sentAtMs } = world.alertTest ?? {};
+      world.alertTest = {
+        ...required,
+        unansweredSinceMs,
+        ...(acknowledged ? { acknowledged } : {}),
+      };
     },
     recordRelayResults: async (id, relays) => {
       up('note');

@@ -18,10 +18,10 @@ export const makeThread = (approval = id, closed = false) => ({
   said: [],
 });
 
-export const makeWaitingWorld = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
+export const makeWaitingWorld = (options: Partial<ApprovalRecord> = {}): FakeWorld => {
   const world = new FakeWorld();
   world.slack.up = true;
-  world.approvals.set(id, makeApproval({ execution, expiresAtMs: nowMs + 900_000, ...of }));
+  world.approvals.set(id, makeApproval({ execution, expiresAtMs: nowMs + 900_000, ...options }));
   world.slack.threads.set(execution, makeThread());
   return world;
 };
@@ -38,7 +38,7 @@ export const invokeAnnounce = (world: FakeWorld, event: unknown) => {
     sentence: string;
   }>;
 };
-export const makeNoticeEvent = (of: {
+export const makeNoticeEvent = (options: {
   id?: string;
   subject?: string | null;
   message?: string;
@@ -49,11 +49,11 @@ export const makeNoticeEvent = (of: {
       EventSource: 'aws:sns',
       Sns: {
         Type: 'Notification',
-        MessageId: of.id ?? 'm-1',
-        Subject: of.subject === undefined ? 'Baton: trouble' : of.subject,
-        Message: of.message ?? 'hub-1 signs nothing.',
+        MessageId: options.id ?? 'm-1',
+        Subject: options.subject === undefined ? 'Baton: trouble' : options.subject,
+        Message: options.message ?? 'hub-1 signs nothing.',
         MessageAttributes: Object.fromEntries(
-          Object.entries(of.attributes ?? {}).map(([name, Value]) => [
+          Object.entries(options.attributes ?? {}).map(([name, Value]) => [
             name,
             { Type: 'String', Value },
           ]),
@@ -62,7 +62,7 @@ export const makeNoticeEvent = (of: {
     },
   ],
 });
-export const makeEndEvent = (of: Record<string, unknown> = {}) => ({
+export const makeEndEvent = (options: Record<string, unknown> = {}) => ({
   version: '0',
   id: 'event-1',
   source: 'aws.states',
@@ -77,7 +77,7 @@ export const makeEndEvent = (of: Record<string, unknown> = {}) => ({
     input: JSON.stringify({ validator: 'hub-1', kind: 'failover' }),
     inputDetails: { included: true },
     output: null,
-    ...of,
+    ...options,
   },
 });
 export const listPosts = (world: FakeWorld): string[] => world.slack.posted.map(({ text }) => text);

@@ -13,7 +13,7 @@ export const byHand = {
 };
 
 /** By default Watch requests a failover, and every precondition holds. */
-export const makeAssessInput = (of: Partial<AssessInput> = {}): AssessInput => ({
+export const makeAssessInput = (options: Partial<AssessInput> = {}): AssessInput => ({
   config: makeConfig(),
   configHash: 'c'.repeat(64),
   lease: makeLease(),
@@ -31,5 +31,5 @@ export const makeAssessInput = (of: Partial<AssessInput> = {}): AssessInput => (
   quarantined: [],
   window: null,
   request: byWatch,
-  ...of,
+  ...options,
 });

@@ -90,7 +90,7 @@ export class Bmc {
     return this.#server.close();
   }
 
-  power(of: Partial<RedfishPower> = {}): RedfishPower {
+  power(options: Partial<RedfishPower> = {}): RedfishPower {
     return {
       kind: 'redfish',
       url: this.#server.url,
@@ -98,7 +98,7 @@ export class Bmc {
       uuid,
       parameter: 'amber',
       fingerprint: this.certificate.fingerprint,
-      ...of,
+      ...options,
     };
   }
 
@@ -180,7 +180,7 @@ export class Bmc {
 
   #chassisNow(): unknown {
     const state = this.chassis === undefined ? this.states[0] : this.chassis;
-    const systems = [path, ...this.neighbours].map((one) => ({ '@odata.id': one }));
+    const systems = [path, ...this.neighbours].map((item) => ({ '@odata.id': item }));
     return {
       '@odata.id': chassisPath,
       Id: '1U',

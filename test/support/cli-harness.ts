@@ -254,7 +254,7 @@ export const file = (name: string, content: string | Buffer): string => {
  * Configures the harness: the caller, the chain, whether the workflow and the topic are reachable,
  * the table's safety, and what happens while a command waits.
  */
-export const set = (of: {
+export const set = (options: {
   caller?: string;
   head?: number | null;
   unreachable?: boolean;
@@ -268,18 +268,18 @@ export const set = (of: {
   onFenceTest?: typeof onFenceTest;
   onProbe?: typeof onProbe;
 }): void => {
-  if (of.onProbe !== undefined) onProbe = of.onProbe;
-  if (of.onFenceTest !== undefined) onFenceTest = of.onFenceTest;
-  if (of.onStart !== undefined) onStart = of.onStart;
-  if (of.terminal !== undefined) terminal = of.terminal;
-  if (of.onSleep !== undefined) onSleep = of.onSleep;
-  if (of.onConfirm !== undefined) onConfirm = of.onConfirm;
-  if (of.stack !== undefined) stackOverrides = of.stack;
-  if (of.kms !== undefined) kms = of.kms;
-  if (of.caller !== undefined) caller = of.caller;
-  if (of.head !== undefined) head = of.head;
-  if (of.unreachable !== undefined) unreachable = of.unreachable;
-  if (of.safety !== undefined) safety = of.safety;
+  if (options.onProbe !== undefined) onProbe = options.onProbe;
+  if (options.onFenceTest !== undefined) onFenceTest = options.onFenceTest;
+  if (options.onStart !== undefined) onStart = options.onStart;
+  if (options.terminal !== undefined) terminal = options.terminal;
+  if (options.onSleep !== undefined) onSleep = options.onSleep;
+  if (options.onConfirm !== undefined) onConfirm = options.onConfirm;
+  if (options.stack !== undefined) stackOverrides = options.stack;
+  if (options.kms !== undefined) kms = options.kms;
+  if (options.caller !== undefined) caller = options.caller;
+  if (options.head !== undefined) head = options.head;
+  if (options.unreachable !== undefined) unreachable = options.unreachable;
+  if (options.safety !== undefined) safety = options.safety;
 };
 export const batonTable = (): { client: DynamoDBClient; table: string } => ({
   client,

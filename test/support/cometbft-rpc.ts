@@ -14,18 +14,20 @@ export const makeStatus = ({ head, power = '10' }: { head: number; power?: strin
 });
 
 /** A null `signer` is an absent validator, for which the node omits the address. */
-export const makeCommit = (of: {
+export const makeCommit = (options: {
   height: number;
   signer: string | null;
   evidence?: boolean;
 }): object => ({
   signed_header: {
     header: {
-      height: String(of.height),
-      evidence_hash: of.evidence ? 'AB'.repeat(32) : emptyHash,
+      height: String(options.height),
+      evidence_hash: options.evidence ? 'AB'.repeat(32) : emptyHash,
     },
     commit: {
-      signatures: [{ block_id_flag: of.signer ? 2 : 1, validator_address: of.signer ?? '' }],
+      signatures: [
+        { block_id_flag: options.signer ? 2 : 1, validator_address: options.signer ?? '' },
+      ],
     },
   },
 });

@@ -44,19 +44,19 @@ export const at = (height: number, round: number, step: number): Watermark => ({
 /** The claim that drives the lease of `fencing()`. */
 export const driven = { validator: v, term: t(2), claim: run('one') };
 
-export const proof = (of: Partial<Evidence> = {}): Evidence => ({
+export const proof = (options: Partial<Evidence> = {}): Evidence => ({
   kind: 'relinquished',
   node: amber,
   term: t(2),
   by: 'guard',
   atMs: 1,
   how: 'It stopped.',
-  ...of,
+  ...options,
 });
 
 export const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
-export const makeLease = (of: Partial<Lease> = {}): Lease => ({
+export const makeLease = (options: Partial<Lease> = {}): Lease => ({
   validator: v,
   term: t(1),
   holder: amber,
@@ -67,11 +67,11 @@ export const makeLease = (of: Partial<Lease> = {}): Lease => ({
   version: 1,
   attempt: attempt('enrol'),
   watermark: { kind: 'consensus', height: 10, round: 0, step: 3 },
-  ...of,
+  ...options,
 });
 
 /** The output of the `fence` document after a verified stop. */
-export const makeFenceOutput = (of: Record<string, unknown>): Record<string, unknown> => ({
+export const makeFenceOutput = (options: Record<string, unknown>): Record<string, unknown> => ({
   baton: 'fence',
   validator: v,
   term: 2,
@@ -85,10 +85,10 @@ export const makeFenceOutput = (of: Record<string, unknown>): Record<string, unk
   watermark: null,
   writer: null,
   ok: true,
-  ...of,
+  ...options,
 });
 
-export const fencing = (of: Partial<Lease> = {}): Lease =>
+export const fencing = (options: Partial<Lease> = {}): Lease =>
   makeLease({
     term: t(2),
     phase: 'FENCING',
@@ -96,10 +96,10 @@ export const fencing = (of: Partial<Lease> = {}): Lease =>
     candidate: birch,
     version: 2,
     attempt: attempt('one/TakeTerm/1'),
-    ...of,
+    ...options,
   });
 
-export const makeReport = (of: Partial<ReportWithTable> = {}): ReportWithTable => ({
+export const makeReport = (options: Partial<ReportWithTable> = {}): ReportWithTable => ({
   validator: v,
   node: amber,
   sequence: 7,
@@ -113,14 +113,14 @@ export const makeReport = (of: Partial<ReportWithTable> = {}): ReportWithTable =
   build: 'b1',
   distress: null,
   diskFreeBytes: 5_000_000_000,
-  ...of,
+  ...options,
 });
 
 /** Fields that replace those of the default validator, or a function that edits it. */
 export type Change = object | ((validator: Record<string, unknown>) => unknown);
 
 export const yaml = (change: Change = {}): unknown => {
-  const one: Record<string, unknown> = {
+  const item: Record<string, unknown> = {
     id: 'hub-1',
     chain: {
       kind: 'cometbft',
@@ -148,9 +148,9 @@ export const yaml = (change: Change = {}): unknown => {
     ],
     policy: { approvers: ['role/approver'] },
   };
-  if (typeof change === 'function') change(one);
-  else Object.assign(one, change);
-  return { version: 1, validators: [one] };
+  if (typeof change === 'function') change(item);
+  else Object.assign(item, change);
+  return { version: 1, validators: [item] };
 };
 
 export const makeConfig = (change?: Change): ValidatorConfig => {
@@ -160,14 +160,14 @@ export const makeConfig = (change?: Change): ValidatorConfig => {
 };
 
 /** For `makeConfig`: amber is the only node. */
-export const withOneNode = (one: Record<string, unknown>): void => {
-  one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1);
+export const withOneNode = (item: Record<string, unknown>): void => {
+  item['nodes'] = (item['nodes'] as unknown[]).slice(0, 1);
 };
 
 /** For `makeConfig`: cedar is a third node, without a power switch. */
-export const withCedar = (one: Record<string, unknown>): void => {
+export const withCedar = (item: Record<string, unknown>): void => {
   const principal = `arn:aws:sts::123456789012:assumed-role/node/${cedar}`;
-  (one['nodes'] as unknown[]).push({ name: 'cedar', id: cedar, principal });
+  (item['nodes'] as unknown[]).push({ name: 'cedar', id: cedar, principal });
 };
 
 export const systemdChain = {
@@ -182,7 +182,7 @@ export const robin = 'arn:aws:sts::123456789012:assumed-role/requester/robin';
 export const alex = 'arn:aws:sts::123456789012:assumed-role/approver/alex';
 export const sam = 'arn:aws:sts::123456789012:assumed-role/approver/sam';
 
-export const makeApproval = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
+export const makeApproval = (options: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
   id: 'a'.repeat(32),
   purpose: 'approval',
   validator: v,
@@ -197,16 +197,16 @@ export const makeApproval = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =
   sentence: 'Fence amber.',
   token: 'token',
   version: 1,
-  ...of,
+  ...options,
 });
 
 /** amber's request to birch for a 15-second promise in the first term. */
-export const makePromiseRequest = (of: Partial<PromiseRequest> = {}): PromiseRequest => ({
+export const makePromiseRequest = (options: Partial<PromiseRequest> = {}): PromiseRequest => ({
   validator: v,
   asker: amber,
   asked: birch,
   term: t(1),
   promiseMs: durationMs(15_000),
   nonce: 'a'.repeat(64),
-  ...of,
+  ...options,
 });

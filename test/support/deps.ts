@@ -218,8 +218,8 @@ export class FakeWorld {
       },
       readVault: async () => this.vault,
       readHistory: async () => this.#give('history', this.history),
-      addHistory: async (_, one) => {
-        this.history.push(one);
+      addHistory: async (_, item) => {
+        this.history.push(item);
       },
       readFleet: async () => this.#give('fleet', [this.config.id]),
       readWatcher: async () => this.#give('watcher', this.others),

@@ -96,7 +96,7 @@ export class TestWatermarkStore {
 }
 
 export const createSigner = (
-  of: { isOpen?: () => boolean; mark?: TestWatermarkStore; disk?: StoreDisk } = {},
+  options: { isOpen?: () => boolean; mark?: TestWatermarkStore; disk?: StoreDisk } = {},
 ): EthereumSigner =>
   new EthereumSigner({
     publicKeys,
@@ -106,17 +106,17 @@ export const createSigner = (
     store: new HistoryStore({
       file: join(folder, 'signed.jsonl'),
       chain: chainRoot,
-      ...(of.disk === undefined ? {} : { disk: of.disk }),
+      ...(options.disk === undefined ? {} : { disk: options.disk }),
     }),
-    watermarkFile: of.mark ?? new TestWatermarkStore(),
-    isOpen: of.isOpen ?? (() => true),
+    watermarkFile: options.mark ?? new TestWatermarkStore(),
+    isOpen: options.isOpen ?? (() => true),
   });
 
 /** A signer with its keys loaded, at the starting watermark. */
 export const createLoadedSigner = async (
-  of: Parameters<typeof createSigner>[0] = {},
+  options: Parameters<typeof createSigner>[0] = {},
 ): Promise<EthereumSigner> => {
-  const signer = createSigner(of);
+  const signer = createSigner(options);
   signer.load(keyFile(), startingWatermark, await loadBls());
   return signer;
 };

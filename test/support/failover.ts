@@ -41,7 +41,7 @@ export const fencedWorld = (): FakeWorld => {
 };
 
 /** An operator's failover from amber to birch that needs no approval. */
-export const makePlan = (world: FakeWorld, of: Partial<Plan> = {}): Plan => ({
+export const makePlan = (world: FakeWorld, options: Partial<Plan> = {}): Plan => ({
   validator: v,
   kind: 'failover',
   execution: run('one'),
@@ -53,5 +53,5 @@ export const makePlan = (world: FakeWorld, of: Partial<Plan> = {}): Plan => ({
   accepts: world.config.policy.evidence,
   approval: { required: false, quorum: 1, approvers: ['role/approver'] },
   config: hashJson(world.config),
-  ...of,
+  ...options,
 });

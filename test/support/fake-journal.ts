@@ -19,8 +19,8 @@ export class FakeJournal {
     };
     const journal: Pick<Journal, keyof Journal> = {
       readAttempts: () => served(() => this.attempts),
-      recordAttempt: (_, one) =>
-        served(() => void (this.attempts = upsertAttempt(this.attempts, one))),
+      recordAttempt: (_, item) =>
+        served(() => void (this.attempts = upsertAttempt(this.attempts, item))),
       readOutage: (id, vantage) => served(() => this.outages.get(`${id}#${vantage}`)),
       writeOutage: (id, vantage, record) =>
         served(() => void this.outages.set(`${id}#${vantage}`, record)),

@@ -11,11 +11,11 @@ export class FakePowerOnLog implements PowerOnLog {
     return [validator, node, term, part].join('/');
   }
 
-  async record(of: PowerTarget): Promise<void> {
-    this.#seen.add(this.#toKey(of));
+  async record(target: PowerTarget): Promise<void> {
+    this.#seen.add(this.#toKey(target));
   }
 
-  async has(of: PowerTarget): Promise<boolean> {
-    return this.#seen.has(this.#toKey(of));
+  async has(target: PowerTarget): Promise<boolean> {
+    return this.#seen.has(this.#toKey(target));
   }
 }

@@ -71,7 +71,9 @@ export class FakeSlackClient {
           const { messages, said } = this.#thread(execution);
           this.threads.set(execution, {
             said,
-            messages: messages.map((one) => (one.ts === ts ? { ...one, closed: true } : one)),
+            messages: messages.map((message) =>
+              message.ts === ts ? { ...message, closed: true } : message,
+            ),
           });
         },
         claim: async (execution, eventKey) => {
@@ -83,7 +85,7 @@ export class FakeSlackClient {
         },
         forget: async (execution, eventKey) => {
           const { messages, said } = this.#thread(execution);
-          this.threads.set(execution, { messages, said: said.filter((one) => one !== eventKey) });
+          this.threads.set(execution, { messages, said: said.filter((item) => item !== eventKey) });
         },
       },
     };

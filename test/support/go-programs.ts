@@ -28,7 +28,7 @@ export const buildGoPrograms = async (
   const cwd = join(root, '.cache', 'clients', `${name}-${version}`);
   const bin = join(cwd, 'bin');
   const packages = programs.map((program) => join(module, program));
-  if (packages.every((one) => existsSync(join(bin, basename(one))))) return bin;
+  if (packages.every((item) => existsSync(join(bin, basename(item))))) return bin;
   progress(`Building ${name} ${version} with Go; this takes some minutes, once.`);
   mkdirSync(cwd, { recursive: true });
   writeFileSync(

@@ -90,10 +90,10 @@ export const makeGuardFile = async (
   [, custody, chain, filled]: (typeof guardFiles)[number],
   place: Location,
 ): Promise<string> => {
-  const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
+  const [item] = (yaml() as { validators: Record<string, unknown>[] }).validators;
   const config = validatorConfig
     .extend({ chain: buildChainSchema(registry) })
-    .parse({ ...one, chain, custody });
+    .parse({ ...item, chain, custody });
   const [node] = config.nodes;
   if (node === undefined) throw new Error('no node');
   const { guard } = buildNodeSteps(config, node, { unit: 'x.service' });

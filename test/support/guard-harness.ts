@@ -19,7 +19,7 @@ import { VirtualClock } from './virtual-clock.ts';
  * fail.
  */
 
-export const makeGuardConfig = (of: Record<string, unknown> = {}): GuardConfig =>
+export const makeGuardConfig = (options: Record<string, unknown> = {}): GuardConfig =>
   guardConfig.parse({
     validator: v,
     node: amber,
@@ -35,7 +35,7 @@ export const makeGuardConfig = (of: Record<string, unknown> = {}): GuardConfig =
       watermarkCommand: null,
       stateCheckCommand: null,
     },
-    ...of,
+    ...options,
   });
 
 /** Runs a guard until `act` ends, and waits for it to stop. */
@@ -130,16 +130,19 @@ export class TestMemory implements WriterStore {
   last: WriterRecord | null;
   readonly place: string | null;
   readonly statedEnded: string | null;
-  constructor(stored: NodeReport | undefined, of: { place?: string | null; stated?: string } = {}) {
-    this.statedEnded = of.stated ?? null;
-    this.place = of.place === undefined ? 'here' : of.place;
+  constructor(
+    stored: NodeReport | undefined,
+    options: { place?: string | null; stated?: string } = {},
+  ) {
+    this.statedEnded = options.stated ?? null;
+    this.place = options.place === undefined ? 'here' : options.place;
     this.last =
       stored?.writer === undefined
         ? null
         : { writer: stored.writer, acked: stored.sequence, sent: stored.sequence, place: 'here' };
   }
-  save(of: Omit<WriterRecord, 'place'>): void {
-    this.last = { ...of, place: this.place ?? '' };
+  save(options: Omit<WriterRecord, 'place'>): void {
+    this.last = { ...options, place: this.place ?? '' };
   }
 }
 
@@ -173,7 +176,7 @@ export interface GuardHarness {
 }
 
 export const withGuard = async (
-  of: {
+  options: {
     config?: Record<string, unknown>;
     stored?: NodeReport;
     deadlineTickMs?: number;
@@ -188,7 +191,7 @@ export const withGuard = async (
 ): Promise<GuardHarness> => {
   const clock = new VirtualClock();
   const driver = new TestDriver();
-  const config = makeGuardConfig(of.config);
+  const config = makeGuardConfig(options.config);
   const harness: GuardHarness = {
     clock,
     driver,
@@ -200,7 +203,7 @@ export const withGuard = async (
     writable: true,
     writeMs: 0,
     readMs: 0,
-    stored: of.stored,
+    stored: options.stored,
     reporter: null,
     maySign: () => false,
     opens: 0,
@@ -208,14 +211,14 @@ export const withGuard = async (
     rollbackExits: 0,
     logLines: [],
     wakeUps: [],
-    memory: of.memory ?? new TestMemory(of.stored),
+    memory: options.memory ?? new TestMemory(options.stored),
     onCycle: () => undefined,
     during: (ms) => clock.sleep(durationMs(ms)),
   };
   const reporter = new Reporter({
     config,
     clock,
-    writer: of.writer ?? 'a'.repeat(32),
+    writer: options.writer ?? 'a'.repeat(32),
     memory: harness.memory,
     deleteWatermark: () => {
       driver.log.push('forget');
@@ -224,11 +227,11 @@ export const withGuard = async (
     markRival: async (_report, rival) => {
       harness.rivalMarks.push(rival);
     },
-    confirmStop: of.unit?.confirmStop,
+    confirmStop: options.unit?.confirmStop,
     diskFreeBytes: () => 1,
-    home: async () => ({ moved: false, commit: async () => undefined, ...of.home }),
+    home: async () => ({ moved: false, commit: async () => undefined, ...options.home }),
     readLease: async () => harness.lease,
-    readHighestTerm: () => of.highestTermSeen ?? 0,
+    readHighestTerm: () => options.highestTermSeen ?? 0,
     onTableRolledBack: () => {
       harness.rollbackExits += 1;
     },
@@ -252,8 +255,8 @@ export const withGuard = async (
   harness.reporter = reporter;
   const guard = new Guard({
     config,
-    peers: of.peers,
-    unit: of.unit,
+    peers: options.peers,
+    unit: options.unit,
     clock,
     reporter,
     wakeWatch: async () => {
@@ -268,7 +271,9 @@ export const withGuard = async (
     onDemoted: () => {
       harness.driver.log.push('ready');
     },
-    ...(of.deadlineTickMs === undefined ? {} : { deadlineTickMs: durationMs(of.deadlineTickMs) }),
+    ...(options.deadlineTickMs === undefined
+      ? {}
+      : { deadlineTickMs: durationMs(options.deadlineTickMs) }),
     readLease: async () => {
       if (!harness.reachable) throw new Error('no table');
       if (harness.readMs > 0) await clock.sleep(durationMs(harness.readMs));

@@ -150,7 +150,7 @@ const toWorkflowEvents = (full: readonly FullEvent[]) =>
   }));
 
 export const makePlan = async (
-  of: Record<string, unknown> = {},
+  options: Record<string, unknown> = {},
 ): Promise<Record<string, unknown>> => ({
   validator: 'hub-1',
   kind: 'switchover',
@@ -163,13 +163,13 @@ export const makePlan = async (
   accepts: ['relinquished', 'stopped', 'powered-off'],
   approval: { required: true, quorum: 1, approvers: ['role/approver'] },
   config: (await records().readConfig(hub))?.hash,
-  ...of,
+  ...options,
 });
 
 /** Stores a successful switchover in the table and the fake workflow. */
-export const seedIncident = async (of: Record<string, unknown> = {}): Promise<void> => {
+export const seedIncident = async (options: Record<string, unknown> = {}): Promise<void> => {
   await enrolled();
-  const plan = await makePlan(of);
+  const plan = await makePlan(options);
   const full = makeHistory(plan);
   executions.set(name, {
     found: {
@@ -223,4 +223,4 @@ export const findRecords = (
   list: readonly BundleRecord[],
   kind: string,
 ): readonly Readonly<Record<string, unknown>>[] =>
-  list.filter((one) => one.kind === kind).map(({ content }) => content);
+  list.filter((record) => record.kind === kind).map(({ content }) => content);

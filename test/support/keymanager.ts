@@ -72,14 +72,14 @@ const parseMessages = (text: string): Map<string, Messages> => {
     }[];
   };
   return new Map(
-    data.map((one) => [
-      one.pubkey,
+    data.map((item) => [
+      item.pubkey,
       {
-        blocks: one.signed_blocks.map(({ slot, signing_root: signingRoot = null }) => ({
+        blocks: item.signed_blocks.map(({ slot, signing_root: signingRoot = null }) => ({
           slot: Number(slot),
           signingRoot,
         })),
-        votes: one.signed_attestations.map(
+        votes: item.signed_attestations.map(
           ({ source_epoch: source, target_epoch: target, signing_root: signingRoot = null }) => ({
             source: Number(source),
             target: Number(target),
@@ -173,7 +173,7 @@ export class TestClient {
         ...blocks.map((block) => ({ block, vote: null })),
         ...votes.map((vote) => ({ block: null, vote })),
       ].reduce<KeyHistory>(mergeHistories, noHistory);
-    return new Map([...this.#messages].map(([key, one]) => [key, getHighest(one)]));
+    return new Map([...this.#messages].map(([key, messages]) => [key, getHighest(messages)]));
   }
 
   /** Records a message as signed, without checking it. */
@@ -208,20 +208,20 @@ export class TestClient {
     const { blocks } = this.#messages.get(key) ?? noMessages;
     return (
       this.#hasDuties(key) &&
-      !blocks.some((one) => one.slot === slot) &&
-      slot > lowest(blocks.map((one) => one.slot))
+      !blocks.some((block) => block.slot === slot) &&
+      slot > lowest(blocks.map((block) => block.slot))
     );
   }
 
   wouldVote(key: string, source: number, target: number): boolean {
     const { votes } = this.#messages.get(key) ?? noMessages;
     const isAboveLowest =
-      source >= lowest(votes.map((one) => one.source)) &&
-      target > lowest(votes.map((one) => one.target));
+      source >= lowest(votes.map((vote) => vote.source)) &&
+      target > lowest(votes.map((vote) => vote.target));
     return (
       this.#hasDuties(key) &&
       isAboveLowest &&
-      !votes.some((one) => isSlashable(one, { source, target }))
+      !votes.some((vote) => isSlashable(vote, { source, target }))
     );
   }
 
@@ -354,9 +354,9 @@ export class TestClient {
       (sum, { blocks, votes }) => sum + blocks.length + votes.length,
       0,
     );
-    for (const [key, one] of given) {
-      if (this.#conflicts(key, one)) this.banned.add(key);
-      else this.#add(key, one);
+    for (const [key, messages] of given) {
+      if (this.#conflicts(key, messages)) this.banned.add(key);
+      else this.#add(key, messages);
     }
     const bls = await loadBls();
     const data: unknown[] = [];
@@ -377,11 +377,11 @@ export class TestClient {
   #conflicts(key: string, { blocks, votes }: Messages): boolean {
     const known = this.#messages.get(key) ?? noMessages;
     const slots = [...known.blocks.map(({ slot }) => slot), ...blocks.map(({ slot }) => slot)];
-    const isTwice = blocks.some(({ slot }) => slots.filter((one) => one === slot).length > 1);
+    const isTwice = blocks.some(({ slot }) => slots.filter((item) => item === slot).length > 1);
     return (
       isTwice ||
       votes.some((vote) =>
-        [...known.votes, ...votes].some((one) => one !== vote && isSlashable(one, vote)),
+        [...known.votes, ...votes].some((item) => item !== vote && isSlashable(item, vote)),
       )
     );
   }

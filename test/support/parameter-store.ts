@@ -17,17 +17,17 @@ export class ParameterStore {
   /** Runs before each call by an operator. If it throws, that call fails. */
   beforeCall = async (): Promise<void> => undefined;
 
-  put(one: PutParameterRequest): void {
-    const name = String(one.Name);
+  put(request: PutParameterRequest): void {
+    const name = String(request.Name);
     const before = this.versions.get(name) ?? [];
-    if (one.Overwrite && one.Tags) throw refusal('ValidationException');
-    if (before.length > 0 && !one.Overwrite) throw refusal('ParameterAlreadyExists');
+    if (request.Overwrite && request.Tags) throw refusal('ValidationException');
+    if (before.length > 0 && !request.Overwrite) throw refusal('ParameterAlreadyExists');
     if (this.#nowMs - (this.#deletedMs.get(name) ?? -Infinity) < 30_000) {
       throw refusal('TooManyUpdates');
     }
     this.versions.set(name, [
       ...before,
-      { ...(one.Type === 'String' ? {} : { KeyId: 'alias/aws/ssm' }), ...one },
+      { ...(request.Type === 'String' ? {} : { KeyId: 'alias/aws/ssm' }), ...request },
     ]);
   }
 
@@ -35,8 +35,8 @@ export class ParameterStore {
     if (action === 'PutParameterCommand') return this.put(input as never);
     if (action === 'DescribeParametersCommand') {
       const from = Number(input['NextToken'] ?? 0);
-      const all = [...this.versions.values()].map((one) => ({
-        ...one.at(-1),
+      const all = [...this.versions.values()].map((version) => ({
+        ...version.at(-1),
         Value: undefined,
         Tags: undefined,
       }));

@@ -55,13 +55,13 @@ export class PowerHook {
     return this.#server.close();
   }
 
-  power(of: Partial<WebhookPower> = {}): WebhookPower {
+  power(options: Partial<WebhookPower> = {}): WebhookPower {
     return {
       kind: 'webhook',
       url: `${this.#server.url}/power`,
       parameter: 'amber',
       fingerprint: this.#certificate.fingerprint,
-      ...of,
+      ...options,
     };
   }
 

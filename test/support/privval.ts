@@ -26,7 +26,7 @@ export const block = (fill: number): BlockId => ({
 });
 /** Go's zero time, as in CometBFT's own test vectors. */
 export const goZero = { seconds: -62_135_596_800n, nanos: 0 };
-export const vote = (of: Partial<Vote> = {}): Vote => ({
+export const vote = (options: Partial<Vote> = {}): Vote => ({
   kind: 'vote',
   type: 2,
   height: 5n,
@@ -36,9 +36,9 @@ export const vote = (of: Partial<Vote> = {}): Vote => ({
   address: Buffer.alloc(20, 9),
   index: 0,
   extension: new Uint8Array(),
-  ...of,
+  ...options,
 });
-export const proposal = (of: Partial<Proposal> = {}): Proposal => ({
+export const proposal = (options: Partial<Proposal> = {}): Proposal => ({
   kind: 'proposal',
   type: 32,
   height: 5n,
@@ -46,7 +46,7 @@ export const proposal = (of: Partial<Proposal> = {}): Proposal => ({
   polRound: -1,
   blockId: block(1),
   timestamp: { seconds: 1_700_000_000n, nanos: 5 },
-  ...of,
+  ...options,
 });
 
 export const seed = Buffer.alloc(32, 3);
@@ -87,21 +87,23 @@ export const createSigner = (
 
 /** A member's signer with its own file and no key yet. By default it is amber's, and never waits. */
 export const createMemberSigner = (
-  of: Pick<MemberSignerOptions, 'claim'> & Partial<MemberSignerOptions>,
+  source: Pick<MemberSignerOptions, 'claim'> & Partial<MemberSignerOptions>,
 ): MemberSigner =>
   new MemberSigner({
     chainId: 'c',
     validator: v,
     node: amber,
     publicKey,
-    state: new StateFile(join(dir, `${of.node ?? amber}.json`)),
+    state: new StateFile(join(dir, `${source.node ?? amber}.json`)),
     isOpen: () => true,
     clock: { timeout: () => new AbortController().signal, sleep: async () => undefined },
-    ...of,
+    ...source,
   });
 
 /** A running driver whose node is the test: `sign` sends a duty as the node would. */
-export const createDialledDriver = (of: Pick<CometbftOptions, 'state' | 'record' | 'ownVote'>) => {
+export const createDialledDriver = (
+  options: Pick<CometbftOptions, 'state' | 'record' | 'ownVote'>,
+) => {
   let sign: (duty: Vote) => SignOutcome = () => {
     throw new Error('no node yet');
   };
@@ -113,7 +115,7 @@ export const createDialledDriver = (of: Pick<CometbftOptions, 'state' | 'record'
       sign = (duty) => signer.sign(duty, 'c') as SignOutcome;
       return { connected: true, run: async () => undefined };
     },
-    ...of,
+    ...options,
   });
   void driver.run(new AbortController().signal);
   const open = async (

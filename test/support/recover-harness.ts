@@ -31,13 +31,16 @@ export const recover = (...more: string[]): Promise<number> =>
 
 /** Makes amber the only node, and applies the test's other changes. */
 export const withOnlyAmber =
-  (change: (one: Record<string, unknown>) => void = () => undefined) =>
-  (one: Record<string, unknown>): void => {
-    one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1);
-    change(one);
+  (change: (item: Record<string, unknown>) => void = () => undefined) =>
+  (item: Record<string, unknown>): void => {
+    item['nodes'] = (item['nodes'] as unknown[]).slice(0, 1);
+    change(item);
   };
-export const withAmber = (of: Record<string, unknown>) => (one: Record<string, unknown>) => {
-  one['nodes'] = (one['nodes'] as Record<string, unknown>[]).map((node) => ({ ...node, ...of }));
+export const withAmber = (options: Record<string, unknown>) => (item: Record<string, unknown>) => {
+  item['nodes'] = (item['nodes'] as Record<string, unknown>[]).map((node) => ({
+    ...node,
+    ...options,
+  }));
 };
 export const withEc2State = (state: string | undefined) => ({
   agents: async () => ({}),
@@ -46,7 +49,7 @@ export const withEc2State = (state: string | undefined) => ({
 
 let sequence = 7;
 export const reportFromBirch = async (
-  of: Partial<ReturnType<typeof makeReport>> = {},
+  options: Partial<ReturnType<typeof makeReport>> = {},
 ): Promise<void> => {
   sequence += 1;
   const { armedTerm: _none, ...report } = makeReport({
@@ -54,7 +57,7 @@ export const reportFromBirch = async (
     sequence,
     signing: false,
     armed: false,
-    ...of,
+    ...options,
   });
   await records().writeReport(report);
 };

@@ -123,8 +123,8 @@ const isSigned = ({ headers, body }: Received, secret: string): boolean => {
     .digest();
   return String(headers['webhook-signature'])
     .split(' ')
-    .some((one) => {
-      const [version, text = ''] = one.split(',');
+    .some((item) => {
+      const [version, text = ''] = item.split(',');
       const given = Buffer.from(text, 'base64');
       return (
         version === 'v1' && given.length === expected.length && timingSafeEqual(given, expected)
@@ -186,8 +186,8 @@ export class Receivers {
     const body = (
       await readRequestBytes(request, 524_288, () => new Error('larger than PagerDuty takes'))
     ).toString('utf8');
-    const one = { path, headers: request.headers, body };
-    this.received.push(one);
+    const item = { path, headers: request.headers, body };
+    this.received.push(item);
     const scripted = this.scripts[path.split('/')[1] ?? '']?.shift();
     if (scripted === 'silent') return;
     if (scripted === 'reset') {
@@ -207,23 +207,24 @@ export class Receivers {
     }
     const isJson =
       request.method === 'POST' && request.headers['content-type'] === 'application/json';
-    const reply = scripted ?? (isJson ? this.#respond(one) : { status: 415 });
+    const reply = scripted ?? (isJson ? this.#respond(item) : { status: 415 });
     response
       .writeHead(reply.status, { 'content-type': 'application/json', ...reply.headers })
       .end(reply.body ?? '');
   }
 
-  #respond(one: Received): Scripted {
-    const [, service = '', ...rest] = one.path.split('/');
-    if (service.startsWith('pagerduty') && rest.join('/') === 'v2/enqueue') return this.#event(one);
+  #respond(received: Received): Scripted {
+    const [, service = '', ...rest] = received.path.split('/');
+    if (service.startsWith('pagerduty') && rest.join('/') === 'v2/enqueue')
+      return this.#event(received);
     if (
       (service.startsWith('opsgenie') || service === 'jsm') &&
       rest.slice(0, 2).join('/') === 'v2/alerts'
     ) {
-      return this.#alert(one, rest.slice(2));
+      return this.#alert(received, rest.slice(2));
     }
-    if (service === 'telegram') return this.#message(one, rest.join('/'));
-    if (service === 'hook') return this.#hook(one);
+    if (service === 'telegram') return this.#message(received, rest.join('/'));
+    if (service === 'hook') return this.#hook(received);
     return { status: 404 };
   }
 
@@ -305,16 +306,16 @@ export class Receivers {
     });
   }
 
-  #hook(one: Received): Scripted {
-    const id = String(one.headers['webhook-id']);
+  #hook(received: Received): Scripted {
+    const id = String(received.headers['webhook-id']);
     if (
       !/^[\w-]{1,100}$/.test(id) ||
-      !/^\d{10}$/.test(String(one.headers['webhook-timestamp'])) ||
-      !isSigned(one, hookSecret)
+      !/^\d{10}$/.test(String(received.headers['webhook-timestamp'])) ||
+      !isSigned(received, hookSecret)
     ) {
       return { status: 401 };
     }
-    this.hooks.set(id, one.body);
+    this.hooks.set(id, received.body);
     return { status: 204 };
   }
 }

@@ -55,7 +55,9 @@ export class FakeFences {
 }
 
 /** The output of the `inspect` document. */
-export const makeInspectOutput = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
+export const makeInspectOutput = (
+  options: Record<string, unknown> = {},
+): Record<string, unknown> => ({
   baton: 'inspect',
   validator: 'hub-1',
   nonce: 'n',
@@ -65,5 +67,5 @@ export const makeInspectOutput = (of: Record<string, unknown> = {}): Record<stri
   guardActive: 'active',
   keyFiles: 1,
   ok: true,
-  ...of,
+  ...options,
 });

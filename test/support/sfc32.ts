@@ -6,9 +6,9 @@ export class Sfc32 {
   #count = 1;
 
   /** `turns` is how many numbers to discard first, so that similar seeds give unrelated streams. */
-  constructor(of: { a: number; b: number; c: number; turns: number }) {
-    [this.#a, this.#b, this.#c] = [of.a, of.b, of.c];
-    for (let turn = 0; turn < of.turns; turn += 1) this.bits();
+  constructor(options: { a: number; b: number; c: number; turns: number }) {
+    [this.#a, this.#b, this.#c] = [options.a, options.b, options.c];
+    for (let turn = 0; turn < options.turns; turn += 1) this.bits();
   }
 
   /** 32 random bits. */

@@ -19,12 +19,12 @@ const hmac = (key: string | Buffer, text: string): Buffer =>
 /** The expected `authorization` header. All headers of the request are signed. */
 export const computeAuthorization = (
   request: Signed,
-  of: { accessKeyId: string; secretAccessKey: string; region: string; service: string },
+  options: { accessKeyId: string; secretAccessKey: string; region: string; service: string },
 ): string => {
   const names = Object.keys(request.headers).sort();
   const date = request.headers['x-amz-date'] ?? '';
   const day = date.slice(0, 8);
-  const scope = `${day}/${of.region}/${of.service}/aws4_request`;
+  const scope = `${day}/${options.region}/${options.service}/aws4_request`;
   const lines = names.map((name) => `${name}:${request.headers[name] ?? ''}\n`).join('');
   const canonical = [
     request.method,
@@ -35,10 +35,10 @@ export const computeAuthorization = (
     sha256(request.body),
   ].join('\n');
   const toSign = ['AWS4-HMAC-SHA256', date, scope, sha256(canonical)].join('\n');
-  const key = [day, of.region, of.service, 'aws4_request'].reduce<string | Buffer>(
+  const key = [day, options.region, options.service, 'aws4_request'].reduce<string | Buffer>(
     hmac,
-    `AWS4${of.secretAccessKey}`,
+    `AWS4${options.secretAccessKey}`,
   );
   const signature = hmac(key, toSign).toString('hex');
-  return `AWS4-HMAC-SHA256 Credential=${of.accessKeyId}/${scope}, SignedHeaders=${names.join(';')}, Signature=${signature}`;
+  return `AWS4-HMAC-SHA256 Credential=${options.accessKeyId}/${scope}, SignedHeaders=${names.join(';')}, Signature=${signature}`;
 };

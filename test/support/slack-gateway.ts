@@ -164,23 +164,27 @@ export class SlackGateway {
    * Sends the request over the network as it is, without the corrections that an HTTP client would
    * make.
    */
-  async send(of: RawRequest): Promise<GatewayResponse> {
-    const timestamp = String(Math.floor(systemClock.epochMs() / 1_000) + (of.atSeconds ?? 0));
-    const bodiless = of.method === 'HEAD' || of.method === 'GET';
+  async send(request: RawRequest): Promise<GatewayResponse> {
+    const timestamp = String(Math.floor(systemClock.epochMs() / 1_000) + (request.atSeconds ?? 0));
+    const bodiless = request.method === 'HEAD' || request.method === 'GET';
     const headers = Object.entries({
-      ...(bodiless ? {} : { 'content-length': String(Buffer.byteLength(of.body)) }),
+      ...(bodiless ? {} : { 'content-length': String(Buffer.byteLength(request.body)) }),
       'content-type': 'application/x-www-form-urlencoded',
       'x-slack-request-timestamp': timestamp,
-      'x-slack-signature': signRequest(of.secret ?? signingSecret, timestamp, of.signed ?? of.body),
-      ...of.headers,
+      'x-slack-signature': signRequest(
+        request.secret ?? signingSecret,
+        timestamp,
+        request.signed ?? request.body,
+      ),
+      ...request.headers,
     }).flatMap(([name, sent]) =>
       sent === undefined ? [] : [[name, typeof sent === 'string' ? sent : [...sent]] as const],
     );
     return new Promise((resolve, reject) => {
-      const url = new URL(of.path ?? '/slack', this.#api?.url);
+      const url = new URL(request.path ?? '/slack', this.#api?.url);
       const sent = httpRequest(
         url,
-        { method: of.method ?? 'POST', headers: Object.fromEntries(headers) },
+        { method: request.method ?? 'POST', headers: Object.fromEntries(headers) },
         (response) => {
           const chunks: Buffer[] = [];
           response.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -193,7 +197,7 @@ export class SlackGateway {
         },
       );
       sent.on('error', reject);
-      sent.end(bodiless ? undefined : of.body);
+      sent.end(bodiless ? undefined : request.body);
     });
   }
 }

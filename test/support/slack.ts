@@ -129,7 +129,7 @@ export class FakeSlack {
 
 /** The payload of a button click, with overrides. */
 export const makeClickPayload = (
-  of: Readonly<Record<string, unknown>> = {},
+  options: Readonly<Record<string, unknown>> = {},
 ): Record<string, unknown> => ({
   type: 'block_actions',
   user: { id: 'U0ALEX', username: 'alex', name: 'alex', team_id: team },
@@ -160,13 +160,13 @@ export const makeClickPayload = (
       action_ts: '1700000001.000200',
     },
   ],
-  ...of,
+  ...options,
 });
 
 const typed = (value: string | null) => ({ type: 'plain_text_input', value });
 
 /** The payload of a dialog submission, with overrides. `view` overrides fields of the dialog. */
-export const makeSubmission = (of: {
+export const makeSubmission = (options: {
   readonly statement?: string | null;
   readonly node?: string | null;
   readonly view?: Readonly<Record<string, unknown>>;
@@ -189,22 +189,22 @@ export const makeSubmission = (of: {
       values: {
         statement: {
           statement: typed(
-            of.statement === undefined ? 'I pulled the plug of rack 7.' : of.statement,
+            options.statement === undefined ? 'I pulled the plug of rack 7.' : options.statement,
           ),
         },
-        validator: { validator: typed(of.node === undefined ? 'amber' : of.node) },
+        validator: { validator: typed(options.node === undefined ? 'amber' : options.node) },
       },
     },
     hash: '1700000001.abc',
     root_view_id: 'V0BATON',
     app_id: 'A0BATON',
     bot_id: 'B0BATON',
-    ...of.view,
+    ...options.view,
   },
   response_urls: [],
   is_enterprise_install: false,
   enterprise: null,
-  ...of.more,
+  ...options.more,
 });
 
 export const toFormBody = (payload: unknown): string =>
@@ -214,26 +214,26 @@ export const toFormBody = (payload: unknown): string =>
 export const makeSlackEvent = (
   body: string | Uint8Array,
   nowMs: number,
-  of: {
+  options: {
     secret?: string;
     timestamp?: string;
     headers?: Readonly<Record<string, unknown>>;
     event?: Readonly<Record<string, unknown>>;
   } = {},
 ): Record<string, unknown> => {
-  const timestamp = of.timestamp ?? String(Math.floor(nowMs / 1_000));
+  const timestamp = options.timestamp ?? String(Math.floor(nowMs / 1_000));
   return {
     version: '2.0',
     routeKey: 'POST /slack',
     headers: {
       'content-type': 'application/x-www-form-urlencoded',
       'x-slack-request-timestamp': timestamp,
-      'x-slack-signature': signRequest(of.secret ?? signingSecret, timestamp, body),
-      ...of.headers,
+      'x-slack-signature': signRequest(options.secret ?? signingSecret, timestamp, body),
+      ...options.headers,
     },
     requestContext: { accountId: '123456789012', http: { method: 'POST', path: '/slack' } },
     body: Buffer.from(body).toString('base64'),
     isBase64Encoded: true,
-    ...of.event,
+    ...options.event,
   };
 };

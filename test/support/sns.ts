@@ -5,13 +5,13 @@ import type { SnsMessage } from '../../adapters/alerts/alert.ts';
 export const topicArn = 'arn:aws:sns:eu-central-1:123456789012:baton-Topic-0A1B2C3D4E5F';
 
 export const makeSnsMessage = (
-  of: { readonly subject?: string | null; readonly message?: string; readonly id?: string },
+  options: { readonly subject?: string | null; readonly message?: string; readonly id?: string },
   attributes: Readonly<Record<string, string>> = {},
 ): SnsMessage => ({
-  MessageId: of.id ?? '95df01b4-ee98-5cb9-9903-4c221d41eb5e',
+  MessageId: options.id ?? '95df01b4-ee98-5cb9-9903-4c221d41eb5e',
   TopicArn: topicArn,
-  Subject: of.subject === undefined ? 'Baton: hub-1 is halted' : of.subject,
-  Message: of.message ?? 'hub-1 is halted. Next: baton status hub-1',
+  Subject: options.subject === undefined ? 'Baton: hub-1 is halted' : options.subject,
+  Message: options.message ?? 'hub-1 is halted. Next: baton status hub-1',
   Timestamp: '2026-11-28T04:00:00.123Z',
   MessageAttributes: Object.fromEntries(
     Object.entries(attributes).map(([name, Value]) => [name, { Type: 'String', Value }]),

@@ -10,19 +10,20 @@ import { amber, birch, makeReport, v } from './core.ts';
  */
 export const makeReports = (
   sequence: number,
-  of: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
+  options: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
 ): ReportSnapshot => ({
-  ...(of.amber === null ? {} : { [amber]: makeReport({ sequence, ...of.amber }) }),
-  ...(of.birch === null
+  ...(options.amber === null ? {} : { [amber]: makeReport({ sequence, ...options.amber }) }),
+  ...(options.birch === null
     ? {}
-    : { [birch]: makeReport({ node: birch, sequence, signing: false, ...of.birch }) }),
+    : { [birch]: makeReport({ node: birch, sequence, signing: false, ...options.birch }) }),
 });
 export const makeBothSigning = (
   sequence: number,
-  of: Parameters<typeof makeReports>[1] = {},
-): ReportSnapshot => makeReports(sequence, { ...of, birch: { signing: true, ...of.birch } });
+  options: Parameters<typeof makeReports>[1] = {},
+): ReportSnapshot =>
+  makeReports(sequence, { ...options, birch: { signing: true, ...options.birch } });
 
-export const makeSurveyResult = (of: Partial<SurveyResult> = {}): SurveyResult => ({
+export const makeSurveyResult = (options: Partial<SurveyResult> = {}): SurveyResult => ({
   validator: v,
   paused: false,
   guardsSilent: [],
@@ -32,5 +33,5 @@ export const makeSurveyResult = (of: Partial<SurveyResult> = {}): SurveyResult =
   needsPerson: null,
   approvalWaitingSeconds: 0,
   drillAgeDays: 0,
-  ...of,
+  ...options,
 });

@@ -27,7 +27,9 @@ export const runSurvey = (
   remainingMs: () => number = remaining,
 ) => world.clock.run(survey({}, deps, never, remainingMs));
 export const getMetric = (world: FakeWorld, name: string): number =>
-  Number(world.measured.figures.find((one) => one.startsWith(`${name} `))?.slice(name.length + 1));
+  Number(
+    world.measured.figures.find((figure) => figure.startsWith(`${name} `))?.slice(name.length + 1),
+  );
 
 /** Dependencies for a fleet of `count` validators that differ only in their ids. */
 export const makeFleetDeps = (world: FakeWorld, count: number): Deps => {

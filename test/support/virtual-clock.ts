@@ -36,7 +36,7 @@ export class VirtualClock implements Clock {
       signal?.addEventListener(
         'abort',
         () => {
-          this.#sleepers = this.#sleepers.filter((one) => one !== sleeper);
+          this.#sleepers = this.#sleepers.filter((item) => item !== sleeper);
           reject(new Error('aborted', { cause: signal.reason }));
         },
         { once: true },
@@ -72,7 +72,7 @@ export class VirtualClock implements Clock {
       const next = this.#sleepers.toSorted((a, b) => a.at - b.at)[0];
       if (!next) continue;
       if (next.at > limitMs) throw new Error(`nothing ended within ${limitMs} ms of virtual time`);
-      this.#sleepers = this.#sleepers.filter((one) => one !== next);
+      this.#sleepers = this.#sleepers.filter((sleeper) => sleeper !== next);
       this.#now = Math.max(this.#now, next.at);
       next.wake();
     }

@@ -62,9 +62,9 @@ class Node {
     const inner = new BinaryReader(message);
     const fields: number[] = [];
     while (inner.pos < inner.len) {
-      const [one, wire] = inner.tag();
-      fields.push(one);
-      inner.skip(wire, one);
+      const [item, wire] = inner.tag();
+      fields.push(item);
+      inner.skip(wire, item);
     }
     return { field, inner: fields };
   }

@@ -39,9 +39,9 @@ beforeEach(() => {
   counts = { claims: 0, looks: 0, signs: 0 };
   readFails = false;
 });
-const claim: FakeArbiter['claim'] = (one) => {
+const claim: FakeArbiter['claim'] = (claim) => {
   counts.claims += 1;
-  return arbiter.claim(one);
+  return arbiter.claim(claim);
 };
 const readArbiter = async (): Promise<Arbiter | undefined> => {
   counts.looks += 1;

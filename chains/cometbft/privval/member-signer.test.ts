@@ -31,8 +31,11 @@ useFolder();
 const unknown: UnknownOutcome = { outcome: 'unknown', cause: new TypeError('no answer') };
 const floor = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
 
-const signerOn = ({ claim }: Pick<FakeArbiter, 'claim'>, of: Partial<MemberSignerOptions> = {}) => {
-  const signer = createMemberSigner({ claim, ...of });
+const signerOn = (
+  { claim }: Pick<FakeArbiter, 'claim'>,
+  options: Partial<MemberSignerOptions> = {},
+) => {
+  const signer = createMemberSigner({ claim, ...options });
   signer.load(Buffer.from(seed));
   return signer;
 };
@@ -126,29 +129,36 @@ describe('the released signature', () => {
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
     [
       'a signature of something else',
-      (one) =>
-        one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature: 'QQ==' } } : one,
+      (outcome) =>
+        outcome.outcome === 'won'
+          ? { ...outcome, claimed: { ...outcome.claimed, signature: 'QQ==' } }
+          : outcome,
     ],
     [
       'another time',
-      (one) =>
-        one.outcome === 'won'
-          ? { ...one, claimed: { ...one.claimed, time: { seconds: '1', nanos: 0 } } }
-          : one,
+      (outcome) =>
+        outcome.outcome === 'won'
+          ? { ...outcome, claimed: { ...outcome.claimed, time: { seconds: '1', nanos: 0 } } }
+          : outcome,
     ],
     [
       'no time',
-      (one) => (one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, time: null } } : one),
+      (outcome) =>
+        outcome.outcome === 'won'
+          ? { ...outcome, claimed: { ...outcome.claimed, time: null } }
+          : outcome,
     ],
     [
       'a signature by another key',
-      (one) => {
+      (outcome) => {
         const signature = sign(
           null,
           signBytes(vote(), 'c'),
           toPrivateKey(Buffer.alloc(32, 7)),
         ).toString('base64');
-        return one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature } } : one;
+        return outcome.outcome === 'won'
+          ? { ...outcome, claimed: { ...outcome.claimed, signature } }
+          : outcome;
       },
     ],
   ])('is withheld if the arbiter returns %s', async (_, tamper) => {
@@ -179,13 +189,13 @@ describe('without a response from the arbiter', () => {
       message:
         'no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
     });
-    table.tamper = (one) => one;
+    table.tamper = (outcome) => outcome;
     requireSigned(await signer.sign(vote({ height: 6n }), 'c'));
     expect(signer.fault).toBe(null);
   });
   test('a lost response is recovered by repeating the claim with the same signature', async () => {
     const table = new FakeArbiter().open(floor);
-    table.tamper = (one, index) => (index === 0 ? unknown : one);
+    table.tamper = (outcome, index) => (index === 0 ? unknown : outcome);
     const signed = requireSigned(await signerOn(table).sign(vote(), 'c'));
     expect(table.asked.length).toBe(2);
     expect(table.asked[1]).toEqual(table.asked[0]);
@@ -195,18 +205,18 @@ describe('without a response from the arbiter', () => {
   });
   test('a duty requested again with another timestamp is claimed with the first signature', async () => {
     const table = new FakeArbiter().open(floor);
-    table.tamper = (one, index) => (index < 2 ? unknown : one);
+    table.tamper = (outcome, index) => (index < 2 ? unknown : outcome);
     const signer = signerOn(table);
     expect((await refused(signer, vote()))?.[0]).toBe(5);
     const signed = requireSigned(await signer.sign(vote({ timestamp: later }), 'c'));
     expect(signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
-    expect(new Set(table.asked.map((one) => JSON.stringify(one))).size).toBe(1);
+    expect(new Set(table.asked.map((claim) => JSON.stringify(claim))).size).toBe(1);
   });
   test('the first signature survives a restart', async () => {
     const table = new FakeArbiter().open(floor);
     table.tamper = () => unknown;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
-    table.tamper = (one) => one;
+    table.tamper = (outcome) => outcome;
     const signed = requireSigned(await signerOn(table).sign(vote({ timestamp: later }), 'c'));
     expect(signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
   });
@@ -259,9 +269,9 @@ describe('during a claim', () => {
     const table = new FakeArbiter().open(floor);
     const open = { now: true };
     const signer = signerOn(table, { isOpen: () => open.now });
-    table.tamper = (one) => {
+    table.tamper = (outcome) => {
       meanwhile(signer, open);
-      return one;
+      return outcome;
     };
     expect(await refused(signer, vote())).toEqual([
       1,
@@ -272,8 +282,8 @@ describe('during a claim', () => {
   test('the next duty waits', async () => {
     const table = new FakeArbiter().open(floor);
     let release: () => void = () => undefined;
-    table.tamper = (one, index) =>
-      index > 0 ? one : new Promise((resolve) => (release = () => resolve(one)));
+    table.tamper = (outcome, index) =>
+      index > 0 ? outcome : new Promise((resolve) => (release = () => resolve(outcome)));
     const signer = signerOn(table);
     const order: string[] = [];
     const first = signer.sign(vote({ type: 1 }), 'c').then(() => order.push('prevote'));
@@ -288,9 +298,9 @@ describe('during a claim', () => {
     const table = new FakeArbiter().open(floor);
     const file = join(dir, 'w.json');
     const state = new StateFile(file);
-    table.tamper = (one) => {
+    table.tamper = (outcome) => {
       expect(readFileSync(file, 'utf8')).toContain(table.asked[0]?.claimed.signature);
-      return one;
+      return outcome;
     };
     const signer = signerOn(table, { state });
     requireSigned(await signer.sign(vote(), 'c'));
@@ -329,7 +339,7 @@ test('three signers release one signature per duty, under any requests, lost res
       for (const { node, height, type, fill, seconds, lost, restart } of steps) {
         if (restart) signers[node] = on(nodes[node] as NodeId);
         const before = table.asked.length;
-        table.tamper = (one, index) => (index - before < lost ? unknown : one);
+        table.tamper = (outcome, index) => (index - before < lost ? unknown : outcome);
         const outcome = await signers[node]?.sign(
           vote({ height, type, blockId: block(fill), timestamp: { seconds, nanos: 0 } }),
           'c',

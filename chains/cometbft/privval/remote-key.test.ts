@@ -127,33 +127,33 @@ describe('a failing key', () => {
 });
 
 describe('while KMS is signing', () => {
-  test.each<[string, (of: ReturnType<typeof setUp>) => void]>([
+  test.each<[string, (options: ReturnType<typeof setUp>) => void]>([
     ['the key was taken away', ({ signer }) => signer.unload()],
     ['the key was loaded again', ({ signer, key }) => (signer.unload(), signer.load(key))],
     ['the gate was closed', ({ open }) => (open.now = false)],
   ])('nothing is saved or claimed when %s', async (_, act) => {
-    const of = setUp();
-    of.key.meanwhile = () => act(of);
-    expect(await of.signer.sign(vote(), 'c')).toEqual({
+    const source = setUp();
+    source.key.meanwhile = () => act(source);
+    expect(await source.signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
       reason: 'this node ceased to be a member while it signed',
     });
-    expect(of.claims).toEqual([]);
-    expect(existsSync(of.file)).toBe(false);
+    expect(source.claims).toEqual([]);
+    expect(existsSync(source.file)).toBe(false);
   });
   test('no second duty starts', async () => {
-    const of = setUp();
+    const source = setUp();
     let release: () => void = () => undefined;
-    of.key.meanwhile = () =>
-      of.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));
+    source.key.meanwhile = () =>
+      source.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));
     const [first, second] = [
-      of.signer.sign(vote({ type: 1 }), 'c'),
-      of.signer.sign(vote({ type: 1, blockId: block(2) }), 'c'),
+      source.signer.sign(vote({ type: 1 }), 'c'),
+      source.signer.sign(vote({ type: 1, blockId: block(2) }), 'c'),
     ];
-    await expect.poll(() => of.key.asked.length).toBe(1);
+    await expect.poll(() => source.key.asked.length).toBe(1);
     release();
     expect([await first, await second]).toMatchObject([{ ok: true }, { ok: false, code: 2 }]);
-    expect(of.key.asked.length).toBe(1);
+    expect(source.key.asked.length).toBe(1);
   });
 });

@@ -108,7 +108,7 @@ test('a fully restored folder does not count as the record of the last duty', as
 
 test('an older guard’s folder is adopted with the history of each key', async () => {
   await signVotes();
-  for (const name of readdirSync(stateDir()).filter((one) => one.includes('@'))) {
+  for (const name of readdirSync(stateDir()).filter((item) => item.includes('@'))) {
     rmSync(join(stateDir(), name), { recursive: true });
   }
   const record = join(stateDir(), 'signed.jsonl');

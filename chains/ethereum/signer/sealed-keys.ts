@@ -8,7 +8,8 @@ export interface SealedKey extends BlsKey {
 }
 
 /**
- * Parses the keys of an unsealed file, in order. @param file the caller wipes it.
+ * Parses the keys of an unsealed file, in order.
+ * @param file the caller wipes it.
  * @throws BatonError KeyInvalid unless they are exactly `publicKeys`, each once. The secrets are
  * wiped in that case.
  */

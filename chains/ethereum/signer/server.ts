@@ -79,8 +79,8 @@ const handleRequest = async (
 };
 
 /**
- * Serves until the signal aborts. Resolves once it is listening. @param options.port 0 picks a free
- * port.
+ * Serves until the signal aborts. Resolves once it is listening.
+ * @param options.port 0 picks a free port.
  */
 export const serveSigner = async (options: {
   signer: SignerService;

@@ -231,8 +231,8 @@ describe('the library', () => {
   const built = join(import.meta.dirname, '..', '..', '..', 'node_modules', '@chainsafe');
   const [file = ''] = readdirSync(built).flatMap((name) =>
     readdirSync(join(built, name))
-      .filter((one) => one.endsWith('.node'))
-      .map((one) => join(built, name, one)),
+      .filter((item) => item.endsWith('.node'))
+      .map((item) => join(built, name, item)),
   );
   test('is loaded from beside the guard, if it is there', () => {
     expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(null);
@@ -278,18 +278,20 @@ describe('under any sequence of requests', () => {
         signer.load(keyFile(), startingWatermark, bls);
         const votes: TestVote[] = [];
         const blocks = new Map<string, string>();
-        for (const one of steps) {
-          if ('lose' in one) {
+        for (const step of steps) {
+          if ('lose' in step) {
             signer.unload();
-            if (one.lose) rmSync(join(folder, 'signed.jsonl'), { force: true });
+            if (step.lose) rmSync(join(folder, 'signed.jsonl'), { force: true });
             signer = createSigner({ mark: watermarkFile });
             signer.load(keyFile(), startingWatermark, bls);
-          } else if ('slot' in one) {
-            if (!signer.sign(one.key, makeBlockRequest(one.slot, one.fill)).ok) continue;
-            expect(blocks.get(`${one.key}/${one.slot}`) ?? one.fill).toBe(one.fill);
-            blocks.set(`${one.key}/${one.slot}`, one.fill);
-          } else if (signer.sign(one.key, makeVoteRequest(one.source, one.target, one.fill)).ok) {
-            votes.push(one);
+          } else if ('slot' in step) {
+            if (!signer.sign(step.key, makeBlockRequest(step.slot, step.fill)).ok) continue;
+            expect(blocks.get(`${step.key}/${step.slot}`) ?? step.fill).toBe(step.fill);
+            blocks.set(`${step.key}/${step.slot}`, step.fill);
+          } else if (
+            signer.sign(step.key, makeVoteRequest(step.source, step.target, step.fill)).ok
+          ) {
+            votes.push(step);
           }
         }
         expect(findConflicts(votes)).toEqual([]);

@@ -6,7 +6,7 @@ import { startWeb, parsePageRequest, type WebPage } from './server.ts';
 
 const pages: WebPage[] = [];
 afterEach(async () => {
-  await Promise.all(pages.splice(0).map((one) => one.close()));
+  await Promise.all(pages.splice(0).map((page) => page.close()));
 });
 
 const start = async (): Promise<{ url: string; world: FakeWorld }> => {
@@ -26,12 +26,12 @@ interface PageResponse {
 /** Reads until the response ends or contains `until`. */
 const fetchPage = (
   url: string,
-  of: { method?: string; headers?: Record<string, string>; until?: string } = {},
+  options: { method?: string; headers?: Record<string, string>; until?: string } = {},
 ): Promise<PageResponse> =>
   new Promise((resolve, reject) => {
     const sent = request(
       url,
-      { method: of.method ?? 'GET', headers: of.headers ?? {} },
+      { method: options.method ?? 'GET', headers: options.headers ?? {} },
       (response) => {
         let body = '';
         const done = (): void => {
@@ -39,7 +39,7 @@ const fetchPage = (
         };
         response.on('data', (chunk: Buffer) => {
           body += chunk.toString();
-          if (of.until === undefined || !body.includes(of.until)) return;
+          if (options.until === undefined || !body.includes(options.until)) return;
           done();
           sent.destroy();
         });
@@ -129,17 +129,17 @@ test('a failed read gives an error page', async () => {
 test('events send the page once, then a heartbeat, then each change, then the end', async () => {
   const { url, world } = await start();
   world.execution = { status: 'SUCCEEDED' };
-  const of = `${url}events?of=${encodeURIComponent('/failover/by-hand')}`;
-  const still = await fetchPage(of, { until: 'event: still' });
+  const source = `${url}events?of=${encodeURIComponent('/failover/by-hand')}`;
+  const still = await fetchPage(source, { until: 'event: still' });
   expect(still.headers['content-type']).toBe('text/event-stream');
   expect(still.body.match(/event: \w+/g)).toEqual(['event: page', 'event: still']);
-  const changed = fetchPage(of, { until: 'ended as FAILED' });
-  await fetchPage(of, { until: 'event: still' });
+  const changed = fetchPage(source, { until: 'ended as FAILED' });
+  await fetchPage(source, { until: 'event: still' });
   world.execution = { status: 'FAILED' };
   expect((await changed).body.match(/event: page/g)?.length).toBe(2);
-  const ended = fetchPage(of, { until: 'event: end' });
-  await fetchPage(of, { until: 'event: still' });
-  await Promise.all(pages.splice(0).map((one) => one.close()));
+  const ended = fetchPage(source, { until: 'event: end' });
+  await fetchPage(source, { until: 'event: still' });
+  await Promise.all(pages.splice(0).map((page) => page.close()));
   expect((await ended).body).toContain('The drill is over');
 });
 

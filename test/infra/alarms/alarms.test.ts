@@ -11,16 +11,18 @@ const metricAlarms = [...listAlarms(home)]
   .map(([id]) => id);
 
 describe('each alarm against its series', () => {
-  test.each(series)('$alarm: $about', (one) => {
-    expect(playSeries(one, getAlarm(home, one.alarm))).toBe(one.states);
+  test.each(series)('$alarm: $about', (series) => {
+    expect(playSeries(series, getAlarm(home, series.alarm))).toBe(series.states);
   });
   test('every alarm fires in one series and stays quiet in another', () => {
-    const of = (id: string): string[] =>
+    const source = (id: string): string[] =>
       series.filter(({ alarm }) => alarm === id).map(({ states }) => states);
-    expect(metricAlarms.filter((id) => !of(id).some((states) => states.includes('A')))).toEqual([]);
-    expect(metricAlarms.filter((id) => !of(id).some((states) => !states.includes('A')))).toEqual(
+    expect(metricAlarms.filter((id) => !source(id).some((states) => states.includes('A')))).toEqual(
       [],
     );
+    expect(
+      metricAlarms.filter((id) => !source(id).some((states) => !states.includes('A'))),
+    ).toEqual([]);
     expect([...new Set(series.map(({ alarm }) => alarm))].sort()).toEqual([...metricAlarms].sort());
   });
   test('alarms fire in the same minute under every reading of undocumented CloudWatch behaviour', () => {

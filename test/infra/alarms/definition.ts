@@ -176,15 +176,15 @@ const parseQueries = (value: unknown): Queries => {
     });
   }
   const ids = [...metrics.map(({ id }) => id), ...expressions.keys()];
-  const [one, ...others] = returned;
+  const [item, ...others] = returned;
   const [period, ...otherPeriods] = periods;
   if (new Set(ids).size !== ids.length || metrics.length > maxMetrics) {
     return reject(`Metrics ${ids.join(', ')}`);
   }
-  if (one === undefined || others.length > 0 || period === undefined || otherPeriods.length > 0) {
+  if (item === undefined || others.length > 0 || period === undefined || otherPeriods.length > 0) {
     return reject('Metrics with other than one period and one ReturnData');
   }
-  return { metrics, expressions, returned: one, periodSeconds: period };
+  return { metrics, expressions, returned: item, periodSeconds: period };
 };
 
 const parseSingleMetric = (properties: Properties): Queries => ({

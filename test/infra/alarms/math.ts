@@ -97,7 +97,7 @@ const sum = (value: Value): TimeSeries => {
   const [first] = value;
   return (first ?? []).map((_, at) => {
     const present = value.flatMap((series) => series[at] ?? []);
-    return present.length === 0 ? null : present.reduce((total, one) => total + one, 0);
+    return present.length === 0 ? null : present.reduce((total, item) => total + item, 0);
   });
 };
 
@@ -181,7 +181,7 @@ class Reader {
   }
 
   named(id: string): TimeSeries {
-    const metric = this.scope.metrics.find((one) => one.id === id);
+    const metric = this.scope.metrics.find((metric) => metric.id === id);
     if (metric) return metric.points;
     const expression = this.scope.expressions.get(id);
     if (expression === undefined) throw new UnknownToEvaluator(`id ${id}`);

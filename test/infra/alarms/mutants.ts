@@ -64,10 +64,10 @@ const getOutcome = (id: string, changed?: Tree): string => {
   const alarm = getAlarm(home, id, changed);
   const states = allAssumptions.flatMap((open) =>
     series
-      .filter((one) => one.alarm === id)
-      .map((one) => {
+      .filter((sery) => sery.alarm === id)
+      .map((sery) => {
         try {
-          return playSeries(one, alarm, open);
+          return playSeries(sery, alarm, open);
         } catch (error) {
           return (error as Error).name;
         }

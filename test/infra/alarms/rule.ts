@@ -110,6 +110,6 @@ export const evaluateRule = (rule: Rule, getState: (alarm: string) => State): bo
   if (rule.kind === 'constant') return rule.value;
   if (rule.kind === 'not') return !evaluateRule(rule.rule, getState);
   return rule.kind === 'and'
-    ? rule.rules.every((one) => evaluateRule(one, getState))
-    : rule.rules.some((one) => evaluateRule(one, getState));
+    ? rule.rules.every((rule) => evaluateRule(rule, getState))
+    : rule.rules.some((rule) => evaluateRule(rule, getState));
 };

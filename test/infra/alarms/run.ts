@@ -24,11 +24,11 @@ export const formatStates = (played: Playback, alarm: Alarm): string =>
 
 /** The states that an alarm goes through in one series. */
 export const playSeries = (
-  one: Series,
+  series: Series,
   alarm: Alarm,
   assumptions: Assumptions = documented,
 ): string =>
-  formatStates(play([alarm], toFeed(home, one.feed), one.states.length, assumptions), alarm);
+  formatStates(play([alarm], toFeed(home, series.feed), series.states.length, assumptions), alarm);
 
 export interface AlarmCounts {
   readonly alarms: number;
@@ -45,19 +45,19 @@ export interface AlarmCounts {
 export const checkAlarms = (): AlarmCounts => {
   const wrong: string[] = [];
   let evaluations = 0;
-  for (const one of series) {
-    const alarm = getAlarm(home, one.alarm);
-    const states = playSeries(one, alarm);
+  for (const sery of series) {
+    const alarm = getAlarm(home, sery.alarm);
+    const states = playSeries(sery, alarm);
     evaluations += states.length;
-    if (states !== one.states) {
-      wrong.push(`${one.alarm}, ${one.about}: ${states} instead of ${one.states}`);
+    if (states !== sery.states) {
+      wrong.push(`${sery.alarm}, ${sery.about}: ${states} instead of ${sery.states}`);
     }
     for (const assumptions of allAssumptions) {
-      const other = playSeries(one, alarm, assumptions);
+      const other = playSeries(sery, alarm, assumptions);
       evaluations += other.length;
-      if (other.indexOf('A') !== one.states.indexOf('A')) {
+      if (other.indexOf('A') !== sery.states.indexOf('A')) {
         wrong.push(
-          `${one.alarm}, ${one.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} fires differently from ${one.states}`,
+          `${sery.alarm}, ${sery.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} fires differently from ${sery.states}`,
         );
       }
     }

@@ -218,10 +218,10 @@ export const series: readonly Series[] = [
     ],
   ]),
   ...['assess', 'request-approval', 'take-term', 'verify', 'settle', 'reinstate', 'answer'].map(
-    (one) => ({
+    (item) => ({
       alarm: 'FunctionThrottled',
-      about: one,
-      feed: { 'Throttles:watch': quiet, [`Throttles:${one}`]: [null, 1, 1] },
+      about: item,
+      feed: { 'Throttles:watch': quiet, [`Throttles:${item}`]: [null, 1, 1] },
       states: 'OOAAOOOO',
     }),
   ),
@@ -263,10 +263,10 @@ export const series: readonly Series[] = [
     'settle',
     'reinstate',
     'answer',
-  ].map((one) => ({
+  ].map((item) => ({
     alarm: 'FunctionFailing',
-    about: one,
-    feed: { 'Errors:watch': quiet, [`Errors:${one}`]: [null, 1, 1, 1] },
+    about: item,
+    feed: { 'Errors:watch': quiet, [`Errors:${item}`]: [null, 1, 1, 1] },
     states: 'OOOAAAOO',
   })),
   ...forAlarm('SlackFailing', [
@@ -279,10 +279,10 @@ export const series: readonly Series[] = [
     ],
     ['every third minute', { 'Errors:announce': [1, 0, 0, 1, 0, 0, 1] }, 'OOOOOOO'],
   ]),
-  ...['Errors:slack', 'Errors:announce', 'Throttles:slack', 'Throttles:announce'].map((one) => ({
+  ...['Errors:slack', 'Errors:announce', 'Throttles:slack', 'Throttles:announce'].map((item) => ({
     alarm: 'SlackFailing',
-    about: one,
-    feed: { [one]: [0, 1, 1, 1, 0, 0, 0, 0] },
+    about: item,
+    feed: { [item]: [0, 1, 1, 1, 0, 0, 0, 0] },
     states: 'OOOAAAOO',
   })),
   ...watched('ValidatorFailing', 'FleetFailing', 2),

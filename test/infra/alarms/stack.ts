@@ -70,12 +70,12 @@ const functionName = /^(Errors|Throttles):([a-z-]+)$/;
  * @throws RangeError for an unknown name.
  */
 export const metricKey = ({ resolved }: Stack, name: string): string => {
-  const [, metric, one] = functionName.exec(name) ?? [];
-  if (metric !== undefined && one !== undefined) {
+  const [, metric, item] = functionName.exec(name) ?? [];
+  if (metric !== undefined && item !== undefined) {
     return toMetricKey({
       namespace: 'AWS/Lambda',
       name: metric,
-      dimensions: { FunctionName: `baton-${one}` },
+      dimensions: { FunctionName: `baton-${item}` },
     });
   }
   if (name.startsWith('Executions')) {

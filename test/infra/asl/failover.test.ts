@@ -156,7 +156,7 @@ describe('a move that waits until nothing is due', () => {
       'TakeTerm',
       'Taken',
     ]);
-    expect(sentTo(calls, 'TakeTerm').map((one) => one['quiet'])).toEqual(
+    expect(sentTo(calls, 'TakeTerm').map((item) => item['quiet'])).toEqual(
       [0, 20_000, 25_000].map((waitedMs) => ({ waitedMs, notAfter: null })),
     );
     expect(sentTo(calls, 'Fence')[0]?.['waitedMs']).toBe(0);

@@ -108,7 +108,7 @@ export const approved = {
   sentence: 'Yes.',
 };
 export const denied = { answer: 'denied', approvalId: 'a'.repeat(32), by: [alex], sentence: 'No.' };
-export const exhausted = (of: Record<string, unknown>): Step => ({
+export const exhausted = (options: Record<string, unknown>): Step => ({
   state: 'exhausted',
   attestable: false,
   attestSeconds: 600,
@@ -116,7 +116,7 @@ export const exhausted = (of: Record<string, unknown>): Step => ({
   pass: 9,
   waitedMs: 120_000,
   sentence: 'None.',
-  ...of,
+  ...options,
 });
 export const happy: Script = {
   Assess: [proceed],

@@ -105,7 +105,7 @@ const listTransitions = (state: Tree): string[] =>
   [
     state['Next'],
     state['Default'],
-    ...[...listAt(state['Choices']), ...listAt(state['Catch'])].map((one) => treeAt(one)['Next']),
+    ...[...listAt(state['Choices']), ...listAt(state['Catch'])].map((item) => treeAt(item)['Next']),
   ].filter((next): next is string => typeof next === 'string');
 
 /** The end states that are reachable from a state, including that state. */
@@ -117,8 +117,8 @@ const findReachableEnds = (start: string, states: ReadonlyMap<string, Tree>): Se
 };
 
 const catchFindings = (name: string, state: Tree, states: ReadonlyMap<string, Tree>): Finding[] => {
-  const catchers = listAt(state['Catch']).map((one) => treeAt(one));
-  const all = catchers.some((one) => listAt(one['ErrorEquals']).includes('States.ALL'));
+  const catchers = listAt(state['Catch']).map((item) => treeAt(item));
+  const all = catchers.some((catcher) => listAt(catcher['ErrorEquals']).includes('States.ALL'));
   const found = all
     ? []
     : [
@@ -128,11 +128,11 @@ const catchFindings = (name: string, state: Tree, states: ReadonlyMap<string, Tr
           'catch States.ALL: an uncaught error ends the execution without a named end',
         ),
       ];
-  for (const [index, one] of catchers.entries()) {
+  for (const [index, item] of catchers.entries()) {
     const at = `${name}.Catch[${index}]`;
-    const next = String(one['Next']);
+    const next = String(item['Next']);
     const ends = findReachableEnds(next, states);
-    const failure = treeAt(one, 'Assign', 'end')['name'];
+    const failure = treeAt(item, 'Assign', 'end')['name'];
     if (ends.size === 0) {
       found.push(finding('CatchWithoutEnd', at, `no Fail state can be reached from ${next}`));
     } else if (failure !== undefined && !ends.has(formatValue(failure))) {

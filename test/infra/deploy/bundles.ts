@@ -89,8 +89,8 @@ const functionFindings = (
       .filter((client) => !clients.includes(client))
       .map((client) => finding('ClientGone', name, `it no longer carries ${client}`)),
     ...packages
-      .filter((one) => development.includes(one))
-      .map((one) => finding('DevelopmentPackage', name, `${one} is for development alone`)),
+      .filter((item) => development.includes(item))
+      .map((item) => finding('DevelopmentPackage', name, `${item} is for development alone`)),
   ];
 };
 
@@ -100,9 +100,9 @@ export const bundleFindings = (
   budget: Budget,
   development: readonly string[],
 ): Finding[] => [
-  ...built.flatMap((one) => functionFindings(one, budget, development)),
+  ...built.flatMap((builtFunction) => functionFindings(builtFunction, budget, development)),
   ...Object.keys(budget)
-    .filter((name) => !built.some((one) => one.name === name))
+    .filter((name) => !built.some((builtFunction) => builtFunction.name === name))
     .map((name) => finding('BundleMissing', name, 'sam build did not build this function')),
 ];
 

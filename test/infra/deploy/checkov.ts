@@ -25,8 +25,8 @@ export const parseCheckovReport = (text: string): CheckovReport =>
 
 const covers = (skip: Skip, id: string, logicalId: string): boolean =>
   skip.check === id &&
-  skip.resources.some((one) =>
-    one.startsWith('*') ? logicalId.endsWith(one.slice(1)) : one === logicalId,
+  skip.resources.some((resource) =>
+    resource.startsWith('*') ? logicalId.endsWith(resource.slice(1)) : resource === logicalId,
   );
 
 /** `AWS::KMS::Key.TableKey` names TableKey. */
@@ -63,15 +63,15 @@ export const checkovFindings = (
     ...skips.flatMap((skip) =>
       skip.resources
         .filter(
-          (one) =>
+          (resource) =>
             !failed.some(({ id, logicalId }) =>
-              covers({ ...skip, resources: [one] }, id, logicalId),
+              covers({ ...skip, resources: [resource] }, id, logicalId),
             ),
         )
-        .map((one) =>
+        .map((resource) =>
           finding(
             'SkipNotNeeded',
-            `${skip.check} ${one}`,
+            `${skip.check} ${resource}`,
             'checkov no longer reports it: remove it from test/infra/deploy/skips.ts',
           ),
         ),
@@ -95,12 +95,12 @@ export const lintIgnoreFindings = (template: Tree, ignores: readonly Skip[]): Fi
   );
   return [
     ...written
-      .filter((one) => !explained.includes(one))
-      .map((one) =>
-        finding('IgnoreUnexplained', one, 'give a reason in test/infra/deploy/skips.ts'),
+      .filter((item) => !explained.includes(item))
+      .map((item) =>
+        finding('IgnoreUnexplained', item, 'give a reason in test/infra/deploy/skips.ts'),
       ),
     ...explained
-      .filter((one) => !written.includes(one))
-      .map((one) => finding('IgnoreGone', one, 'the template no longer has it')),
+      .filter((item) => !written.includes(item))
+      .map((item) => finding('IgnoreGone', item, 'the template no longer has it')),
   ];
 };

@@ -69,11 +69,11 @@ export const commandFindings = async (
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => verdictSchema.parse(JSON.parse(line)));
-  const findings = wrong.flatMap((one) => {
-    const document = commands.get(toKey(one));
+  const findings = wrong.flatMap((item) => {
+    const document = commands.get(toKey(item));
     return document === undefined
       ? []
-      : [finding('WrongCommand', `${document}: ${one.words.slice(0, 4).join(' ')}`, one.wrong)];
+      : [finding('WrongCommand', `${document}: ${item.words.slice(0, 4).join(' ')}`, item.wrong)];
   });
   const caught = new Set(wrong.map(toKey));
   const missed = planted.filter((words) => !caught.has(toKey({ words, mentioned: false })));

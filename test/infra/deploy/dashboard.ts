@@ -48,7 +48,7 @@ const isMetricLine = (line: unknown): boolean => {
   const names: unknown[] = isTree(last) ? line.slice(0, -1) : line;
   if (names.length === 0) return typeof treeAt(last)['expression'] === 'string';
   return (
-    names.every((one) => typeof one === 'string' && one !== '') &&
+    names.every((name) => typeof name === 'string' && name !== '') &&
     (names.length % 2 === 0 || names.includes('...'))
   );
 };

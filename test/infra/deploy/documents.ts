@@ -17,19 +17,19 @@ const patternFindings = (at: string, name: string, pattern: string): Finding[] =
     return [finding('PatternNotAnchored', at, `${pattern} must be ^…$, without alternatives`)];
   }
   const values = documentExamples[name]?.valid ?? [];
-  const spliced = (value: string, one: string): string[] => [
-    one + value,
-    value + one,
-    value.slice(0, 1) + one + value.slice(1),
+  const spliced = (value: string, item: string): string[] => [
+    item + value,
+    value + item,
+    value.slice(0, 1) + item + value.slice(1),
   ];
   // Also try it in place of a character: with an exact length, an added character would be rejected
   // for the length alone.
-  const swapped = (value: string, one: string): string[] =>
-    [...value].map((_, index) => value.slice(0, index) + one + value.slice(index + 1));
-  const through = metacharacters.filter((one) =>
+  const swapped = (value: string, item: string): string[] =>
+    [...value].map((_, index) => value.slice(0, index) + item + value.slice(index + 1));
+  const through = metacharacters.filter((metacharacter) =>
     values.some((value) =>
-      [...spliced(value, one), ...swapped(value.slice(0, 40), one)].some((made) =>
-        matchesPattern(pattern, made),
+      [...spliced(value, metacharacter), ...swapped(value.slice(0, 40), metacharacter)].some(
+        (made) => matchesPattern(pattern, made),
       ),
     ),
   );
@@ -76,7 +76,7 @@ const scriptFindings = (name: string, document: SsmDocument): Finding[] => {
   const script = getScript(document);
   const parameters = Object.keys(document.parameters);
   const commands = listCommands(script);
-  const read = new Set([...script.matchAll(/\$\{?SSM_(\w+)/g)].map(([, one]) => one ?? ''));
+  const read = new Set([...script.matchAll(/\$\{?SSM_(\w+)/g)].map(([, item]) => item ?? ''));
   const required = commands.find((line) => line.startsWith(': "${SSM_')) ?? '';
   const found: Finding[] = [];
   if (/\{\{/.test(JSON.stringify(document))) {
@@ -88,22 +88,22 @@ const scriptFindings = (name: string, document: SsmDocument): Finding[] => {
       ),
     );
   }
-  for (const one of read) {
-    if (!parameters.includes(one)) {
+  for (const item of read) {
+    if (!parameters.includes(item)) {
       found.push(
-        finding('ParameterUndefined', `${name}.${one}`, 'the document does not declare it'),
+        finding('ParameterUndefined', `${name}.${item}`, 'the document does not declare it'),
       );
     }
   }
-  for (const one of parameters) {
-    if (!read.has(one)) {
-      found.push(finding('ParameterUnused', `${name}.${one}`, 'the script does not read it'));
+  for (const parameter of parameters) {
+    if (!read.has(parameter)) {
+      found.push(finding('ParameterUnused', `${name}.${parameter}`, 'the script does not read it'));
     }
-    if (!required.includes(`"\${SSM_${one}:?}"`)) {
+    if (!required.includes(`"\${SSM_${parameter}:?}"`)) {
       found.push(
         finding(
           'ParameterNotRequired',
-          `${name}.${one}`,
+          `${name}.${parameter}`,
           'an agent without ENV_VAR leaves it unset: refuse that first',
         ),
       );
@@ -169,7 +169,7 @@ export const countExamples = (document: SsmDocument): number =>
   Object.keys(document.parameters).reduce((count, name) => {
     const { valid = [], invalid = [] } = documentExamples[name] ?? {};
     const given = Object.fromEntries(
-      Object.keys(document.parameters).map((one) => [one, [documentExamples[one]?.valid[0] ?? '']]),
+      Object.keys(document.parameters).map((key) => [key, [documentExamples[key]?.valid[0] ?? '']]),
     );
     for (const value of valid) checkParameters(document, { ...given, [name]: [value] });
     for (const value of invalid) {

@@ -56,8 +56,8 @@ export const walk = (
 ): void => {
   visit(value, path);
   if (Array.isArray(value)) {
-    value.forEach((one, index) => walk(one, visit, [...path, String(index)]));
+    value.forEach((item, index) => walk(item, visit, [...path, String(index)]));
   } else if (isTree(value)) {
-    for (const [key, one] of Object.entries(value)) walk(one, visit, [...path, key]);
+    for (const [key, item] of Object.entries(value)) walk(item, visit, [...path, key]);
   }
 };

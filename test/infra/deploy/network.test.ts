@@ -6,7 +6,7 @@ import { treeAt } from './finding.ts';
 
 const template = loadTemplate(join(import.meta.dirname, '..', '..', '..', 'template.yaml'));
 const named = (name: string) => {
-  const found = deployments.find((one) => one.name === name);
+  const found = deployments.find((deployment) => deployment.name === name);
   if (!found) throw new Error(`there is no deployment ${name}`);
   return found;
 };
@@ -19,12 +19,12 @@ test("only the two functions that call power switches join the operator's networ
     PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
     PowerSecurityGroupIds: 'sg-0123456789abcdef0',
   };
-  const inNetwork = (one: ReturnType<typeof resolve>): string[] =>
-    Object.entries(one.resources).flatMap(([id, { Properties }]) =>
+  const inNetwork = (resolved: ReturnType<typeof resolve>): string[] =>
+    Object.entries(resolved.resources).flatMap(([id, { Properties }]) =>
       Properties?.['VpcConfig'] === undefined ? [] : [id],
     );
-  const roles = (one: ReturnType<typeof resolve>): string[] =>
-    Object.entries(one.resources).flatMap(([id, { Properties }]) =>
+  const roles = (resolved: ReturnType<typeof resolve>): string[] =>
+    Object.entries(resolved.resources).flatMap(([id, { Properties }]) =>
       JSON.stringify(Properties).includes('CreateNetworkInterface') ? [id] : [],
     );
   expect([inNetwork(resolve(home)), roles(resolve(home))]).toEqual([[], []]);

@@ -127,9 +127,9 @@ const units = (): Finding[] => {
 const bundles = (folder: string, template: Template): Finding[] => {
   const built = readBuild(folder);
   counts['functions'] = built.length;
-  for (const one of built) {
+  for (const builtFunction of built) {
     log(
-      `       ${one.name.padEnd(18)} ${(one.bytes / 1_024).toFixed(0).padStart(6)} KiB  ${listClients(one).join(' ')}`,
+      `       ${builtFunction.name.padEnd(18)} ${(builtFunction.bytes / 1_024).toFixed(0).padStart(6)} KiB  ${listClients(builtFunction).join(' ')}`,
     );
   }
   const budget = parseBudget(readFileSync(join(import.meta.dirname, 'bundle-budget.json'), 'utf8'));
@@ -150,9 +150,9 @@ const beyondLinters = async (tools: Tools, template: Template): Promise<void> =>
   const old = loadTemplate(join(releasedTree(), 'template.yaml'));
   const everything = deployments[1] as Deployment;
   const schemas = await loadSchemas(tools, resolved(template, everything));
-  const checks: Record<string, (of: Template) => Finding[]> = {
-    'the deployer, against the handlers of each resource type': (of) =>
-      handlerFindings(resolved(of, everything), schemas),
+  const checks: Record<string, (template: Template) => Finding[]> = {
+    'the deployer, against the handlers of each resource type': (template) =>
+      handlerFindings(resolved(template, everything), schemas),
     'samconfig.toml': ({ folder }) =>
       samconfigFindings(readFileSync(join(folder, 'samconfig.toml'), 'utf8')),
     'lengths of policies and names, with many keys': lengthFindings,

@@ -100,7 +100,7 @@ const listChoices = (template: Tree, value: unknown): readonly unknown[] => {
   const allowed =
     typeof name === 'string' ? treeAt(template, 'Parameters', name)['AllowedValues'] : undefined;
   return Array.isArray(allowed) && allowed.length > 0
-    ? (allowed as unknown[]).filter((one) => one !== 'never')
+    ? (allowed as unknown[]).filter((item) => item !== 'never')
     : [value];
 };
 
@@ -114,13 +114,13 @@ export const scheduleFindings = (template: Tree): Finding[] => {
     if (!isSchedule) return;
     const at = path.filter((step) => step !== 'Properties').join('.');
     const type = treeAt(template, 'Resources', path[0] ?? '')['Type'];
-    for (const one of listChoices(template, value)) {
+    for (const choice of listChoices(template, value)) {
       const problem =
-        typeof one === 'string'
-          ? scheduleProblem(one, type !== 'AWS::Events::Rule')
+        typeof choice === 'string'
+          ? scheduleProblem(choice, type !== 'AWS::Events::Rule')
           : 'write it out, so that it can be checked';
       if (problem !== null) {
-        found.push(finding('ScheduleInvalid', at, `${String(one)}: ${problem}`));
+        found.push(finding('ScheduleInvalid', at, `${String(choice)}: ${problem}`));
       }
     }
   });

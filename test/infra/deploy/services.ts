@@ -16,8 +16,8 @@ export const listAllowedServices = ({
   attribute,
 }: Resolved): Map<string, readonly string[]> => {
   const roles = new Map(
-    Object.entries(resources).flatMap(([id, one]) =>
-      one.Type === 'AWS::IAM::Role' ? [[attribute(id, 'Arn'), one] as const] : [],
+    Object.entries(resources).flatMap(([id, resource]) =>
+      resource.Type === 'AWS::IAM::Role' ? [[attribute(id, 'Arn'), resource] as const] : [],
     ),
   );
   const functions = Object.values(resources).filter(
@@ -28,7 +28,7 @@ export const listAllowedServices = ({
       const policies = toList(roles.get(String(Properties['Role']))?.Properties['Policies']);
       const statements = policies
         .flatMap((policy) => toList(treeAt(policy, 'PolicyDocument')['Statement']))
-        .map((one) => treeAt(one));
+        .map((item) => treeAt(item));
       const actions = statements
         .filter(({ Effect: effect }) => effect === 'Allow')
         .flatMap(({ Action: action }) => toList(action).map(String));
@@ -52,21 +52,21 @@ export const serviceFindings = (
   built: readonly Pick<BuiltFunction, 'name' | 'packages'>[],
   services: ReadonlyMap<string, readonly string[]>,
 ): Finding[] =>
-  built.flatMap((one) => {
-    const allowed = services.get(one.name) ?? [];
-    const carried = listClients(one).map((client) => prefixes[client] ?? client);
+  built.flatMap((item) => {
+    const allowed = services.get(item.name) ?? [];
+    const carried = listClients(item).map((client) => prefixes[client] ?? client);
     return [
       ...carried
         .filter((name) => !allowed.includes(name))
         .map((name) =>
-          finding('ClientWithoutPermission', one.name, `its role allows nothing of ${name}`),
+          finding('ClientWithoutPermission', item.name, `its role allows nothing of ${name}`),
         ),
       ...allowed
         .filter((name) => !carried.includes(name) && !withoutClient.includes(name))
         .map((name) =>
           finding(
             'PermissionWithoutClient',
-            one.name,
+            item.name,
             `its role allows ${name}, for which it carries no client`,
           ),
         ),

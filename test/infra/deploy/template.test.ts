@@ -424,12 +424,12 @@ describe('each deployment', () => {
     });
   });
   test('Slack resources exist only if enabled, and never in a vantage', () => {
-    const slackIn = (one: ReturnType<typeof resolve>): unknown[] => [
-      Object.keys(one.resources)
+    const slackIn = (resolved: ReturnType<typeof resolve>): unknown[] => [
+      Object.keys(resolved.resources)
         .filter((id) => id.includes('Slack'))
         .sort(),
-      JSON.stringify(one.resources['RequestApprovalRole'] ?? '').includes('ssm:GetParameter'),
-      treeAt(one.resources, 'WatchFunction', 'Properties', 'Environment', 'Variables')[
+      JSON.stringify(resolved.resources['RequestApprovalRole'] ?? '').includes('ssm:GetParameter'),
+      treeAt(resolved.resources, 'WatchFunction', 'Properties', 'Environment', 'Variables')[
         'BATON_SLACK_PARAMETER'
       ],
     ];
@@ -440,8 +440,8 @@ describe('each deployment', () => {
       true,
       '/baton/slack',
     ]);
-    const announcing = (one: ReturnType<typeof resolve>): string[] =>
-      Object.keys(one.resources).filter((id) => /^(Announce|EndRule)/.test(id));
+    const announcing = (resolved: ReturnType<typeof resolve>): string[] =>
+      Object.keys(resolved.resources).filter((id) => /^(Announce|EndRule)/.test(id));
     expect([
       announcing(resolve(home)),
       announcing(resolve(vantage, on)),
@@ -450,10 +450,10 @@ describe('each deployment', () => {
     expect(slackIn(resolve(vantage, on))).toEqual([[], false, '']);
   });
   test('the relay and the alert test exist only if enabled, and never in a vantage', () => {
-    const made = (one: ReturnType<typeof resolve>): string[] =>
-      Object.keys(one.resources).filter((id) => /^(Relay|AlertTest)/.test(id));
-    const parameter = (one: ReturnType<typeof resolve>): unknown =>
-      treeAt(one.resources, 'WatchFunction', 'Properties', 'Environment', 'Variables')[
+    const made = (resolved: ReturnType<typeof resolve>): string[] =>
+      Object.keys(resolved.resources).filter((id) => /^(Relay|AlertTest)/.test(id));
+    const parameter = (resolved: ReturnType<typeof resolve>): unknown =>
+      treeAt(resolved.resources, 'WatchFunction', 'Properties', 'Environment', 'Variables')[
         'BATON_RELAY_PARAMETER'
       ];
     const test = ['AlertTestFunction', 'AlertTestLogs', 'AlertTestRole', 'AlertTestSchedule'];
@@ -483,11 +483,11 @@ describe('each deployment', () => {
     expect([made(resolve(vantage, on)), parameter(resolve(vantage, on))]).toEqual([[], '']);
   });
   test('drill resources exist only if enabled, and never in a vantage', () => {
-    const drillsIn = (one: ReturnType<typeof resolve>): unknown[] => [
-      Object.keys(one.resources)
+    const drillsIn = (resolved: ReturnType<typeof resolve>): unknown[] => [
+      Object.keys(resolved.resources)
         .filter((id) => /^Drill(?!Overdue)/.test(id))
         .sort(),
-      JSON.stringify(one.resources['ScheduleRole']).includes('-drill'),
+      JSON.stringify(resolved.resources['ScheduleRole']).includes('-drill'),
     ];
     const on = { DrillsEnabled: 'true' };
     expect(drillsIn(resolve(home))).toEqual([[], false]);

@@ -16,10 +16,10 @@ const skipReason = 'systemd-analyze is not on this machine; .ci/run installs it'
 /** Copies the unit files, with one replacement in one of them. */
 const withChange = <T>(name: string, from: string, to: string, use: (copy: string) => T): T => {
   const copy = tempDirForTest('units-');
-  for (const one of names) {
-    const text = readFileSync(join(folder, one), 'utf8');
-    if (one === name) expect(text).toContain(from);
-    writeFileSync(join(copy, one), one === name ? text.replace(from, to) : text);
+  for (const item of names) {
+    const text = readFileSync(join(folder, item), 'utf8');
+    if (item === name) expect(text).toContain(from);
+    writeFileSync(join(copy, item), item === name ? text.replace(from, to) : text);
   }
   return use(copy);
 };
@@ -38,7 +38,7 @@ describe('the exposure is compared with the accepted findings', () => {
       listCodes(
         exposureFindings({
           overall: 2,
-          points: [...points.filter((one) => one !== 'PrivateUsers'), 'PrivateTmp'],
+          points: [...points.filter((point) => point !== 'PrivateUsers'), 'PrivateTmp'],
         }),
       ),
     ).toEqual(['ExposureUnexplained PrivateTmp', 'ExposureGone PrivateUsers']);

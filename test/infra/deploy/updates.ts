@@ -96,11 +96,11 @@ export const replacementFindings = (
       if (now?.Type !== Type || after.ref(id) !== before.ref(id)) {
         return [finding('Replaced', id, 'an update would remove or rename it')];
       }
-      const at = (of: unknown, pointer: string) =>
+      const at = (options: unknown, pointer: string) =>
         pointer
           .split('/')
           .slice(2)
-          .reduce((value, step) => treeAt(value)[step], of);
+          .reduce((value, step) => treeAt(value)[step], options);
       return (schemas[Type]?.replacing ?? [])
         .filter(
           (pointer) => !isDeepStrictEqual(at(Properties, pointer), at(now.Properties, pointer)),

@@ -93,14 +93,18 @@ describe('every recorded call', () => {
 
 describe('every permission', () => {
   const { home, away } = stacksForCalls();
-  const listed = (one: string): string | undefined =>
-    Object.keys(unseen).find((begin) => one.startsWith(begin));
+  const listed = (item: string): string | undefined =>
+    Object.keys(unseen).find((begin) => item.startsWith(begin));
   test('is used, or is listed with the reason why no run uses it', () => {
     expect(
-      findUnusedPermissions(home, evaluated).filter((one) => listed(one) === undefined),
+      findUnusedPermissions(home, evaluated).filter(
+        (permission) => listed(permission) === undefined,
+      ),
     ).toEqual([]);
     expect(
-      findUnusedPermissions(away, evaluated).filter((one) => listed(one) === undefined),
+      findUnusedPermissions(away, evaluated).filter(
+        (permission) => listed(permission) === undefined,
+      ),
     ).toEqual([]);
     expect(listPermissions(home).length).toBeGreaterThan(500);
   });

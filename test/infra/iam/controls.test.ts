@@ -15,7 +15,10 @@ const eachStatement =
   (change: (statement: Statement) => Statement | null, holder?: string): Change =>
   (policy) => {
     if (holder !== undefined && policy.holder !== holder) return policy;
-    return { ...policy, statements: policy.statements.flatMap((one) => change(one) ?? []) };
+    return {
+      ...policy,
+      statements: policy.statements.flatMap((statement) => change(statement) ?? []),
+    };
   };
 
 const conditionWithout = (
@@ -23,12 +26,12 @@ const conditionWithout = (
   key: string,
   whether: (operator: string) => boolean,
 ): Statement => {
-  const kept = Object.entries(statement.Condition ?? {}).map(([operator, of]) => {
-    const rest = Object.entries(of).filter(([name]) => name !== key || !whether(operator));
+  const kept = Object.entries(statement.Condition ?? {}).map(([operator, source]) => {
+    const rest = Object.entries(source).filter(([name]) => name !== key || !whether(operator));
     return [operator, Object.fromEntries(rest)] as const;
   });
   const { Condition: _, ...bare } = statement;
-  const left = kept.filter(([, of]) => Object.keys(of).length > 0);
+  const left = kept.filter(([, source]) => Object.keys(source).length > 0);
   return left.length === 0 ? bare : { ...bare, Condition: Object.fromEntries(left) };
 };
 
@@ -42,18 +45,20 @@ interface Removal {
 const without = (key: string, holder?: string): Removal => ({
   removed: key,
   change: eachStatement(
-    (one) => conditionWithout(one, key, (operator) => operator !== 'Null'),
+    (statement) => conditionWithout(statement, key, (operator) => operator !== 'Null'),
     holder,
   ),
 });
 /** Removes the check that this key is present. */
 const withoutNull = (key: string): Removal => ({
   removed: `Null of ${key}`,
-  change: eachStatement((one) => conditionWithout(one, key, (operator) => operator === 'Null')),
+  change: eachStatement((statement) =>
+    conditionWithout(statement, key, (operator) => operator === 'Null'),
+  ),
 });
 const withoutDenial = (sid: string, removed: string): Removal => ({
   removed,
-  change: eachStatement((one) => (one.Sid === sid ? null : one)),
+  change: eachStatement((statement) => (statement.Sid === sid ? null : statement)),
 });
 
 /** The call that each removal allows. */
@@ -125,11 +130,11 @@ const controls: readonly (readonly [why: string, Removal])[] = [
 ];
 
 test.for(controls)('a removal allows: %s', async ([description, { change }]) => {
-  const one = denied.find((call) => call.why === description);
-  if (!one) throw new Error(`no denied call is about: ${description}`);
-  const place = one.in ?? 'home';
-  expect((await evaluateAccess(stacks[place], toAccessRequest(one))).allowed).toBe(false);
-  expect((await evaluateAccess(stacksWith(change)[place], toAccessRequest(one))).allowed).toBe(
+  const item = denied.find((call) => call.why === description);
+  if (!item) throw new Error(`no denied call is about: ${description}`);
+  const place = item.in ?? 'home';
+  expect((await evaluateAccess(stacks[place], toAccessRequest(item))).allowed).toBe(false);
+  expect((await evaluateAccess(stacksWith(change)[place], toAccessRequest(item))).allowed).toBe(
     true,
   );
 });
@@ -138,8 +143,8 @@ test.each(['RequesterPolicy', 'ApproverPolicy', 'CustodianPolicy'])(
   '%s denies the Slack secrets, whatever else is allowed',
   async (policy) => {
     const everything = { Effect: 'Allow', Action: '*', Resource: '*' } as const;
-    const also: Change = (one) =>
-      one.holder === policy ? { ...one, statements: [...one.statements, everything] } : one;
+    const also: Change = (item) =>
+      item.holder === policy ? { ...item, statements: [...item.statements, everything] } : item;
     const read = { who: { policy, name: 'somebody' }, resource: slackParameter };
     for (const action of [
       'ssm:GetParameter',
@@ -166,7 +171,7 @@ test('every kind of condition in the template has a control', () => {
     [stacks.home, stacks.bounded].flatMap(({ identity, resource }) =>
       [...Object.values(identity).flat(), ...Object.values(resource)].flatMap(({ statements }) =>
         statements.flatMap(({ Condition }) =>
-          Object.values(Condition ?? {}).flatMap((of) => Object.keys(of)),
+          Object.values(Condition ?? {}).flatMap((options) => Object.keys(options)),
         ),
       ),
     ),

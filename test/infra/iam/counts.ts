@@ -23,13 +23,13 @@ export const countPolicies = async (seeds: number): Promise<PolicyCounts> => {
   const [evaluated, decrypts] = [await recorder.answers(), await recorder.decrypts()];
   const refused = evaluated.filter(({ allowed }) => !allowed);
   const open: string[] = [];
-  for (const one of denied) {
-    if ((await evaluateAccess(stacks[one.in ?? 'home'], toAccessRequest(one))).allowed)
-      open.push(one.why);
+  for (const item of denied) {
+    if ((await evaluateAccess(stacks[item.in ?? 'home'], toAccessRequest(item))).allowed)
+      open.push(item.why);
   }
   const { home } = stacksForCalls();
   const idle = findUnusedPermissions(home, evaluated).filter(
-    (one) => !Object.keys(unseen).some((begin) => one.startsWith(begin)),
+    (permission) => !Object.keys(unseen).some((begin) => permission.startsWith(begin)),
   );
   const keys = decrypts.filter(({ granted, allowed }) => !granted || allowed);
   return {
@@ -42,7 +42,7 @@ export const countPolicies = async (seeds: number): Promise<PolicyCounts> => {
           `${who} is denied ${request.action} on ${request.resource}, which it calls`,
       ),
       ...open.map((why) => `allowed: ${why}`),
-      ...idle.map((one) => `no call needs ${one}`),
+      ...idle.map((item) => `no call needs ${item}`),
       ...keys.map(() => 'a node decrypts otherwise than by a grant of its own term'),
     ],
   };

@@ -6,16 +6,16 @@ import { toAccessRequest, stacks } from './denied/names.ts';
 /** Calls that must be denied, each with the context that a real caller would send. */
 
 describe.each(Object.entries(tables))('%s', (_, table) => {
-  test.each(table)('$why', async (one) => {
-    expect((await evaluateAccess(stacks[one.in ?? 'home'], toAccessRequest(one))).allowed).toBe(
-      false,
-    );
+  test.each(table)('$why', async (denied) => {
+    expect(
+      (await evaluateAccess(stacks[denied.in ?? 'home'], toAccessRequest(denied))).allowed,
+    ).toBe(false);
   });
 });
 
 test('every denied call has a distinct description', () => {
   const reasons = denied.map(({ why, in: place = 'home' }) => `${why} ${place}`);
-  expect(reasons.filter((one, index) => reasons.indexOf(one) !== index)).toEqual([]);
+  expect(reasons.filter((reason, index) => reasons.indexOf(reason) !== index)).toEqual([]);
   expect(denied.length).toBeGreaterThan(200);
 });
 

@@ -54,9 +54,9 @@ const listUpdateCalls = ({ resolved }: Stack): Change[] =>
         ...on('iam:PutRolePolicy', undefined, { 'iam:PermissionsBoundary': boundary }),
       ],
     };
-    return (changes[Type]?.() ?? []).map((one) => ({
-      ...one,
-      resource: one.resource.replace(/:\*$/, ''),
+    return (changes[Type]?.() ?? []).map((change) => ({
+      ...change,
+      resource: change.resource.replace(/:\*$/, ''),
     }));
   });
 
@@ -76,7 +76,7 @@ const filterByDecision = async (
 test("can change every resource of its stack except the operators' roles", async () => {
   expect(listUpdateCalls(own).length).toBeGreaterThan(150);
   expect(await filterByDecision(false, listUpdateCalls(own))).toEqual(
-    ['requester', 'approver', 'custodian', 'deployer'].map((one) => roleArn(`baton-${one}`)),
+    ['requester', 'approver', 'custodian', 'deployer'].map((item) => roleArn(`baton-${item}`)),
   );
 }, 60_000);
 

@@ -102,7 +102,7 @@ test('the parameter opens the topic to other publishers, as its description warn
   const affected = denied.filter(
     ({ who, action }) => /Requester/.test(JSON.stringify(who)) || action === 'sns:Publish',
   );
-  for (const call of affected.filter((one) => one.in === undefined)) {
+  for (const call of affected.filter((denied) => denied.in === undefined)) {
     if ((await evaluateAccess(legacy(), toAccessRequest(call))).allowed) opened.push(call.why);
   }
   expect(opened).toEqual(['an administrator closes a page']);

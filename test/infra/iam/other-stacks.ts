@@ -54,7 +54,9 @@ export const combineStacks = (home: Stack, others: readonly Resolved[]): Stack =
   ...home,
   resource: {
     ...home.resource,
-    ...Object.fromEntries(others.flatMap((one) => Object.entries(collectPolicies(one).resource))),
+    ...Object.fromEntries(
+      others.flatMap((other) => Object.entries(collectPolicies(other).resource)),
+    ),
   },
 });
 
@@ -75,19 +77,19 @@ export const buildSession = (
   attached: readonly string[] = [],
 ): Identity => {
   const [, account, name = '', session = ''] = /:(\d{12}):assumed-role\/(.+)\/(.+)/.exec(arn) ?? [];
-  const own = stacks.filter((one) => one.account === account);
+  const own = stacks.filter((stack) => stack.account === account);
   const {
     Policies = [],
     ManagedPolicyArns = [],
     Tags = [],
   } = (findResourcesByType(own, 'AWS::IAM::Role').get(name) ?? {}) as Role;
   const managed = findResourcesByType(own, 'AWS::IAM::ManagedPolicy');
-  const toPolicy = (of: Readonly<Record<string, unknown>> | undefined) =>
-    of
+  const toPolicy = (options: Readonly<Record<string, unknown>> | undefined) =>
+    options
       ? [
           {
             holder: name,
-            statements: (of['PolicyDocument'] as { Statement: Statement[] }).Statement,
+            statements: (options['PolicyDocument'] as { Statement: Statement[] }).Statement,
           },
         ]
       : [];

@@ -7,8 +7,8 @@ import { toArray, type Stack, type Statement } from './stack.ts';
  */
 
 const listConditionValues = (condition: Statement['Condition'], key: string): readonly string[] =>
-  Object.entries(condition ?? {}).flatMap(([operator, of]) =>
-    operator === 'Null' ? [] : toArray(of[key]),
+  Object.entries(condition ?? {}).flatMap(([operator, source]) =>
+    operator === 'Null' ? [] : toArray(source[key]),
   );
 
 const formatPermission = (
@@ -35,7 +35,7 @@ export const listPermissions = (stack: Stack): readonly string[] =>
           ]),
         ),
     )
-    .filter((one, index, all) => all.indexOf(one) === index);
+    .filter((item, index, all) => all.indexOf(item) === index);
 
 const matches = (pattern: string, value: string): boolean =>
   new RegExp(
@@ -54,8 +54,8 @@ export const findUnusedPermissions = (
       attributes: toArray(request.context?.['dynamodb:Attributes']),
     })),
   );
-  return listPermissions(stack).filter((one) => {
-    const [holder = '', sid = '', action = '', detail] = one.split(' ');
+  return listPermissions(stack).filter((permission) => {
+    const [holder = '', sid = '', action = '', detail] = permission.split(' ');
     return !used.some(({ begin, keys, attributes }) => {
       if (begin !== `${holder} ${sid} ${action}`) return false;
       if (detail === undefined) return true;

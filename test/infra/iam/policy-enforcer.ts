@@ -68,7 +68,9 @@ const plainInput = (
     if (field === 'RequestItems') {
       return [
         field,
-        Object.fromEntries(Object.entries(value as object).map(([name, of]) => [table(name), of])),
+        Object.fromEntries(
+          Object.entries(value as object).map(([name, source]) => [table(name), source]),
+        ),
       ];
     }
     if (/^(KeyId|SourceKeyId|DestinationKeyId)$/.test(field)) {

@@ -171,7 +171,9 @@ export class Recorder {
    * policy would have allowed it.
    */
   async decrypts(): Promise<readonly { granted: boolean; allowed: boolean }[]> {
-    const shapes = new Map(this.#decrypts.map((one) => [toRequestKey(one.question), one]));
+    const shapes = new Map(
+      this.#decrypts.map((decrypt) => [toRequestKey(decrypt.question), decrypt]),
+    );
     return Promise.all(
       [...shapes.values()].map(async ({ principal, question: request }) => ({
         granted: this.#grants.has(grantKey(principal, request.context)),

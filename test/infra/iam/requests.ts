@@ -99,9 +99,9 @@ const dynamo = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
 
 const kms = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   const used = [input['KeyId'], input['SourceKeyId'], input['DestinationKeyId']].filter(
-    (one) => one !== undefined,
+    (item) => item !== undefined,
   );
-  if (used.some((one) => one !== keyId)) throw new Error('another key');
+  if (used.some((item) => item !== keyId)) throw new Error('another key');
   const resource = stack.resolved.attribute('CustodyKey', 'Arn');
   const request = (name: string, more: Context): AnonymousRequest => ({
     action: `kms:${name}`,
@@ -198,7 +198,7 @@ const ec2 = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
 
 const states = (_stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   const found = [input['stateMachineArn'], input['executionArn']].find(
-    (one) => typeof one === 'string',
+    (item) => typeof item === 'string',
   );
   return [{ action: `states:${action}`, resource: typeof found === 'string' ? found : '*' }];
 };

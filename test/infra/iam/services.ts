@@ -38,7 +38,7 @@ const runtime = (stack: Stack, role: string, properties: Properties): NamedReque
     { action: 'xray:PutTraceSegments', resource: '*' },
     { action: 'xray:PutTelemetryRecords', resource: '*' },
     ...kept,
-  ].map((one) => ({ name: role, question: { who, ...one } }));
+  ].map((request) => ({ name: role, question: { who, ...request } }));
 };
 
 const workflow = (stack: Stack, properties: Properties): NamedRequest[] => {
@@ -61,7 +61,7 @@ const workflow = (stack: Stack, properties: Properties): NamedRequest[] => {
     ...requests,
     ...traced.map((action) => ({ action: `xray:${action}`, resource: '*' })),
   ];
-  return all.map((one) => ({ name: 'FailoverRole', question: { who, ...one } }));
+  return all.map((item) => ({ name: 'FailoverRole', question: { who, ...item } }));
 };
 
 const schedule = (stack: Stack, properties: Properties): NamedRequest[] => {
@@ -80,9 +80,9 @@ const schedule = (stack: Stack, properties: Properties): NamedRequest[] => {
   return [
     { action: 'lambda:InvokeFunction', resource: String(getProperty(target, 'Arn')) },
     ...kept,
-  ].map((one) => ({
+  ].map((request) => ({
     name: role,
-    question: { who: { role }, ...one },
+    question: { who: { role }, ...request },
   }));
 };
 

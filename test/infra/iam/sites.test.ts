@@ -26,17 +26,21 @@ const isAllowed = async (
   context: Context = {},
   stack = all,
 ) => (await evaluateAccess(stack, { who: identity, action, resource, context })).allowed;
-const session = (of: string, role: string, context?: Context) =>
-  buildSession([home.resolved, ...others], `arn:aws:sts::${of}:assumed-role/${role}/one`, context);
-const administrator = (of: string, context: Context = {}, role = 'admin'): Identity => ({
-  arn: `arn:aws:iam::${of}:role/${role}`,
+const session = (source: string, role: string, context?: Context) =>
+  buildSession(
+    [home.resolved, ...others],
+    `arn:aws:sts::${source}:assumed-role/${role}/one`,
+    context,
+  );
+const administrator = (source: string, context: Context = {}, role = 'admin'): Identity => ({
+  arn: `arn:aws:iam::${source}:role/${role}`,
   session: 'one',
   context,
   policies: [{ holder: 'admin', statements: [{ Effect: 'Allow', Action: '*', Resource: '*' }] }],
 });
 const filterAsync = async <T>(
   list: readonly T[],
-  predicate: (one: T) => Promise<boolean>,
+  predicate: (nullable: T) => Promise<boolean>,
 ): Promise<T[]> => {
   const found = await Promise.all(list.map(predicate));
   return list.filter((_, index) => found[index]);
@@ -76,8 +80,8 @@ test.each(purposes)(
       ).toEqual([]);
       expect(
         await filterAsync(
-          nodes.map((one) => one.account),
-          (of) => assumes(administrator(of)),
+          nodes.map((node) => node.account),
+          (source) => assumes(administrator(source)),
         ),
       ).toEqual(purpose === 'doctor' ? [account] : []);
     }
@@ -93,10 +97,10 @@ test.each(purposes)(
       const reached = (action: string, tag: Context) =>
         filterAsync(
           nodes.filter(({ id }) => action.startsWith('ssm') || id.startsWith('i-')),
-          (one) =>
-            isAllowed(identity, action, machineArn(one), {
+          (item) =>
+            isAllowed(identity, action, machineArn(item), {
               ...tag,
-              'aws:RequestedRegion': one.region,
+              'aws:RequestedRegion': item.region,
             }),
         );
       expect(await reached('ssm:SendCommand', { 'ssm:resourceTag/baton': 'baton' })).toEqual(
@@ -159,14 +163,14 @@ test.each(nodes)(
     const role = `arn:aws:iam::${account}:role/baton-node-${node.id}`;
     const assumes = (identity: Identity, name = node.id) =>
       isAllowed(identity, 'sts:AssumeRole', role, { 'sts:RoleSessionName': name });
-    const machine = (one: Node) =>
-      session(one.account, `baton-machine-${one.region}`, machineContext(one.id, one));
+    const machine = (item: Node) =>
+      session(item.account, `baton-machine-${item.region}`, machineContext(item.id, item));
     expect(
-      await filterAsync([...nodes, { ...node, id: `${node.id.slice(0, -1)}f` }], (one) =>
-        assumes(machine(one)),
+      await filterAsync([...nodes, { ...node, id: `${node.id.slice(0, -1)}f` }], (item) =>
+        assumes(machine(item)),
       ),
     ).toEqual([node]);
-    expect(await filterAsync(nodes, (one) => assumes(administrator(one.account)))).toEqual([]);
+    expect(await filterAsync(nodes, (item) => assumes(administrator(item.account)))).toEqual([]);
     expect(await assumes(machine(node), 'other')).toBe(false);
     expect(
       await isAllowed(
@@ -181,7 +185,7 @@ test.each(nodes)(
         'dynamodb:Attributes': ['pk'],
       });
     expect(
-      await filterAsync(nodes, (one) => reports(session(account, `baton-node-${node.id}`), one)),
+      await filterAsync(nodes, (item) => reports(session(account, `baton-node-${node.id}`), item)),
     ).toEqual([node]);
     expect([
       await reports(machine(node), node),

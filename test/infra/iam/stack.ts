@@ -77,15 +77,15 @@ const resolveCached = (target: DeployTarget): Resolved => {
 /** @param change Edits every policy, for negative controls. */
 export const resolveStack = (
   parameters: Readonly<Record<string, string>> = {},
-  of: { region?: string; stack?: string; change?: (policy: Policy) => Policy } = {},
+  options: { region?: string; stack?: string; change?: (policy: Policy) => Policy } = {},
 ): Stack => {
   const resolved = resolveCached({
-    region: of.region ?? region,
+    region: options.region ?? region,
     account,
-    stack: of.stack ?? 'baton',
+    stack: options.stack ?? 'baton',
     parameters,
   });
-  return collectPolicies(resolved, of.change);
+  return collectPolicies(resolved, options.change);
 };
 
 export const collectPolicies = (resolved: Resolved, change = (policy: Policy) => policy): Stack => {
@@ -101,8 +101,8 @@ export const collectPolicies = (resolved: Resolved, change = (policy: Policy) =>
       resource[resolved.attribute(id, 'Arn')] = change(
         toPolicy(id, has['AssumeRolePolicyDocument']),
       );
-      identity[id] = toArray(has['Policies'] as Inline[] | undefined).map((one) =>
-        change(toPolicy(id, one.PolicyDocument)),
+      identity[id] = toArray(has['Policies'] as Inline[] | undefined).map((inline) =>
+        change(toPolicy(id, inline.PolicyDocument)),
       );
     }
     if (Type === 'AWS::KMS::Key') {
@@ -123,12 +123,12 @@ export const collectPolicies = (resolved: Resolved, change = (policy: Policy) =>
     if (Type !== 'AWS::IAM::Role') continue;
     const attached = toArray(has['ManagedPolicyArns'] as string[] | undefined);
     const ids = Object.keys(resolved.resources).filter(
-      (one) => resolved.resources[one]?.Type === 'AWS::IAM::ManagedPolicy',
+      (key) => resolved.resources[key]?.Type === 'AWS::IAM::ManagedPolicy',
     );
     identity[id]?.push(
       ...ids
-        .filter((one) => attached.includes(resolved.ref(one)))
-        .flatMap((one) => identity[one] ?? []),
+        .filter((id) => attached.includes(resolved.ref(id)))
+        .flatMap((id) => identity[id] ?? []),
     );
   }
   return { resolved, identity, resource, roleArn };

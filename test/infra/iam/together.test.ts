@@ -14,7 +14,7 @@ const secrets = [
   names.powerParameter,
 ];
 const onSecrets = (...actions: string[]): Call[] =>
-  actions.flatMap((action) => secrets.map((one) => call(`ssm:${action}`, one)));
+  actions.flatMap((action) => secrets.map((secret) => call(`ssm:${action}`, secret)));
 
 /** A caller has a power if any one of its calls is allowed. */
 const powers: Record<string, Call[]> = {
@@ -32,13 +32,13 @@ const powers: Record<string, Call[]> = {
   'open a key': [call('kms:Decrypt', names.custody, names.vaulted)],
 };
 
-const isAllowed = async (identity: Identity, one: Call) =>
-  (await evaluateAccess(home, { who: identity, ...one })).allowed;
+const isAllowed = async (identity: Identity, call: Call) =>
+  (await evaluateAccess(home, { who: identity, ...call })).allowed;
 
 const listPowers = async (identity: Identity): Promise<string[]> => {
   const held = [];
   for (const [power, calls] of Object.entries(powers)) {
-    if ((await Promise.all(calls.map((one) => isAllowed(identity, one)))).includes(true))
+    if ((await Promise.all(calls.map((call) => isAllowed(identity, call)))).includes(true))
       held.push(power);
   }
   return held;
@@ -92,17 +92,17 @@ describe('an operator', { timeout: 60_000 }, () => {
   const all = Object.keys(own);
 
   test.each(
-    all.flatMap((one) =>
-      ['DoctorPolicy', 'ReadOnlyAccess', 'PowerUserAccess'].map((more) => [one, more]),
+    all.flatMap((item) =>
+      ['DoctorPolicy', 'ReadOnlyAccess', 'PowerUserAccess'].map((more) => [item, more]),
     ),
-  )('with %s and %s has the powers of the first', async (one, more) => {
-    expect(await listPowers(holding(one, more))).toEqual(own[one]);
+  )('with %s and %s has the powers of the first', async (item, more) => {
+    expect(await listPowers(holding(item, more))).toEqual(own[item]);
   });
 
-  test.each(all.flatMap((one, index) => all.slice(index + 1).map((other) => [one, other])))(
+  test.each(all.flatMap((item, index) => all.slice(index + 1).map((other) => [item, other])))(
     'with %s and %s in one role has neither',
-    async (one, other) => {
-      expect(await listPowers(holding(one, other))).toEqual([]);
+    async (item, other) => {
+      expect(await listPowers(holding(item, other))).toEqual([]);
     },
   );
 

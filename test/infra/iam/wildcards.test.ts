@@ -93,8 +93,8 @@ const compositeOnly: readonly string[] = [
 
 const wholeAction: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    ['Node', 'Requester', 'Approver', 'Custodian', 'Deployer'].map((one) => [
-      `${one}Policy NeverSecrets`,
+    ['Node', 'Requester', 'Approver', 'Custodian', 'Deployer'].map((item) => [
+      `${item}Policy NeverSecrets`,
       'everything about these parameters is denied',
     ]),
   ),
@@ -145,7 +145,7 @@ describe.each(stacks)('%s', (_, stack) => {
     const found = own.filter(({ statement }) => toArray(statement.Resource).includes('*'));
     const known = ({ name, statement }: (typeof found)[number]): boolean =>
       name in wholeResource || `* ${statement.Sid ?? ''}` in wholeResource;
-    expect(found.filter((one) => !known(one)).map(({ name }) => name)).toEqual([]);
+    expect(found.filter((item) => !known(item)).map(({ name }) => name)).toEqual([]);
   });
   test('every wildcard in an ARN has a reason', () => {
     const stars = own
@@ -190,7 +190,7 @@ describe.each(stacks)('%s', (_, stack) => {
       ...toArray(statement.Action),
       ...toArray(statement.NotAction),
     ]);
-    for (const action of new Set(all.filter((one) => !one.includes('*')))) {
+    for (const action of new Set(all.filter((item) => !item.includes('*')))) {
       const [service = '', name = ''] = action.split(':');
       expect([action, await isWildcardOnlyAction(service, name).then(() => 'known')]).toEqual([
         action,
@@ -221,15 +221,16 @@ describe.each(stacks)('%s', (_, stack) => {
     const keyed = ({ statement }: (typeof items)[number]): boolean =>
       statement.Condition?.['Null']?.['dynamodb:LeadingKeys'] === 'false' &&
       Object.entries(statement.Condition).some(
-        ([operator, of]) => operator.startsWith('ForAllValues:') && 'dynamodb:LeadingKeys' in of,
+        ([operator, source]) =>
+          operator.startsWith('ForAllValues:') && 'dynamodb:LeadingKeys' in source,
       );
-    expect(items.filter((one) => !keyed(one)).map(({ name }) => name)).toEqual([]);
+    expect(items.filter((item) => !keyed(item)).map(({ name }) => name)).toEqual([]);
   });
   test('every ForAllValues condition has a Null check', () => {
     const loose = [...own, ...resource].flatMap(({ name, statement }) =>
       Object.entries(statement.Condition ?? {})
         .filter(([operator]) => operator.startsWith('ForAllValues:'))
-        .flatMap(([, of]) => Object.keys(of))
+        .flatMap(([, source]) => Object.keys(source))
         .filter(
           (key) =>
             !Object.keys(statement.Condition?.['Null'] ?? {}).some(

@@ -94,9 +94,9 @@ describe('from the tarball, globally, on Node 22', () => {
         DrillsEnabled: 'true',
       }),
     );
-    const withoutCode = (of: typeof source): unknown =>
+    const withoutCode = (deployment: typeof source): unknown =>
       JSON.parse(
-        JSON.stringify(of?.resolved.resources, (key, value: unknown) =>
+        JSON.stringify(deployment?.resolved.resources, (key, value: unknown) =>
           ['CodeUri', 'Metadata'].includes(key) ? undefined : value,
         ),
       );
@@ -135,7 +135,7 @@ describe('from the tarball, globally, on Node 22', () => {
     for (const step of steps) {
       const [line = '', ...shown] = step.trim().split('\n');
       const check = (output: string): void => {
-        for (const piece of shown.flatMap((one) => one.split('…'))) {
+        for (const piece of shown.flatMap((item) => item.split('…'))) {
           expect(output, line).toContain(piece.trim());
         }
       };

@@ -73,7 +73,7 @@ export class CloudFormation implements Service {
       throw new ServiceError('InsufficientCapabilitiesException', 'CAPABILITY_NAMED_IAM');
     }
     const parameters: Record<string, string> = {};
-    for (const field of Object.keys(input).filter((one) => one.endsWith('.ParameterKey'))) {
+    for (const field of Object.keys(input).filter((key) => key.endsWith('.ParameterKey'))) {
       const key = getText(input, field);
       const beside = (name: string) =>
         input[field.replace('ParameterKey', name)] as string | undefined;

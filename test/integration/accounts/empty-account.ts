@@ -21,7 +21,8 @@ import { startS3 } from './s3.ts';
  */
 
 export const otherAccount = '022222222222';
-const administrator = (of: string): string => `arn:aws:sts::${of}:assumed-role/administrator/dana`;
+const administrator = (source: string): string =>
+  `arn:aws:sts::${source}:assumed-role/administrator/dana`;
 
 const createAliasService = (cloud: () => Cloud, aliases: Set<string>): Service => ({
   target: 'LambdaAliases',
@@ -74,7 +75,7 @@ export const startEmptyAccount = async (
       schedules = new AbortController();
       const watchers = next.schedules
         .filter(({ target }) => target.includes('-watch'))
-        .map((one) => ({ ...one, everyMs: 20_000 }));
+        .map((schedule) => ({ ...schedule, everyMs: 20_000 }));
       void runSchedules({ ...next, schedules: watchers }, cloud.lambda, clock, schedules.signal);
     },
   });

@@ -141,7 +141,7 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
       assumptions,
     };
     const timing = { ...drillTiming, fenceDeadlineMs: evidence[0] === 'attested' ? 8_000 : 60_000 };
-    const one = {
+    const item = {
       id: validator,
       chain: chain.config,
       vantages: chain.vantages,
@@ -155,7 +155,7 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
         version: 1,
         validators: [
           {
-            ...one,
+            ...item,
             nodes: listed.map((node) => ({ ...node, principal: nodePrincipal(node.id ?? '') })),
           },
         ],

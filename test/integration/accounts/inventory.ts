@@ -55,7 +55,7 @@ export class Inventory {
   #existing({ account }: Site, type: string, name: string): string {
     if (
       findResourcesByType(
-        this.#stacks().filter((one) => one.account === account),
+        this.#stacks().filter((stack) => stack.account === account),
         `AWS::IAM::${type}`,
       ).has(name)
     ) {
@@ -125,7 +125,7 @@ export class Inventory {
     },
     DescribeActivations: (_, site) => ({
       ActivationList: [...this.activations]
-        .filter(([, one]) => isSameSite(one, site))
+        .filter(([, item]) => isSameSite(item, site))
         .map(([ActivationId, { name }]) => ({ ActivationId, DefaultInstanceName: name })),
     }),
     DescribeInstanceInformation: (input) => {
@@ -146,7 +146,7 @@ export class Inventory {
         if (!write) {
           return (
             this.#answers[action]?.(input, site) ??
-            own.find((one) => one.target === target)?.handle(action, input, caller)
+            own.find((service) => service.target === target)?.handle(action, input, caller)
           );
         }
         write(input, site);

@@ -4,7 +4,7 @@ import { escapeXml } from '../../../local/aws/server.ts';
 export const xml = (value: unknown, item = 'member'): string => {
   if (typeof value === 'string') return escapeXml(value);
   if (Array.isArray(value)) {
-    return value.map((one) => `<${item}>${xml(one, item)}</${item}>`).join('');
+    return value.map((entry) => `<${item}>${xml(entry, item)}</${item}>`).join('');
   }
   return Object.entries(value ?? {})
     .map(([name, inner]) => `<${name}>${xml(inner, item)}</${name}>`)

@@ -40,7 +40,7 @@ let api: ApprovalsApi;
 let world: FakeWorld;
 let events: Record<string, unknown>[] = [];
 
-const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
+const open = async (options: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
   world = new FakeWorld();
   world.approvals.set(
     id,
@@ -65,17 +65,17 @@ const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
     clock: systemClock,
     holder: (key) => identities[key],
     invoke,
-    ...of,
+    ...options,
   });
 };
 const createClient = (
   keys = alexKeys,
-  of: { clock?: Clock; region?: string } = {},
+  options: { clock?: Clock; region?: string } = {},
 ): ApprovalsEndpoint =>
   new ApprovalsEndpoint({
     url: api.url,
-    region: of.region ?? region,
-    clock: of.clock ?? systemClock,
+    region: options.region ?? region,
+    clock: options.clock ?? systemClock,
     credentials: async () => keys,
   });
 const listApprovers = (): string[] =>
@@ -105,7 +105,7 @@ const post = async (change: {
     { ...keys, region, service },
   );
   const all = Object.entries({ ...headers, authorization, ...change.sent }).filter(
-    (one): one is [string, string] => one[1] !== null,
+    (item): item is [string, string] => item[1] !== null,
   );
   const response = await fetch(`${api.url}${path}`, {
     method,

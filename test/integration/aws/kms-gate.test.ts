@@ -107,10 +107,10 @@ describe('the local KMS refuses', () => {
       'UnsupportedOperationException',
     ],
     ['a message that is too long', { Message: Buffer.alloc(4_097) }, 'ValidationException'],
-  ])('%s', async (_, of, name) => {
+  ])('%s', async (_, source, name) => {
     const { arn } = await createKey();
     await expect(
-      kmsAs(nodeArn(amber)).send(new SignCommand({ KeyId: arn, ...raw, ...of })),
+      kmsAs(nodeArn(amber)).send(new SignCommand({ KeyId: arn, ...raw, ...source })),
     ).rejects.toMatchObject({ name });
   });
   test('Ed25519 with a P-256 key, a missing key, a disabled key, and a caller outside the policy', async () => {
@@ -187,13 +187,13 @@ describe("the guard accepts a membership's key", () => {
 /** A member with its own disk and credentials. Its node requests signatures through `sign`. */
 const startMember = async (
   node: NodeId,
-  of: { arn: KmsKeyArn; publicKey: string; arbiter: Pick<ArbiterStore, 'claim'>; as?: string },
+  options: { arn: KmsKeyArn; publicKey: string; arbiter: Pick<ArbiterStore, 'claim'>; as?: string },
 ) => {
   const dialled: ConnectionOptions[] = [];
   const chain = {
     kind: 'cometbft',
     chainId: 'c',
-    publicKey: of.publicKey,
+    publicKey: options.publicKey,
     socket: 'unix:///run/x.sock',
     rpc: 'http://127.0.0.1:1',
   } as const;
@@ -202,7 +202,7 @@ const startMember = async (
     state: new StateFile(join(dir, `${node}.json`)),
     clock: systemClock,
     maySign: () => true,
-    claim: (claim, signal) => of.arbiter.claim(claim, signal),
+    claim: (claim, signal) => options.arbiter.claim(claim, signal),
     dial: (options) => {
       dialled.push(options);
       return { connected: true, run: async () => undefined };
@@ -213,7 +213,11 @@ const startMember = async (
   });
   await driver.run(new AbortController().signal);
   await driver.activate(
-    new KmsKey({ client: kmsAs(of.as ?? nodeArn(node)), arn: of.arn, publicKey: of.publicKey }),
+    new KmsKey({
+      client: kmsAs(options.as ?? nodeArn(node)),
+      arn: options.arn,
+      publicKey: options.publicKey,
+    }),
   );
   return { driver, sign: async (duty: Vote) => dialled[0]?.signer.sign(duty, 'c') };
 };
@@ -249,7 +253,9 @@ test('three members with the key in KMS produce one signature per duty, and none
         }),
       ),
     );
-    const left = (await Promise.all(requests)).flatMap((one) => (one?.ok ? [one.signed] : []));
+    const left = (await Promise.all(requests)).flatMap((outcome) =>
+      outcome?.ok ? [outcome.signed] : [],
+    );
     expect(left.length).toBeGreaterThan(0);
     expect(new Set(left.map(({ signature }) => Buffer.from(signature).toString('hex'))).size).toBe(
       1,
@@ -291,9 +297,9 @@ test('control: without a working arbiter, two members sign different messages fo
     claim: async (claim: Parameters<ArbiterStore['claim']>[0]) =>
       ({ outcome: 'repeat', claimed: claim.claimed }) as const,
   };
-  const one = await startMember(amber, { arn, publicKey, arbiter: agrees });
+  const item = await startMember(amber, { arn, publicKey, arbiter: agrees });
   const two = await startMember(birch, { arn, publicKey, arbiter: agrees });
-  const left = [await one.sign(vote()), await two.sign(vote({ blockId: block(2) }))].flatMap(
+  const left = [await item.sign(vote()), await two.sign(vote({ blockId: block(2) }))].flatMap(
     (outcome) => (outcome?.ok ? [Buffer.from(outcome.signed.signature)] : []),
   );
   expect(left.length).toBe(2);

@@ -90,7 +90,7 @@ beforeAll(async () => {
     }),
     new LocalSsm({ machines, clock: systemClock, documents, visibleAfterMs: 30 }),
     localEc2({ machines, clock: { ...systemClock, sleep: () => settled.promise }, settleMs: 30 }),
-    localSns((one) => published.push(one)),
+    localSns((item) => published.push(item)),
     localSts(),
   ]);
 });
@@ -160,10 +160,10 @@ describe('keys', () => {
   });
   test('repeating a release returns the same grant', async () => {
     const vault = await sealSecret();
-    const of = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
-    const one = await createKeys(custodian).releaseTo(of);
-    const two = await createKeys(custodian).releaseTo(of);
-    expect(two.grantToken).toBe(one.grantToken);
+    const source = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
+    const item = await createKeys(custodian).releaseTo(source);
+    const two = await createKeys(custodian).releaseTo(source);
+    expect(two.grantToken).toBe(item.grantToken);
   });
   test('a modified box does not open', async () => {
     const { sealed } = await release(birch, t(7));

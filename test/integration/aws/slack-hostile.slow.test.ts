@@ -538,7 +538,7 @@ describe('a decision is counted once', () => {
       new Set(
         gateway.world.sentDecisions
           .filter(({ token }) => token === 'task-token-hub-9')
-          .map((one) => JSON.stringify(one)),
+          .map((decision) => JSON.stringify(decision)),
       ).size,
     ).toBe(1);
   });

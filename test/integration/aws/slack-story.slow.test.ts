@@ -101,21 +101,21 @@ const buttons = (index = 0): readonly Button[] =>
 const click = async (
   user: string,
   button: Button | undefined,
-  of: { index?: number; headers?: Record<string, string> } = {},
+  options: { index?: number; headers?: Record<string, string> } = {},
 ) =>
   gateway.send({
     body: toFormBody(
       makeClickPayload({
         user: { id: user, team_id: team },
-        container: { type: 'message', message_ts: getTs(of.index ?? 0), channel_id: channel },
+        container: { type: 'message', message_ts: getTs(options.index ?? 0), channel_id: channel },
         trigger_id: `${fakeSlack().calls.length + 1}.2.abc`,
         actions: [{ type: 'button', ...button }],
       }),
     ),
-    ...(of.headers ? { headers: of.headers } : {}),
+    ...(options.headers ? { headers: options.headers } : {}),
   });
 const nth = (action: string, index = 0): Button | undefined =>
-  buttons(index).find((one) => one.action_id === action);
+  buttons(index).find((button) => button.action_id === action);
 const record = async (id: string): Promise<ApprovalRecord | undefined> =>
   gateway.approvals.read(id);
 const done = { status: 200, body: '' };
@@ -160,7 +160,7 @@ describe('an attestation', () => {
     const id = await requestDecision('attestation');
     gateway.world.observe = () => 'failing';
     await gateway.approvals.saveBaselines(id, makeBaselines(systemClock.epochMs()));
-    expect(buttons().map((one) => one.action_id)).toEqual(['baton_attest', 'baton_deny']);
+    expect(buttons().map((button) => button.action_id)).toEqual(['baton_attest', 'baton_deny']);
     expect(await click('U0ALEX', nth('baton_attest'))).toEqual(done);
     expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'birch')).toMatchObject({
       response_action: 'errors',

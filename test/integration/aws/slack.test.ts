@@ -132,7 +132,7 @@ const buttons = (): readonly Button[] =>
 const click = async (
   user: string,
   button: Button | undefined,
-  of: { method?: string; path?: string; secret?: string } = {},
+  options: { method?: string; path?: string; secret?: string } = {},
 ): Promise<number> => {
   const ts = [...fakeSlack.messages.keys()][0];
   const body = toFormBody(
@@ -145,11 +145,11 @@ const click = async (
   const { headers } = makeSlackEvent(
     body,
     systemClock.epochMs(),
-    of.secret === undefined ? {} : { secret: of.secret },
+    options.secret === undefined ? {} : { secret: options.secret },
   ) as {
     headers: Record<string, string>;
   };
-  const { method = 'POST', path = '/slack' } = of;
+  const { method = 'POST', path = '/slack' } = options;
   const response = await fetch(`${api.url}${path}`, {
     method,
     headers,
@@ -183,7 +183,7 @@ test("two approvers approve with the buttons; the requester's click and a double
 });
 
 test('one approver denies', async () => {
-  const deny = buttons().find((one) => one.action_id === 'baton_deny');
+  const deny = buttons().find((button) => button.action_id === 'baton_deny');
   expect(await click('U0SAM', deny)).toBe(200);
   expect([
     world.sentDecisions[0]?.answer['answer'],
@@ -203,9 +203,9 @@ describe('the gateway passes only a POST to the route, and the function accepts 
     ['another method', 404, { method: 'PUT' }],
     ['another path', 404, { path: '/slack/' }],
     ['the approvals route', 403, { path: '/answers' }],
-  ])('%s returns %i', async (_, status, of) => {
+  ])('%s returns %i', async (_, status, options) => {
     const before = getMessagesJson();
-    expect(await click('U0ALEX', buttons()[0], of)).toBe(status);
+    expect(await click('U0ALEX', buttons()[0], options)).toBe(status);
     expect([world.sentDecisions, getMessagesJson()]).toEqual([[], before]);
   });
   test('the route does not exist if Slack is disabled', async () => {

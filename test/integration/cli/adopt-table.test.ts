@@ -28,8 +28,8 @@ const writeReports = async (
   ...all: (Partial<NodeReport> & Pick<NodeReport, 'node'>)[]
 ): Promise<void> => {
   const rest = { table: await readTableId(), term: 1 };
-  for (const of of all) {
-    const report = makeReport({ signing: false, ...of });
+  for (const source of all) {
+    const report = makeReport({ signing: false, ...source });
     await records().writeReport(report);
     await records().writeRest(report, rest);
   }

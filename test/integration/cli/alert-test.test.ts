@@ -94,10 +94,10 @@ describe('the relay’s results', () => {
     hook: { kind: 'webhook', taken: true, how: 'taken', atMs: 7 },
     chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 7 },
   };
-  const note = async (of: Record<string, (typeof relays)['hook']>): Promise<void> => {
+  const note = async (options: Record<string, (typeof relays)['hook']>): Promise<void> => {
     await new AlertTests({ client, table: 'baton' }).recordRelayResults(
       notices.at(-1)?.test ?? '',
-      of,
+      options,
     );
   };
   test('are awaited, and listed by destination', async () => {

@@ -155,9 +155,9 @@ describe('apply', () => {
   test('a file that would drop the holder is refused', async () => {
     await enrolled();
     const without = stringify(
-      yaml((one) => {
-        one['nodes'] = (one['nodes'] as unknown[]).slice(1);
-        one['holder'] = 'birch';
+      yaml((item) => {
+        item['nodes'] = (item['nodes'] as unknown[]).slice(1);
+        item['holder'] = 'birch';
       }),
     );
     await baton('apply', file('validators.yaml', without), '--yes');

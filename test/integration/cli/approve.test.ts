@@ -56,11 +56,11 @@ const silent = async () => ({
 });
 
 describe('approve and deny', () => {
-  const waiting = async (of: Parameters<typeof makeApproval>[0] = {}): Promise<void> => {
+  const waiting = async (options: Parameters<typeof makeApproval>[0] = {}): Promise<void> => {
     await enrolled();
     await putPendingApproval(
       new Approvals({ client, table: 'baton' }),
-      makeApproval({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
+      makeApproval({ validator: hub, expiresAtMs: 2_000_000_000_000, ...options }),
     );
     set({ caller: alex });
   };
@@ -157,9 +157,11 @@ describe('approve and deny', () => {
 describe('attest', () => {
   const id = 'b'.repeat(32);
   const approvals = () => new Approvals({ client, table: 'baton' });
-  const requestAttestation = async (of: Parameters<typeof makeApproval>[0] = {}): Promise<void> => {
+  const requestAttestation = async (
+    options: Parameters<typeof makeApproval>[0] = {},
+  ): Promise<void> => {
     await enrolled();
-    await putPendingApproval(approvals(), { ...attestation(), ...of });
+    await putPendingApproval(approvals(), { ...attestation(), ...options });
     set({ caller: alex });
   };
   const counted = async () => (await approvals().read(id))?.decisions;

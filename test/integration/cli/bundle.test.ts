@@ -122,7 +122,7 @@ describe('bundle', () => {
       '"grantToken"',
       '"sealed"',
     ];
-    expect(secrets.filter((one) => content.includes(one))).toEqual([]);
+    expect(secrets.filter((secret) => content.includes(secret))).toEqual([]);
     expect(lease?.sealed?.box).toBe('Ym94');
   });
   test('is readable only by its owner, and never overwrites a file by accident', async () => {
@@ -187,16 +187,18 @@ describe('verify-bundle', () => {
   };
   const withFields =
     (kind: BundleRecord['kind'], fields: object) => (list: readonly BundleRecord[]) =>
-      list.map((one) =>
-        one.kind === kind ? { kind, content: { ...one.content, ...fields } } : one,
+      list.map((record) =>
+        record.kind === kind ? { kind, content: { ...record.content, ...fields } } : record,
       );
   const withEvent = (
     list: readonly BundleRecord[],
     state: string,
-    change: (one: BundleRecord) => BundleRecord | null,
+    change: (record: BundleRecord) => BundleRecord | null,
   ): BundleRecord[] =>
-    list.flatMap((one) =>
-      one.kind === 'event' && one.content['name'] === state ? (change(one) ?? []) : [one],
+    list.flatMap((record) =>
+      record.kind === 'event' && record.content['name'] === state
+        ? (change(record) ?? [])
+        : [record],
     );
 
   beforeEach(async () => void (await seedIncident()));
@@ -311,7 +313,10 @@ describe('verify-bundle', () => {
     ['no timings', (list) => list.filter(({ kind }) => kind !== 'timings'), 'records broken'],
     [
       'a plan that is none',
-      (list) => list.map((one) => (one.kind === 'plan' ? { ...one, content: { plan: {} } } : one)),
+      (list) =>
+        list.map((record) =>
+          record.kind === 'plan' ? { ...record, content: { plan: {} } } : record,
+        ),
       'plan broken',
     ],
   ])('detects %s, even though every hash is correct', async (_, change, state) => {

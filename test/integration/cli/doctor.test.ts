@@ -48,7 +48,7 @@ const enrolHealthy = async (alive: readonly (typeof amber)[] = [amber, birch]): 
 const findings = (): Finding[] => printedJson['findings'] as Finding[];
 const checksInState = (state: string): string[] =>
   findings()
-    .filter((one) => one.state === state)
+    .filter((finding) => finding.state === state)
     .map(({ check, node }) => (node === null ? check : `${check} ${node}`));
 const put = (pk: string, value: Record<string, unknown>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ ...value, pk }) }));

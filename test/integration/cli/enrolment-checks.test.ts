@@ -219,8 +219,8 @@ describe('the sign state of another chain', () => {
 });
 
 describe('another chain for an enrolled validator', () => {
-  const relaunched = (one: Record<string, unknown>): void => {
-    one['chain'] = { ...(one['chain'] as object), chainId: 'hub-2' };
+  const relaunched = (item: Record<string, unknown>): void => {
+    item['chain'] = { ...(item['chain'] as object), chainId: 'hub-2' };
   };
   const onOld = async (): Promise<void> => {
     set({ head: 9_000_000 });
@@ -256,8 +256,8 @@ describe('another chain for an enrolled validator', () => {
   });
   test('of another kind is refused, because its duties are numbered differently', async () => {
     await onOld();
-    const near = (one: Record<string, unknown>): void => {
-      one['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
+    const near = (item: Record<string, unknown>): void => {
+      item['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
     };
     expect(await baton('apply', writeValidators(near), '--yes')).toBe(2);
     expectError({ code: 'KeyInvalid' });
@@ -272,8 +272,9 @@ describe('another chain for an enrolled validator', () => {
     const before = await lease();
     set({ head: 9 });
     const both = yaml() as { validators: Record<string, unknown>[] };
-    const [second] = (yaml((one) => void (relaunched(one), (one['id'] = 'hub-2'))) as typeof both)
-      .validators;
+    const [second] = (
+      yaml((item) => void (relaunched(item), (item['id'] = 'hub-2'))) as typeof both
+    ).validators;
     both.validators.push(second as Record<string, unknown>);
     expect(await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file))).toBe(0);
     expect(await baton('apply', file('validators.yaml', stringify(both)), ...enrolling)).toBe(0);

@@ -115,7 +115,7 @@ describe('explain of an execution', () => {
       [
         'What Assess looked at:',
         ...['FAILS   pause', `ok      synced ${birch}`].map(
-          (one) => `  ${one}: paused by robin: x; required: not paused`,
+          (item) => `  ${item}: paused by robin: x; required: not paused`,
         ),
       ].join('\n'),
     );

@@ -24,9 +24,9 @@ const nowMs = 1_700_000_000_000;
 /** Writes what the FenceTest function would record. */
 const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
   const fence = listRequiredFences(makeConfig());
-  const tested = fence.map((one) => ({
-    ...one,
-    code: one.kind === 'stopped' ? ('works' as const) : code,
+  const tested = fence.map((fence) => ({
+    ...fence,
+    code: fence.kind === 'stopped' ? ('works' as const) : code,
     how: 'So.',
   }));
   await new FenceTests({ client, table: 'baton' }).write(
@@ -41,9 +41,9 @@ const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promi
     }),
   );
 };
-const recordOnRun = (...of: Parameters<typeof recordResults>): void => {
+const recordOnRun = (...options: Parameters<typeof recordResults>): void => {
   fenceTestRequests.length = 0;
-  set({ onFenceTest: () => recordResults(...of) });
+  set({ onFenceTest: () => recordResults(...options) });
 };
 
 test('has the stack run the test, and prints the results', async () => {

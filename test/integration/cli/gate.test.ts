@@ -27,8 +27,8 @@ import { amber, birch, makeReport, robin, t, yaml } from '../../support/core.ts'
 
 useCli();
 
-const activeActive = (one: Record<string, unknown>): void => {
-  one['custody'] = 'gate';
+const activeActive = (item: Record<string, unknown>): void => {
+  item['custody'] = 'gate';
 };
 /** The head is 100, the margin 2. */
 const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
@@ -69,9 +69,9 @@ describe('apply', () => {
     writeFileSync(
       path,
       stringify(
-        yaml((one) => {
-          activeActive(one);
-          one['policy'] = { approvers: ['role/approver'], maxLag: 7 };
+        yaml((item) => {
+          activeActive(item);
+          item['policy'] = { approvers: ['role/approver'], maxLag: 7 };
         }),
       ),
     );
@@ -83,11 +83,11 @@ describe('apply', () => {
     ['gate', undefined],
     [undefined, 'gate'],
   ])('custody %s never becomes %s', async (before, after) => {
-    const of = (custody: string | undefined) => (one: Record<string, unknown>) => {
-      if (custody !== undefined) one['custody'] = custody;
+    const source = (custody: string | undefined) => (item: Record<string, unknown>) => {
+      if (custody !== undefined) item['custody'] = custody;
     };
-    await enrolled(of(before));
-    const path = writeValidators(of(after), 'other.yaml');
+    await enrolled(source(before));
+    const path = writeValidators(source(after), 'other.yaml');
     expect(await applyAttested(path)).toBe(4);
     expectError({ code: 'CustodyFixed', field: 'hub-1.custody' });
     expect((await records().readConfig(hub))?.config.custody).toBe(before ?? 'release');
@@ -107,9 +107,9 @@ describe('apply', () => {
 
 describe('Ethereum', () => {
   const keys = [`0x${'a'.repeat(96)}`, `0x${'b'.repeat(96)}`];
-  const beacon = (one: Record<string, unknown>): void => {
-    one['custody'] = 'gate';
-    one['chain'] = {
+  const beacon = (item: Record<string, unknown>): void => {
+    item['custody'] = 'gate';
+    item['chain'] = {
       kind: 'ethereum',
       mode: 'signer',
       publicKeys: keys,
@@ -160,9 +160,9 @@ describe('Ethereum', () => {
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
   });
   test('keys that the client holds cannot use the arbiter', async () => {
-    const path = writeValidators((one) => {
-      beacon(one);
-      (one['chain'] as Record<string, unknown>)['mode'] = 'keymanager';
+    const path = writeValidators((item) => {
+      beacon(item);
+      (item['chain'] as Record<string, unknown>)['mode'] = 'keymanager';
     }, 'held.yaml');
     expect(await applyAttested(path)).toBe(2);
     expectError({ code: 'ConfigInvalid', field: 'hub-1.custody' });

@@ -44,16 +44,16 @@ beforeEach(() => {
   rmSync(out(), { force: true });
 });
 
-const withTerminal = (terminal: Terminal, of: Partial<InitOptions> = {}) =>
-  init({ out: out(), add: false, force: false, yes: false, terminal: () => terminal, ...of });
+const withTerminal = (terminal: Terminal, options: Partial<InitOptions> = {}) =>
+  init({ out: out(), add: false, force: false, yes: false, terminal: () => terminal, ...options });
 
 describe('init at a terminal', () => {
   test('writes the answers, and prints the next steps', async () => {
     const { terminal, printed, remaining: left } = scriptedTerminal([...allAnswers, 'y']);
     const { lines, json } = await withTerminal(terminal);
     expect(left).toEqual([]);
-    const [one] = read().validators;
-    expect(one).toMatchObject({
+    const [item] = read().validators;
+    expect(item).toMatchObject({
       id: 'hub-1',
       chain: { kind: 'cometbft', chainId: 'cosmoshub-4' },
       holder: 'amber',
@@ -155,7 +155,7 @@ describe('init at a terminal', () => {
       'y',
     ]);
     await withTerminal(terminal);
-    expect(questions.filter((one) => one.startsWith('lapsed depends'))).toHaveLength(2);
+    expect(questions.filter((question) => question.startsWith('lapsed depends'))).toHaveLength(2);
     expect(printed.some((line) => line.startsWith('  policy.assumptions.lapsed: '))).toBe(true);
     expect(read().validators[0]).toMatchObject({
       policy: {
@@ -334,10 +334,10 @@ validators:
       (all) => all[0]?.nodes.map(({ name }) => name),
       ['amber', 'cedar'],
     ],
-  ])('%s keeps the comments', async (_, value, of, expected) => {
+  ])('%s keeps the comments', async (_, value, source, expected) => {
     file('fleet.yaml', kept);
     expect(await initFrom(answers(value), '--add')).toBe(0);
-    expect(of(read().validators)).toEqual(expected);
+    expect(source(read().validators)).toEqual(expected);
     expect(comments(readFileSync(out(), 'utf8'))).toEqual(comments(kept));
   });
   test.each<[string, string, unknown, string]>([

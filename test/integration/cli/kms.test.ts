@@ -33,7 +33,7 @@ const policyText = readFileSync(
   'utf8',
 );
 /** Fakes the responses of KMS for this one key. */
-const kmsWith = (of: { spec?: string; der?: Buffer; policy?: string } = {}) => {
+const kmsWith = (options: { spec?: string; der?: Buffer; policy?: string } = {}) => {
   const requests: string[] = [];
   const send = async ({
     constructor: { name },
@@ -43,29 +43,29 @@ const kmsWith = (of: { spec?: string; der?: Buffer; policy?: string } = {}) => {
     input: { KeyId?: string };
   }) => {
     requests.push(`${name} ${String(input.KeyId)}`);
-    if (name === 'GetKeyPolicyCommand') return { Policy: of.policy ?? policyText };
+    if (name === 'GetKeyPolicyCommand') return { Policy: options.policy ?? policyText };
     return {
-      KeySpec: of.spec ?? 'ECC_NIST_EDWARDS25519',
+      KeySpec: options.spec ?? 'ECC_NIST_EDWARDS25519',
       KeyUsage: 'SIGN_VERIFY',
-      PublicKey: of.der ?? spki,
+      PublicKey: options.der ?? spki,
     };
   };
   set({ kms: { send } });
   return requests;
 };
-const inKms = (one: Record<string, unknown>): void => {
-  one['custody'] = 'gate';
-  one['kmsKey'] = kmsKey;
-  one['chain'] = { kind: 'cometbft', chainId: 'c', publicKey: publicKey.toString('base64') };
-  one['nodes'] = ['amber', 'birch', 'cedar'].map((name, index) => ({
+const inKms = (item: Record<string, unknown>): void => {
+  item['custody'] = 'gate';
+  item['kmsKey'] = kmsKey;
+  item['chain'] = { kind: 'cometbft', chainId: 'c', publicKey: publicKey.toString('base64') };
+  item['nodes'] = ['amber', 'birch', 'cedar'].map((name, index) => ({
     name,
     id: [amber, birch, cedar][index],
     principal: `arn:aws:iam::123456789012:role/baton-node-${name}`,
   }));
 };
-const sealedInstead = (one: Record<string, unknown>): void => {
-  inKms(one);
-  delete one['kmsKey'];
+const sealedInstead = (item: Record<string, unknown>): void => {
+  inKms(item);
+  delete item['kmsKey'];
 };
 const yamlFile = (change = inKms): string => writeValidators(change);
 const apply = (path = yamlFile()): Promise<number> => applyAttested(path);
@@ -93,8 +93,8 @@ describe('apply', () => {
       { spec: 'ECC_NIST_P256' },
       'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
     ],
-  ])('opens nothing for %s', async (_, of, reason) => {
-    kmsWith(of);
+  ])('opens nothing for %s', async (_, options, reason) => {
+    kmsWith(options);
     expect(await apply()).toBe(2);
     expectError({ code: 'KeyInvalid', message: expect.stringContaining(reason) as string });
     expect(await arbiter().read(hub)).toBe(undefined);
@@ -105,15 +105,15 @@ describe('apply', () => {
     expect(await arbiter().read(hub)).toBe(undefined);
   });
   test('is refused with custody release, and for a key alias', async () => {
-    const path = yamlFile((one) => {
-      inKms(one);
-      one['custody'] = 'release';
+    const path = yamlFile((item) => {
+      inKms(item);
+      item['custody'] = 'release';
     });
     expect(await apply(path)).toBe(2);
     expectError({ code: 'ConfigInvalid', field: 'hub-1.kmsKey' });
-    const alias = yamlFile((one) => {
-      inKms(one);
-      one['kmsKey'] = kmsKey.replace(/key\/.*/, 'alias/hub-1');
+    const alias = yamlFile((item) => {
+      inKms(item);
+      item['kmsKey'] = kmsKey.replace(/key\/.*/, 'alias/hub-1');
     });
     expect(await apply(alias)).toBe(2);
     expectError({ code: 'ConfigInvalid', field: 'validators.0.kmsKey' });
@@ -181,21 +181,21 @@ test('doctor checks the key, and who may sign with it', async () => {
   await apply();
   alive([amber, birch]);
   await baton('doctor', 'hub-1');
-  const of = (check: string) =>
-    (printedJson['findings'] as Finding[]).find((one) => one.check === check);
-  expect(of('key')).toMatchObject({
+  const source = (check: string) =>
+    (printedJson['findings'] as Finding[]).find((finding) => finding.check === check);
+  expect(source('key')).toMatchObject({
     state: 'ok',
     sentence: 'The key is in KMS, so none is sealed.',
   });
-  expect(of('kms-key')).toMatchObject({
+  expect(source('kms-key')).toMatchObject({
     state: 'ok',
     sentence: 'The key in KMS is usable and belongs to this validator.',
   });
-  expect(of('kms-signers')).toMatchObject({ state: 'warn' });
+  expect(source('kms-signers')).toMatchObject({ state: 'warn' });
   kmsWith();
   await baton('doctor', 'hub-1');
-  expect(of('kms-signers')).toMatchObject({ state: 'ok' });
+  expect(source('kms-signers')).toMatchObject({ state: 'ok' });
   set({ kms: { send: () => Promise.reject(new Error('no')) } });
   await baton('doctor', 'hub-1');
-  expect([of('kms-key')?.state, of('kms-signers')?.state]).toEqual(['unknown', 'unknown']);
+  expect([source('kms-key')?.state, source('kms-signers')?.state]).toEqual(['unknown', 'unknown']);
 });

@@ -68,7 +68,7 @@ test.each([
 });
 
 test('undo never drops the holder', async () => {
-  await enrolled((one) => (one['nodes'] as unknown[]).pop());
+  await enrolled((item) => (item['nodes'] as unknown[]).pop());
   await baton('apply', writeValidators({}, 'two.yaml'), '--yes');
   await putItem(
     { client, table: 'baton' },
@@ -166,11 +166,11 @@ test.each([
 });
 
 test('nodes that two validators share through an anchor are written once, and never dropped for both', async () => {
-  const [one] = (yaml() as { validators: [{ chain: object }] }).validators;
+  const [item] = (yaml() as { validators: [{ chain: object }] }).validators;
   const nodes = [{ name: 'amber', account: 'ACCOUNT' }, { name: 'birch' }];
   const validators = [
-    { ...one, nodes, id: 'hub-0', chain: { ...one.chain, chainId: 'other' } },
-    { ...one, nodes },
+    { ...item, nodes, id: 'hub-0', chain: { ...item.chain, chainId: 'other' } },
+    { ...item, nodes },
   ];
   const path = file(
     'shared.yaml',

@@ -128,19 +128,19 @@ describe('plan', () => {
   test.each<[string, Change, string[]]>([
     [
       'another machine under the same name',
-      (one) => renamed(one, 'id', 'i-0ddd000000000009'),
+      (item) => renamed(item, 'id', 'i-0ddd000000000009'),
       ['~! nodes.birch.id'],
     ],
     [
       'another principal',
-      (one) => renamed(one, 'principal', 'arn:aws:iam::123456789012:role/other'),
+      (item) => renamed(item, 'principal', 'arn:aws:iam::123456789012:role/other'),
       ['~! nodes.birch.principal'],
     ],
-    ['power', (one) => renamed(one, 'power', false), ['~ nodes.birch.power']],
+    ['power', (item) => renamed(item, 'power', false), ['~ nodes.birch.power']],
     [
       'power by a webhook',
-      (one) =>
-        renamed(one, 'power', {
+      (item) =>
+        renamed(item, 'power', {
           kind: 'webhook',
           url: 'https://hooks.example/power',
           parameter: 'birch',
@@ -159,10 +159,10 @@ describe('plan', () => {
     ],
     [
       'a standby less',
-      (one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)),
+      (item) => (item['nodes'] = (item['nodes'] as unknown[]).slice(0, 1)),
       ['id', 'name', 'power', 'principal'].map((f) => `- nodes.birch.${f}`),
     ],
-    ['the order of the nodes', (one) => (one['nodes'] as unknown[]).reverse(), []],
+    ['the order of the nodes', (item) => (item['nodes'] as unknown[]).reverse(), []],
     [
       'hold',
       { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'hold' } },
@@ -202,11 +202,11 @@ describe('plan', () => {
   });
 });
 
-const renamed = (one: Record<string, unknown>, field: string, value: unknown): void => {
-  const [, birchNode] = one['nodes'] as Record<string, unknown>[];
+const renamed = (item: Record<string, unknown>, field: string, value: unknown): void => {
+  const [, birchNode] = item['nodes'] as Record<string, unknown>[];
   if (birchNode) birchNode[field] = value;
 };
-const longer: Change = (one) => (one['timing'] = { leaseMs: 20_000 });
+const longer: Change = (item) => (item['timing'] = { leaseMs: 20_000 });
 
 describe('apply --plan', () => {
   test('writes what was planned', async () => {

@@ -70,9 +70,9 @@ describe('the time of a planned move', () => {
   );
 });
 
-const third = (one: Record<string, unknown>): void => {
-  one['nodes'] = [
-    ...(one['nodes'] as unknown[]),
+const third = (item: Record<string, unknown>): void => {
+  item['nodes'] = [
+    ...(item['nodes'] as unknown[]),
     { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
   ];
 };
@@ -92,7 +92,7 @@ describe('a planned switchover', () => {
       status: 'RUNNING',
       planned: { to: birch, ...window },
     });
-    expect(inputs.map((one) => executionInput.parse(one))).toEqual([
+    expect(inputs.map((input) => executionInput.parse(input))).toEqual([
       {
         validator: 'hub-1',
         kind: 'switchover',

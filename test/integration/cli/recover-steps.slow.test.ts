@@ -117,9 +117,9 @@ describe('when no proof is possible', () => {
   });
   test('accepting attested makes a proof possible, and the failover starts', async () => {
     const assumptions = { attested: 'Whoever attests has cut the power and seen it dark.' };
-    await loseAmber((one) => {
-      withAmber({ power: false })(one);
-      one['policy'] = {
+    await loseAmber((item) => {
+      withAmber({ power: false })(item);
+      item['policy'] = {
         approvers: ['role/approver'],
         evidence: ['stopped', 'attested'],
         assumptions,

@@ -212,8 +212,8 @@ describe('no node is added for', () => {
   test('a file with other changes, which must be applied separately', async () => {
     const before = stringify(
       yaml(
-        withOnlyAmber((one) => {
-          one['policy'] = { approvers: ['role/approver', 'user/mallory'] };
+        withOnlyAmber((item) => {
+          item['policy'] = { approvers: ['role/approver', 'user/mallory'] };
         }),
       ),
     );

@@ -28,7 +28,7 @@ useCli();
 
 const dayMs = 86_400_000;
 const nowMs = new VirtualClock().epochMs();
-const failoverRun = (of: Partial<FailoverRun> = {}): FailoverRun => ({
+const failoverRun = (options: Partial<FailoverRun> = {}): FailoverRun => ({
   execution: executionName.parse('hub-1.t1.ab'),
   kind: 'failover',
   startedMs: 1,
@@ -36,7 +36,7 @@ const failoverRun = (of: Partial<FailoverRun> = {}): FailoverRun => ({
   tookTerm: true,
   toSignatureMs: 10_000,
   askedMs: 4_000,
-  ...of,
+  ...options,
 });
 
 const exited = (state: string, atMs: number, output: unknown): WorkflowEvent => ({
@@ -164,14 +164,17 @@ describe('figures', () => {
     });
   });
   test('show a trend if both periods have a median', () => {
-    const of = (ms: number | null) =>
+    const source = (ms: number | null) =>
       computeFigures(ms === null ? [] : [failoverRun({ toSignatureMs: ms })], 1);
     expect([
-      computeTrend(of(9_000), of(10_000)),
-      computeTrend(of(8_999), of(10_000)),
-      computeTrend(of(11_001), of(10_000)),
+      computeTrend(source(9_000), source(10_000)),
+      computeTrend(source(8_999), source(10_000)),
+      computeTrend(source(11_001), source(10_000)),
     ]).toEqual(['same', 'faster', 'slower']);
-    expect([computeTrend(of(null), of(1)), computeTrend(of(1), of(null))]).toEqual([null, null]);
+    expect([computeTrend(source(null), source(1)), computeTrend(source(1), source(null))]).toEqual([
+      null,
+      null,
+    ]);
   });
   test('draw a sparkline, oldest first', () => {
     const runs = [

@@ -82,7 +82,9 @@ test('the example names roles that the template creates by default', () => {
 });
 test('each of a thousand validators costs the same as a single one, and their list costs more', async () => {
   const fleet = Array.from({ length: 1_000 }, (_, index) => buildSampleConfig(`hub-${index}`));
-  const [all, one] = [await countMinute(fleet), await countMinute(fleet.slice(0, 1))];
-  expect([...all.validators.values()]).toEqual(fleet.flatMap(() => [...one.validators.values()]));
-  expect(all.stackReads).toBeGreaterThan(one.stackReads);
+  const [all, minute] = [await countMinute(fleet), await countMinute(fleet.slice(0, 1))];
+  expect([...all.validators.values()]).toEqual(
+    fleet.flatMap(() => [...minute.validators.values()]),
+  );
+  expect(all.stackReads).toBeGreaterThan(minute.stackReads);
 });

@@ -277,7 +277,9 @@ describe('the recovery copy', () => {
     expect(await batonText(...typed)).toBe(0);
     expect(text).not.toMatch(/remove/i);
     const identities = [await generateIdentity(), await generateIdentity()];
-    const recipients = await Promise.all(identities.map((one) => identityToRecipient(one)));
+    const recipients = await Promise.all(
+      identities.map((identity) => identityToRecipient(identity)),
+    );
     const copy = join(dir, 'copy.age');
     expect(await batonText(...typed, '--recovery', recipients.join(), '--recovery-out', copy)).toBe(
       0,

@@ -90,7 +90,9 @@ test.each(savedForms)('a .env saved as %s is read', async (_, save) => {
 });
 test('every command is in a help group, and every help text fits 80 columns', () => {
   const program = buildProgram();
-  expect(program.commands.filter((one) => one.summary() === '')).toEqual([]);
-  const lines = [program, ...program.commands].flatMap((one) => one.helpInformation().split('\n'));
+  expect(program.commands.filter((command) => command.summary() === '')).toEqual([]);
+  const lines = [program, ...program.commands].flatMap((item) =>
+    item.helpInformation().split('\n'),
+  );
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
 });

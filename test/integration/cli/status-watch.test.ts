@@ -70,7 +70,7 @@ describe('status --watch', () => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Record<string, unknown>);
-    expect(objects.map((one) => Object.keys(one))).toEqual([
+    expect(objects.map((object) => Object.keys(object))).toEqual([
       ['frozen', 'validators'],
       ['frozen', 'validators'],
       ['looks'],

@@ -20,12 +20,12 @@ export const toScriptResult = (code: number | null, stdout: string): ScriptResul
 /** A document script's environment: term 2, and the same fixed nonce for every document. */
 export const makeEnvironment = (
   validator: string,
-  of: Record<string, string> = {},
+  options: Record<string, string> = {},
 ): Record<string, string> => ({
   SSM_Validator: validator,
   SSM_Term: '2',
   SSM_Nonce: 'a'.repeat(32),
   SSM_Least: 'none',
   SSM_Most: 'none',
-  ...of,
+  ...options,
 });

@@ -22,21 +22,21 @@ const validExample = (name: string): string => documentExamples[name]?.valid[0] 
 describe.each(names)('%s', (name) => {
   const document = loadSsmDocument(name);
   const wanted = Object.keys(document.parameters);
-  const given = Object.fromEntries(wanted.map((one) => [one, [validExample(one)]]));
+  const given = Object.fromEntries(wanted.map((item) => [item, [validExample(item)]]));
   test('accepts valid parameters', () => {
     expect(checkParameters(document, given)).toEqual(
-      Object.fromEntries(wanted.map((one) => [one, validExample(one)])),
+      Object.fromEntries(wanted.map((item) => [item, validExample(item)])),
     );
   });
   test('refuses invalid, missing and unknown parameters', () => {
-    for (const one of wanted) {
-      for (const value of documentExamples[one]?.invalid ?? []) {
+    for (const item of wanted) {
+      for (const value of documentExamples[item]?.invalid ?? []) {
         expect(
-          () => checkParameters(document, { ...given, [one]: [value] }),
-          `${one}=${value}`,
+          () => checkParameters(document, { ...given, [item]: [value] }),
+          `${item}=${value}`,
         ).toThrow('does not match');
       }
-      expect(() => checkParameters(document, { ...given, [one]: [] })).toThrow('is missing');
+      expect(() => checkParameters(document, { ...given, [item]: [] })).toThrow('is missing');
     }
     expect(() => checkParameters(document, { ...given, Command: ['x'] })).toThrow(
       'is not of this document',

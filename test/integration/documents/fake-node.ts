@@ -153,24 +153,24 @@ export class FakeNode {
   }
 
   /** Adds a process to /proc. */
-  inProc(pid: string, of: FakeProcess): void {
+  inProc(pid: string, process: FakeProcess): void {
     const folder = join(this.root, 'proc', pid);
-    for (const one of ['fd', 'ns']) mkdirSync(join(folder, one), { recursive: true });
-    symlinkSync(of.exe, join(folder, 'exe'));
-    symlinkSync(of.cwd ?? '/', join(folder, 'cwd'));
-    symlinkSync(of.top ?? '/', join(folder, 'root'));
+    for (const item of ['fd', 'ns']) mkdirSync(join(folder, item), { recursive: true });
+    symlinkSync(process.exe, join(folder, 'exe'));
+    symlinkSync(process.cwd ?? '/', join(folder, 'cwd'));
+    symlinkSync(process.top ?? '/', join(folder, 'root'));
     symlinkSync(
-      of.mounts === undefined ? 'mnt:[1]' : `mnt:[${of.beside ?? pid}]`,
+      process.mounts === undefined ? 'mnt:[1]' : `mnt:[${process.beside ?? pid}]`,
       join(folder, 'ns/mnt'),
     );
-    (of.open ?? []).forEach((file, index) => {
+    (process.open ?? []).forEach((file, index) => {
       symlinkSync(file, join(folder, 'fd', String(index)));
     });
-    writeFileSync(join(folder, 'mountinfo'), [...hostMounts, ...(of.mounts ?? [])].join('\n'));
-    writeFileSync(join(folder, 'cmdline'), of.cmdline ?? '');
+    writeFileSync(join(folder, 'mountinfo'), [...hostMounts, ...(process.mounts ?? [])].join('\n'));
+    writeFileSync(join(folder, 'cmdline'), process.cmdline ?? '');
     writeFileSync(
       join(folder, 'cgroup'),
-      of.cgroup ?? '0::/user.slice/user-0.slice/session-1.scope\n',
+      process.cgroup ?? '0::/user.slice/user-0.slice/session-1.scope\n',
     );
   }
 
@@ -187,11 +187,11 @@ export class FakeNode {
     return file;
   }
 
-  run(name: string, of: Record<string, string> = {}): ScriptResult {
+  run(name: string, options: Record<string, string> = {}): ScriptResult {
     const env = {
       PATH: [join(this.root, 'bin'), process.env['PATH'] ?? ''].join(delimiter),
       BATON_ROOT: this.root,
-      ...makeEnvironment('hub-1', of),
+      ...makeEnvironment('hub-1', options),
     };
     const done = spawnSync('/bin/sh', ['-c', getScript(loadSsmDocument(name))], {
       env,

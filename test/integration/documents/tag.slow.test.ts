@@ -52,7 +52,7 @@ test('a file that lost its tag is not reported; a file from an older guard, or a
   writeFileSync(watermarkPath(), `${JSON.stringify(last)}\nnull\n`);
   expect(runFence()).toMatchObject({ ok: true, watermark: last });
   const folder = join(node.root, 'var/lib/baton/hub-1');
-  for (const name of readdirSync(folder).filter((one) => one.includes('@'))) {
+  for (const name of readdirSync(folder).filter((item) => item.includes('@'))) {
     rmSync(join(folder, name), { recursive: true });
   }
   expect(runFence()).toMatchObject({ ok: true, watermark: last });

@@ -13,8 +13,8 @@ import { FakeNode } from './fake-node.ts';
  */
 
 let node: FakeNode;
-const run = (name: string, term: number, of: Record<string, string> = {}): ScriptResult =>
-  node.run(name, { SSM_Term: String(term), ...of });
+const run = (name: string, term: number, options: Record<string, string> = {}): ScriptResult =>
+  node.run(name, { SSM_Term: String(term), ...options });
 const nodePath = (file: string): string => join(node.root, file);
 const state = 'var/lib/baton/hub-1';
 const readTermFile = (): string => readFileSync(nodePath(`${state}/term`), 'utf8');

@@ -71,7 +71,7 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
   const proof = records.findLast(
     ({ content }) => content['name'] === 'Fence' && 'output' in content,
   );
-  expect(checkClaims(records.filter((one) => one !== proof))).toContainEqual(
+  expect(checkClaims(records.filter((record) => record !== proof))).toContainEqual(
     expect.objectContaining({ claim: 'release', state: 'broken' }),
   );
 });

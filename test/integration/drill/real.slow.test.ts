@@ -113,8 +113,8 @@ const collectSecrets = async (
         ([, token = '']) => token,
       ),
     );
-    for (const one of findApprovalIds(events)) {
-      tokens.push((await new Approvals(table).read(one))?.token ?? '');
+    for (const id of findApprovalIds(events)) {
+      tokens.push((await new Approvals(table).read(id))?.token ?? '');
     }
   }
   client.destroy();
@@ -161,13 +161,13 @@ test('there and back with timings; each move leaves a valid bundle without secre
   // For each move: the task token in the history and in the record, and the sealed key with its
   // grant. Also the vault.
   expect(secrets.length).toBeGreaterThanOrEqual(9);
-  expect(secrets.filter((one) => one.length < 8)).toEqual([]);
+  expect(secrets.filter((secret) => secret.length < 8)).toEqual([]);
   for (const execution of executions) {
     const file = join(dir, execution);
     const made = await bundle(requester, execution, { out: file, force: false });
     expect(statSync(file).mode & 0o777).toBe(0o600);
     const text = readFileSync(file, 'utf8');
-    expect(secrets.filter((one) => text.includes(one))).toEqual([]);
+    expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
     const checked = verifyBundle(file, { expect: made.json.last });
     expect(checked.json).toMatchObject({ ok: true, expected: true, execution });
     expect(checked.json.claims.map(({ claim, state }) => `${claim} ${state}`)).toEqual([

@@ -33,15 +33,15 @@ const slot = (value: number): Watermark => ({ kind: 'slot', slot: value });
 const makeClaim = (
   validator: ValidatorId,
   duty: Watermark,
-  of: { content?: string; node?: NodeId; signature?: string } = {},
+  options: { content?: string; node?: NodeId; signature?: string } = {},
 ): DutyClaim =>
   buildClaim({
     validator,
-    node: of.node ?? amber,
+    node: options.node ?? amber,
     duty,
     claimed: {
-      content: (of.content ?? 'a').repeat(64),
-      signature: of.signature ?? 'QQ==',
+      content: (options.content ?? 'a').repeat(64),
+      signature: options.signature ?? 'QQ==',
       time: { seconds: '7', nanos: 8 },
     },
   });
@@ -248,8 +248,8 @@ const raceTests = (): void => {
     const outcomes = await Promise.all(
       [...contents, ...contents.slice(0, 4)].map((claim) => store.claim(claim)),
     );
-    const given = outcomes.flatMap((one) =>
-      one.outcome === 'won' || one.outcome === 'repeat' ? [one.claimed.signature] : [],
+    const given = outcomes.flatMap((outcome) =>
+      outcome.outcome === 'won' || outcome.outcome === 'repeat' ? [outcome.claimed.signature] : [],
     );
     expect(outcomes.filter(({ outcome }) => outcome === 'won').length).toBe(1);
     expect(outcomes.filter(({ outcome }) => outcome === 'unknown').length).toBe(0);
@@ -274,8 +274,10 @@ const raceTests = (): void => {
     ]);
     expect(
       new Set(
-        outcomes.map((one) =>
-          one.outcome === 'won' || one.outcome === 'repeat' ? one.claimed.signature : '',
+        outcomes.map((outcome) =>
+          outcome.outcome === 'won' || outcome.outcome === 'repeat'
+            ? outcome.claimed.signature
+            : '',
         ),
       ).size,
     ).toBe(1);
@@ -287,13 +289,13 @@ const raceTests = (): void => {
     );
     const closing = store.close({ validator, attempt: attempt('close') });
     const closed = await closing;
-    const won = (await Promise.all(claims)).flatMap((one) =>
-      one.outcome === 'won' ? [one.item.watermark] : [],
+    const won = (await Promise.all(claims)).flatMap((item) =>
+      item.outcome === 'won' ? [item.item.watermark] : [],
     );
     expect(closed.outcome).toBe('done');
     const finalWatermark = closed.outcome === 'done' ? closed.item.watermark : null;
-    for (const one of won) {
-      expect(one).toSatisfy(
+    for (const item of won) {
+      expect(item).toSatisfy(
         (seen: Watermark) =>
           seen.kind === 'consensus' &&
           finalWatermark?.kind === 'consensus' &&
@@ -373,11 +375,11 @@ const memberTests = (): void => {
     const validator = newValidatorId();
     const store = new MemberStore(harness);
     const sealed = { node: amber, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
-    const makeMember = (version: number, of: Member['sealed'] = sealed): Member => ({
+    const makeMember = (version: number, options: Member['sealed'] = sealed): Member => ({
       validator,
       node: amber,
       version,
-      sealed: of,
+      sealed: options,
       by: 'robin',
       atMs: 1,
     });

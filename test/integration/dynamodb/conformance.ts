@@ -9,10 +9,11 @@ import { recordTests } from './record-tests.ts';
 /** The server behaviour that the adapters depend on. */
 const serverTests = (): void => {
   const commands = {
-    PutItem: (of: Refused) => new PutItemCommand({ ...of, Item: { ...of.Key, term: { N: '2' } } }),
-    UpdateItem: (of: Refused) =>
-      new UpdateItemCommand({ ...of, UpdateExpression: 'REMOVE holder' }),
-    DeleteItem: (of: Refused) => new DeleteItemCommand(of),
+    PutItem: (refused: Refused) =>
+      new PutItemCommand({ ...refused, Item: { ...refused.Key, term: { N: '2' } } }),
+    UpdateItem: (refused: Refused) =>
+      new UpdateItemCommand({ ...refused, UpdateExpression: 'REMOVE holder' }),
+    DeleteItem: (refused: Refused) => new DeleteItemCommand(refused),
   };
   interface Refused {
     TableName: string;
@@ -28,13 +29,13 @@ const serverTests = (): void => {
         key: string,
         returnOption: Pick<Refused, 'ReturnValuesOnConditionCheckFailure'>,
       ): Promise<unknown> => {
-        const of: Refused = {
+        const refused: Refused = {
           TableName: tableName,
           Key: { pk: { S: key } },
           ConditionExpression: 'attribute_exists(holder)',
           ...returnOption,
         };
-        const command = commands[name](of) as UpdateItemCommand;
+        const command = commands[name](refused) as UpdateItemCommand;
         return harness.client.send(command).catch((error: unknown) => error);
       };
       await putRaw(harness, pk, { term: 1 });

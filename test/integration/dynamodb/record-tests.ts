@@ -39,8 +39,8 @@ let id: string;
 
 const reportTests = (): void => {
   test('a report is written only over the report that its guard expects', async () => {
-    const report = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
-      makeReport({ validator, writer: writerA, sequence, after, ...of });
+    const report = (sequence: number, after: number, options: Partial<NodeReport> = {}) =>
+      makeReport({ validator, writer: writerA, sequence, after, ...options });
     const over = (sequence: number, writer = writerA) => ({
       me: writerA,
       base: { writer, sequence },
@@ -163,7 +163,7 @@ const configTests = (): void => {
   test('the fleet only grows, and no concurrent addition is lost', async () => {
     const added = Array.from({ length: 6 }, newValidatorId);
     await records.writeFleet([newValidatorId()]);
-    await Promise.all(added.map((one) => records.writeFleet([one])));
+    await Promise.all(added.map((item) => records.writeFleet([item])));
     const found = await records.readFleet();
     expect(found).toEqual(expect.arrayContaining(added));
     expect(new Set(found).size).toBe(found.length);
@@ -207,9 +207,9 @@ const configTests = (): void => {
     const seen = await records.readBreaker();
     expect(seen.suspicions?.last).toBe(before + 4);
     await suspect();
-    const one = { through: before + 4, by: alex, reason: 'Looked.', atMs: 2 };
-    expect(await records.clearBreaker(seen, one)).toBe(true);
-    expect(await records.clearBreaker(seen, { ...one, reason: 'Again.' })).toBe(false);
+    const item = { through: before + 4, by: alex, reason: 'Looked.', atMs: 2 };
+    expect(await records.clearBreaker(seen, item)).toBe(true);
+    expect(await records.clearBreaker(seen, { ...item, reason: 'Again.' })).toBe(false);
     expect(findFreeze(await records.readBreaker())).toMatchObject({
       last: before + 5,
       open: [{ number: before + 5 }],

@@ -18,7 +18,7 @@ let node: NodeSandbox;
 let before: { path: string | undefined; root: string | undefined };
 const never = new AbortController().signal;
 const startingWatermark = { kind: 'slot' as const, slot: 7 };
-const json = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
+const json = (options: Record<string, unknown> = {}): Record<string, unknown> => ({
   validator: 'hub-1',
   node: amber,
   table: 'baton',
@@ -34,10 +34,10 @@ const json = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
     stateCheckCommand: null,
   },
   timing: { stopMs: 1_500 },
-  ...of,
+  ...options,
 });
-const createDriver = (of: Record<string, unknown> = {}): SystemdDriver => {
-  const config = guardConfig.parse(json(of));
+const createDriver = (options: Record<string, unknown> = {}): SystemdDriver => {
+  const config = guardConfig.parse(json(options));
   return new SystemdDriver({
     config: { ...config, chain: parseNode(config.chain) },
     state: new StateFile(join(config.paths.stateDir, 'watermark.json')),

@@ -23,9 +23,9 @@ test('a percentile is a value that was measured', () => {
 });
 
 test('a benchmark writes only between its own markers', () => {
-  const one = replaceSection('# Page\n', 'one', 'first');
-  expect(one).toBe('# Page\n\n<!-- one -->\n\nfirst\n\n<!-- /one -->\n');
-  const both = replaceSection(one, 'two', 'second');
+  const item = replaceSection('# Page\n', 'one', 'first');
+  expect(item).toBe('# Page\n\n<!-- one -->\n\nfirst\n\n<!-- /one -->\n');
+  const both = replaceSection(item, 'two', 'second');
   expect(replaceSection(both, 'one', 'changed\n')).toBe(
     '# Page\n\n<!-- one -->\n\nchanged\n\n<!-- /one -->\n\n<!-- two -->\n\nsecond\n\n<!-- /two -->\n',
   );

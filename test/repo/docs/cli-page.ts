@@ -21,7 +21,7 @@ const formatOption = ({
   argChoices,
 }: Option): string => {
   const parts = [`- \`${flags}\`: ${description.split('\n')[0] ?? ''}.`];
-  if (argChoices) parts.push(`Values: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`);
+  if (argChoices) parts.push(`Values: ${argChoices.map((choice) => `\`${choice}\``).join(', ')}.`);
   if (typeof defaultValue === 'string') parts.push(`Default: \`${defaultValue}\`.`);
   if (mandatory) parts.push('Required.');
   return parts.join(' ');
@@ -30,7 +30,9 @@ const formatOption = ({
 const isYes = ({ long }: Option): boolean => long === '--yes';
 
 const formatOptions = (command: CommandUnknownOpts): string[] => {
-  const items = command.options.filter((one) => !one.hidden && !isYes(one)).map(formatOption);
+  const items = command.options
+    .filter((option) => !option.hidden && !isYes(option))
+    .map(formatOption);
   return items.length === 0 ? [] : ['', ...items];
 };
 

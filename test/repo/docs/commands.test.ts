@@ -25,7 +25,7 @@ const scripts = (JSON.parse(read('package.json')) as { scripts: Record<string, s
 export const findUsageError = (args: readonly string[], mentioned = false): string | null => {
   const [name = '', ...rest] = args.filter((word) => word !== '--json');
   if (name === '--help') return null;
-  const command = program.commands.find((one) => one.name() === name);
+  const command = program.commands.find((command) => command.name() === name);
   if (!command) return `there is no command ${name}`;
   const parsed = (): { operands: string[]; unknown: string[] } => {
     try {
@@ -38,7 +38,7 @@ export const findUsageError = (args: readonly string[], mentioned = false): stri
   };
   const { operands, unknown } = parsed();
   if (unknown.length > 0) return `${name} has no option ${unknown[0]}`;
-  const required = command.registeredArguments.filter((one) => one.required).length;
+  const required = command.registeredArguments.filter((argument) => argument.required).length;
   if (operands.length < required && !mentioned) return `${name} needs ${required} arguments`;
   if (command.registeredArguments.at(-1)?.variadic) return null;
   return operands.length > command.registeredArguments.length
@@ -125,7 +125,7 @@ describe('the pages on deploying', () => {
     const named = [
       ...overrides,
       ...[...text.matchAll(/`([A-Z][A-Za-z0-9]+)=[a-z]+`/g)].map(([, name = '']) => name),
-    ].map((one) => one.split('=')[0] ?? '');
+    ].map((item) => item.split('=')[0] ?? '');
     expect(named.length).toBeGreaterThan(8);
     expect(named.filter((name) => !(name in parameters))).toEqual([]);
   });
@@ -171,7 +171,7 @@ describe('the help of each command', () => {
         ),
     ).toEqual(lines.map(() => null));
     let help = '';
-    const command = program.commands.find((one) => one.name() === name);
+    const command = program.commands.find((command) => command.name() === name);
     command?.configureOutput({ writeOut: (text) => void (help += text) }).outputHelp();
     for (const line of lines) expect(help).toContain(`  ${line}\n`);
   });

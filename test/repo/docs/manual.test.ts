@@ -67,9 +67,9 @@ describe.each(documents)('%s', (file) => {
     expect(lost.map(([link]) => link)).toEqual([]);
   });
   test('names only files of the project that exist', () => {
-    const paths = findQuoted(text).filter((one) => /^[a-z]+\/[\w./@-]+$/.test(one));
+    const paths = findQuoted(text).filter((item) => /^[a-z]+\/[\w./@-]+$/.test(item));
     const ours = paths.filter((path) =>
-      tracked.some((one) => one.startsWith(`${path.split('/')[0]}/`)),
+      tracked.some((item) => item.startsWith(`${path.split('/')[0]}/`)),
     );
     // The chain that the reader is about to add.
     const meant = ours.filter((path) => !/tally|NAME/.test(path));
@@ -77,9 +77,9 @@ describe.each(documents)('%s', (file) => {
   });
   test('names only parameters, metrics, codes and fields that are in the source', () => {
     const names = findQuoted(text)
-      .filter((one) => /^[\w.]+(=\w+)?$/.test(one))
-      .flatMap((one) => one.split(/[.=]/))
-      .filter((one) => /^[A-Za-z][a-z0-9]+([A-Z][a-z0-9]+)+$/.test(one));
+      .filter((item) => /^[\w.]+(=\w+)?$/.test(item))
+      .flatMap((item) => item.split(/[.=]/))
+      .filter((item) => /^[A-Za-z][a-z0-9]+([A-Z][a-z0-9]+)+$/.test(item));
     expect(names.filter((name) => !sourceWords.has(name))).toEqual([]);
   });
 });
@@ -89,7 +89,7 @@ describe('the manual', () => {
   const named = new Set([...findQuoted(manual), ...blocks].join(' ').match(/[\w-]+/g));
   const { commands } = buildInertProgram();
   test.each<[string, string[]]>([
-    ['command', commands.map((one) => one.name())],
+    ['command', commands.map((command) => command.name())],
     [
       'option',
       commands.flatMap(({ options }) =>

@@ -83,8 +83,8 @@ const interchange = JSON.stringify({
     },
   ],
 });
-const withCedar = (one: Record<string, unknown>): void => {
-  const nodes = one['nodes'] as unknown[];
+const withCedar = (item: Record<string, unknown>): void => {
+  const nodes = item['nodes'] as unknown[];
   nodes.push({
     name: 'cedar',
     id: cedar,
@@ -114,7 +114,7 @@ const substitute = (typed: string): string => {
 
 const program = buildInertProgram();
 const findCommand = ([name]: readonly string[]) =>
-  program.commands.find((one) => one.name() === name);
+  program.commands.find((command) => command.name() === name);
 /** False for a command that is mentioned in prose without its required arguments. */
 const isComplete = (args: readonly string[]): boolean => {
   const command = findCommand(args);
@@ -123,7 +123,7 @@ const isComplete = (args: readonly string[]): boolean => {
   const options = command.options.filter(({ mandatory }) => mandatory).map(({ long }) => long);
   try {
     const { operands } = command.parseOptions([...args.slice(1)]);
-    return operands.length >= needed && options.every((one) => args.includes(String(one)));
+    return operands.length >= needed && options.every((option) => args.includes(String(option)));
   } catch {
     return false;
   }
@@ -208,9 +208,9 @@ const seedPlannedMove = async (name: string): Promise<void> => {
 
 /** Gives the validator an arbiter. */
 const seedActiveActive = async (): Promise<void> => {
-  const config = makeConfig((one) => {
-    withCedar(one);
-    one['custody'] = 'gate';
+  const config = makeConfig((item) => {
+    withCedar(item);
+    item['custody'] = 'gate';
   });
   await records().writeConfig(config);
   const startingWatermark = { kind: 'consensus', height: 90, round: 0, step: 3 } as const;
@@ -264,7 +264,7 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
 test('each command appears somewhere', () => {
   const named = new Set([...runnable.values()].map(([name]) => name));
   const missing = program.commands
-    .map((one) => one.name())
+    .map((command) => command.name())
     .filter((name) => !named.has(name) && !testedElsewhere.includes(name));
   expect(missing).toEqual([]);
 });

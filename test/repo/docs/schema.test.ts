@@ -49,40 +49,40 @@ test("describes fields with the code's comments", () => {
 });
 
 type ValidatorEntry = Record<string, unknown>;
-const nodes = (one: ValidatorEntry): ValidatorEntry[] => one['nodes'] as ValidatorEntry[];
+const nodes = (entry: ValidatorEntry): ValidatorEntry[] => entry['nodes'] as ValidatorEntry[];
 
 describe('accepts and refuses what the parser does', () => {
   test('the example', () => {
     expect(published.safeParse(parse(example)).success).toBe(true);
   });
-  test.each<[string, (one: ValidatorEntry) => void, boolean]>([
+  test.each<[string, (entry: ValidatorEntry) => void, boolean]>([
     ['a minimal file', () => undefined, true],
-    ['an unknown field', (one) => (one['colour'] = 'red'), false],
-    ['an unknown chain', (one) => (one['chain'] = { kind: 'doge' }), false],
-    ['no chain', (one) => delete one['chain'], false],
-    ['a node without an identity', (one) => delete nodes(one)[0]?.['id'], false],
+    ['an unknown field', (entry) => (entry['colour'] = 'red'), false],
+    ['an unknown chain', (entry) => (entry['chain'] = { kind: 'doge' }), false],
+    ['no chain', (entry) => delete entry['chain'], false],
+    ['a node without an identity', (entry) => delete nodes(entry)[0]?.['id'], false],
     [
       'an invalid principal',
-      (one) => nodes(one).forEach((node) => (node['principal'] = 'robin')),
+      (entry) => nodes(entry).forEach((node) => (node['principal'] = 'robin')),
       false,
     ],
-    ['an unknown mode', (one) => (one['policy'] = { mode: 'yolo' }), false],
+    ['an unknown mode', (entry) => (entry['policy'] = { mode: 'yolo' }), false],
     [
       'a policy and a timing',
-      (one) =>
-        Object.assign(one, {
+      (entry) =>
+        Object.assign(entry, {
           policy: { mode: 'auto', verdict: { failing: 2 } },
           timing: { leaseMs: 20_000 },
         }),
       true,
     ],
-    ['a negative duration', (one) => (one['timing'] = { leaseMs: -1 }), false],
-    ['a fraction', (one) => (one['policy'] = { quorum: 1.5 }), false],
-    ['no node', (one) => (one['nodes'] = []), false],
+    ['a negative duration', (entry) => (entry['timing'] = { leaseMs: -1 }), false],
+    ['a fraction', (entry) => (entry['policy'] = { quorum: 1.5 }), false],
+    ['no node', (entry) => (entry['nodes'] = []), false],
     [
       'another daemon',
-      (one) =>
-        (one['chain'] = {
+      (entry) =>
+        (entry['chain'] = {
           kind: 'systemd',
           progressPath: '/a',
           progressPointer: '/b',
@@ -92,8 +92,8 @@ describe('accepts and refuses what the parser does', () => {
       true,
     ],
   ])('%s', (_, change, accepted) => {
-    const file = yaml((one) => {
-      change(one);
+    const file = yaml((item) => {
+      change(item);
     });
     expect([published.safeParse(file).success, validatorsFile.safeParse(file).success]).toEqual([
       accepted,

@@ -56,7 +56,7 @@ export const fromAttribute = (value: AttributeValue): { plain: unknown } | undef
   }
   if (kind === 'L') {
     const list = (value.L ?? []).map(fromAttribute);
-    return list.includes(undefined) ? undefined : { plain: list.map((one) => one?.plain) };
+    return list.includes(undefined) ? undefined : { plain: list.map((item) => item?.plain) };
   }
   if (kind !== 'M') return undefined;
   const made = {};

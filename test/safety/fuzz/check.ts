@@ -30,9 +30,9 @@ export const isFinite =
   (value) =>
     typeof value === 'number' && Number.isFinite(value) && value >= min && value <= max;
 export const isOneOf =
-  (...of: readonly unknown[]): Check =>
+  (...source: readonly unknown[]): Check =>
   (value) =>
-    of.includes(value);
+    source.includes(value);
 export const isBool: Check = (value) => value === true || value === false;
 export const isHex =
   (length: number): Check =>

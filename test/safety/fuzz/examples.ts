@@ -119,9 +119,9 @@ const arn = (id: string): string => `arn:aws:sts::123456789012:assumed-role/node
 
 /** One validator of validators.yaml. */
 export const randomConfig = (random: Random): Plain => {
-  const [one] = (yaml() as { validators: Plain[] }).validators as [Plain];
+  const [plain] = (yaml() as { validators: Plain[] }).validators as [Plain];
   if (random.once(3)) {
-    one['chain'] = {
+    plain['chain'] = {
       kind: 'systemd',
       progressPath: '/p',
       progressPointer: '/a~1b/0',
@@ -130,19 +130,19 @@ export const randomConfig = (random: Random): Plain => {
     };
   }
   if (random.once(3)) {
-    one['nodes'] = [
-      ...(one['nodes'] as Plain[]),
+    plain['nodes'] = [
+      ...(plain['nodes'] as Plain[]),
       { name: 'cedar', id: 'mi-0ceda00000000003', principal: arn('c') },
     ];
   }
   if (random.once(3)) {
-    one['timing'] = {
+    plain['timing'] = {
       leaseMs: random.between(10_001, 600_000),
       drift: random.pick([0, 0.01, 0.2]),
     };
   }
   if (random.once(3)) {
-    one['policy'] = {
+    plain['policy'] = {
       mode: random.pick(['watch', 'approve', 'auto']),
       approvers: ['role/approver', 'user/x'],
       quorum: random.between(1, 2),
@@ -151,11 +151,11 @@ export const randomConfig = (random: Random): Plain => {
       verdict: { failing: 2, window: random.between(2, 20) },
     };
     const drill = { everyDays: random.between(1, 365), window: { from: '22:00', to: '02:30' } };
-    if ((one['policy'] as Plain)['mode'] !== 'watch' && random.once(2)) {
-      one['policy'] = { ...(one['policy'] as Plain), drill };
+    if ((plain['policy'] as Plain)['mode'] !== 'watch' && random.once(2)) {
+      plain['policy'] = { ...(plain['policy'] as Plain), drill };
     }
   }
-  return one;
+  return plain;
 };
 
 /** Two validators may not share a key on one chain. */
@@ -165,10 +165,10 @@ const onAnotherChain = (chain: Plain): Plain =>
 export const randomFile = (random: Random): Plain => ({
   version: 1,
   validators: Array.from({ length: random.once(6) ? 2 : 1 }, (_, index) => {
-    const one = randomConfig(random);
+    const plain = randomConfig(random);
     return index === 0
-      ? { ...one, id: validator }
-      : { ...one, id: 'hub-2', chain: onAnotherChain(one['chain'] as Plain) };
+      ? { ...plain, id: validator }
+      : { ...plain, id: 'hub-2', chain: onAnotherChain(plain['chain'] as Plain) };
   }),
 });
 

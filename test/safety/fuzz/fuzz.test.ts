@@ -12,8 +12,8 @@ import { targets } from './targets/index.ts';
  */
 
 describe('every parser withstands fuzzing', () => {
-  test.each(targets.map((one) => [one.name, one] as const))('%s', async (name, one) => {
-    const report = await fuzz(one, { inputs: 150, seed: 7 });
+  test.each(targets.map((target) => [target.name, target] as const))('%s', async (name, target) => {
+    const report = await fuzz(target, { inputs: 150, seed: 7 });
     expect(report.failures).toEqual([]);
     expect(report.accepted + report.refused).toBe(150);
     expect(report.accepted, `${name} must take its valid inputs`).toBeGreaterThanOrEqual(15);
@@ -104,7 +104,7 @@ describe('the harness', () => {
     ],
   ])('finds %s', async (_, kind, detail, parse) => {
     const report = await fuzz(toTarget(parse), { inputs: 150, seed: 3, stallMs: 40 });
-    const found = report.failures.find((one) => one.kind === kind);
+    const found = report.failures.find((failure) => failure.kind === kind);
     expect(found?.detail).toMatch(detail);
     // The input's number replays exactly that input.
     const again = await fuzz(toTarget(parse), {

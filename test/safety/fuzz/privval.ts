@@ -151,8 +151,8 @@ const readFields = (bytes: Buffer): Field[] => {
 
 /** The last field with this number. Every occurrence must have this wire type. */
 const last = (fields: readonly Field[], number: number, wire: number): Field | undefined => {
-  const all = fields.filter((one) => one.number === number && one.wire !== 4);
-  if (all.some((one) => one.wire !== wire)) throw new Refused();
+  const all = fields.filter((field) => field.number === number && field.wire !== 4);
+  if (all.some((field) => field.wire !== wire)) throw new Refused();
   return all.at(-1);
 };
 const int = (fields: readonly Field[], number: number): number =>
@@ -166,8 +166,8 @@ const message = (fields: readonly Field[], number: number): Field[] => {
   last(fields, number, 2);
   return (
     fields
-      .filter((one) => one.number === number)
-      .map((one) => readFields(one.bytes))
+      .filter((field) => field.number === number)
+      .map((field) => readFields(field.bytes))
       .at(-1) ?? []
   );
 };
@@ -225,7 +225,7 @@ export const decodeIndependently = (frame: Buffer): unknown => {
         found = { kind: 'pubKey', chainId: part(inner, 1).toString('utf8') };
         continue;
       }
-      const duties = inner.filter((one) => one.number === 1);
+      const duties = inner.filter((field) => field.number === 1);
       if (duties.length === 0) throw new Refused();
       const duty = readDuty(message(inner, 1), number === 3 ? 'vote' : 'proposal');
       found = { kind: 'sign', duty, chainId: part(inner, 2).toString('utf8') };

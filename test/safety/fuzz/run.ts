@@ -67,7 +67,7 @@ for (const [index, target] of chosen.entries()) {
     `${target.name.padEnd(20)} ${report.inputs} inputs: ${accepted} accepted, ${refused} refused, ${report.failures.length} failed, ${secondsSince(fromMs)} s`,
   );
   const firsts = new Map(
-    report.failures.map((one) => [one.detail.slice(0, 30), one] as const).reverse(),
+    report.failures.map((failure) => [failure.detail.slice(0, 30), failure] as const).reverse(),
   );
   for (const { kind, input, detail, shown } of firsts.values()) {
     print(
@@ -82,9 +82,10 @@ for (const [index, target] of chosen.entries()) {
 await watchdog.terminate();
 print(`${cpuSeconds()} s of one core.`);
 
-const total = (of: (report: Report) => number): number =>
-  reports.reduce((sum, report) => sum + of(report), 0);
-const count = (kind: Failure['kind']): number => failures.filter((one) => one.kind === kind).length;
+const total = (source: (report: Report) => number): number =>
+  reports.reduce((sum, report) => sum + source(report), 0);
+const count = (kind: Failure['kind']): number =>
+  failures.filter((failure) => failure.kind === kind).length;
 console.log(
   JSON.stringify({
     targets: chosen.length,

@@ -8,8 +8,8 @@ import { isVoteLost, neededModel, countStepsToBlock, type NeededScope } from './
  */
 
 const scope: NeededScope = { terms: 4, heights: 1, broken: null };
-const findViolation = (of: Partial<NeededScope>): string | null => {
-  const { counterexample } = explore(neededModel('needed', { ...scope, ...of }), {
+const findViolation = (options: Partial<NeededScope>): string | null => {
+  const { counterexample } = explore(neededModel('needed', { ...scope, ...options }), {
     maxStates: 200_000,
   });
   return counterexample && formatCounterexample(counterexample);

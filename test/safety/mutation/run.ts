@@ -111,13 +111,13 @@ for (const target of asked.only === undefined ? targets : [targetNamed(asked.onl
   failed ||= result.failed;
 }
 const total = [...results.values()].reduce<Count>(
-  (sum, one) => ({
-    mutants: sum.mutants + one.mutants,
-    killed: sum.killed + one.killed,
-    timeout: sum.timeout + one.timeout,
-    survived: sum.survived + one.survived,
-    equivalent: sum.equivalent + one.equivalent,
-    broken: sum.broken + one.broken,
+  (sum, result) => ({
+    mutants: sum.mutants + result.mutants,
+    killed: sum.killed + result.killed,
+    timeout: sum.timeout + result.timeout,
+    survived: sum.survived + result.survived,
+    equivalent: sum.equivalent + result.equivalent,
+    broken: sum.broken + result.broken,
   }),
   countOf([]),
 );

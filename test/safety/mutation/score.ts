@@ -20,15 +20,15 @@ export interface Count {
 }
 
 export const countOf = (mutants: readonly Pick<Mutant, 'status'>[]): Count => {
-  const of = (...statuses: string[]): number =>
+  const source = (...statuses: string[]): number =>
     mutants.filter(({ status }) => statuses.includes(status)).length;
   return {
     mutants: mutants.length,
-    killed: of('Killed'),
-    timeout: of('Timeout'),
-    survived: of('Survived', 'NoCoverage'),
-    equivalent: of('Ignored'),
-    broken: of('RuntimeError', 'CompileError'),
+    killed: source('Killed'),
+    timeout: source('Timeout'),
+    survived: source('Survived', 'NoCoverage'),
+    equivalent: source('Ignored'),
+    broken: source('RuntimeError', 'CompileError'),
   };
 };
 

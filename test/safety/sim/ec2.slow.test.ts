@@ -14,7 +14,7 @@ import type { Scenario } from './world.ts';
 const chances = { 'sdk.slow': 0 };
 const scenario: Scenario = { ...getScenario('freeze'), evidence: ['powered-off'] };
 
-type Change = (of: { shown: Ec2InstanceState; answer: string }) => {
+type Change = (options: { shown: Ec2InstanceState; answer: string }) => {
   shown: Ec2InstanceState;
   answer: string;
 };

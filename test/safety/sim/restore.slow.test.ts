@@ -32,10 +32,10 @@ class TwoTables {
   /** Simulates a DynamoDB that gives both tables the same identity, which disables the check. */
   blind = false;
 
-  constructor(of: Partial<Scenario>) {
+  constructor(options: Partial<Scenario>) {
     this.world = new World({
       seed: 1,
-      scenario: { ...getScenario('switchover'), mode: 'auto', power: false, ...of },
+      scenario: { ...getScenario('switchover'), mode: 'auto', power: false, ...options },
     });
     this.world.faults.enabled = false;
     const serve: Serve = (action, input, { actor, arn }) => {

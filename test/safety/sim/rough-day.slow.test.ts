@@ -25,10 +25,10 @@ vi.mock('../../../chains/http.ts', async (real) => ({
 
 const dayMs = 86_400_000;
 
-const runDay = async (of: { seed: number; forMs: number; guardAnswers: boolean }) => {
+const runDay = async (options: { seed: number; forMs: number; guardAnswers: boolean }) => {
   const world = new FakeWorld();
   const { clock, config } = world;
-  const bits = new Sfc32({ a: of.seed, b: 2, c: 3, turns: 20 });
+  const bits = new Sfc32({ a: options.seed, b: 2, c: 3, turns: 20 });
   const between = (min: number, max: number): number => min + (bits.bits() % (max - min));
   const oneIn = (count: number): boolean => between(0, count) === 0;
   const address = toAddress(String(config.chain['publicKey']));
@@ -78,7 +78,7 @@ const runDay = async (of: { seed: number; forMs: number; guardAnswers: boolean }
     const due = respondedAtMs.filter((atMs) => atMs > clock.monotonicMs());
     responses += respondedAtMs.length - due.length;
     respondedAtMs = due;
-    const sequence = of.guardAnswers ? responses + Math.floor(clock.monotonicMs() / 5_000) : 0;
+    const sequence = options.guardAnswers ? responses + Math.floor(clock.monotonicMs() / 5_000) : 0;
     return makeReport({ node, sequence });
   };
 
@@ -87,7 +87,7 @@ const runDay = async (of: { seed: number; forMs: number; guardAnswers: boolean }
     const fetchJson = async (_: string, path: string) => respond(new URL(path, 'http://node'), 0);
     const detector = new MissDetector({ clock, rpc: '', fetchJson, address });
     const wakeSchedule = new WakeSchedule();
-    while (clock.monotonicMs() < of.forMs) {
+    while (clock.monotonicMs() < options.forMs) {
       const wakeReason = (await detector.check(head(), never)) ? 'doubt' : null;
       if (wakeSchedule.isDue(wakeReason, String(world.wakeUps.length), clock.monotonicMs())) {
         wakeUps += 1;
@@ -97,7 +97,7 @@ const runDay = async (of: { seed: number; forMs: number; guardAnswers: boolean }
     }
   };
   const watchers = async (): Promise<void> => {
-    while (clock.monotonicMs() < of.forMs) {
+    while (clock.monotonicMs() < options.forMs) {
       const endMs = clock.monotonicMs() + 70_000;
       await watch({}, deps, new AbortController().signal, () => endMs - clock.monotonicMs());
     }

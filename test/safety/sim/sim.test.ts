@@ -28,12 +28,12 @@ describe('determinism', () => {
     const [a, b] = [new Prng(7), new Prng(7)];
     const drawn = Array.from({ length: 2_000 }, () => a.next());
     expect(drawn).toEqual(Array.from({ length: 2_000 }, () => b.next()));
-    expect(Math.abs(drawn.reduce((sum, one) => sum + one, 0) / 2_000 - 0.5)).toBeLessThan(0.03);
+    expect(Math.abs(drawn.reduce((sum, item) => sum + item, 0) / 2_000 - 0.5)).toBeLessThan(0.03);
   });
   test('a planned fault is formatted and parsed back', () => {
-    const one = { site: 'Fence UpdateItem lease', nth: 2, kind: 'lose' };
-    expect(parsePlannedFault(formatPlannedFault(one))).toEqual(one);
-    expect(replayFlags({ seed: 4, scenario: getScenario('crash'), planned: [one] })).toBe(
+    const item = { site: 'Fence UpdateItem lease', nth: 2, kind: 'lose' };
+    expect(parsePlannedFault(formatPlannedFault(item))).toEqual(item);
+    expect(replayFlags({ seed: 4, scenario: getScenario('crash'), planned: [item] })).toBe(
       "--seed 4 --scenario crash --fault 'Fence UpdateItem lease#2=lose'",
     );
   });
@@ -110,11 +110,11 @@ const manyTries = 120;
 
 const findWith = async (
   name: string,
-  of: Partial<Parameters<typeof simulate>[0]>,
+  options: Partial<Parameters<typeof simulate>[0]>,
   seeds = tries,
 ): Promise<string> => {
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const { violations } = await simulate({ seed, scenario: getScenario(name), ...of });
+    const { violations } = await simulate({ seed, scenario: getScenario(name), ...options });
     if (violations[0] !== undefined) return violations[0];
   }
   return 'nothing';

@@ -97,5 +97,5 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
     .waitFor(limit);
   expect((await drill).ok).toBe(true);
   // Navigating away aborts the page's event stream, which is not an error.
-  expect(pageErrors.filter((one) => !/\/events\?.*ERR_ABORTED/.test(one))).toEqual([]);
+  expect(pageErrors.filter((error) => !/\/events\?.*ERR_ABORTED/.test(error))).toEqual([]);
 }, 600_000);

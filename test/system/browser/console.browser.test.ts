@@ -221,7 +221,7 @@ test('the accessibility and overflow checks detect real defects', async () => {
     '<!doctype html><title>x</title><main style="width:500px;color:#999;background:#fff"><img src="data:,">grey</main>',
   );
   expect(await measureOverflow(page)).toBeGreaterThan(100);
-  const found = (await findAllViolations(page)).map((one) => one.split(' ')[1]);
+  const found = (await findAllViolations(page)).map((violation) => violation.split(' ')[1]);
   for (const rule of ['image-alt', 'html-has-lang', 'color-contrast']) {
     expect(found).toContain(rule);
   }

@@ -77,12 +77,12 @@ const expectNotCounted = async (page: Page, reason: string, times = 1): Promise<
 const attest = async (
   page: Page,
   message: Locator,
-  of: { readonly statement: string; readonly node: string },
+  options: { readonly statement: string; readonly node: string },
 ): Promise<void> => {
   await findButtons(message).filter({ hasText: 'Attest' }).click();
   await dialog(page).getByRole('heading', { name: 'Attest', exact: true }).waitFor();
-  await dialog(page).getByLabel('What did you do?').fill(of.statement);
-  await dialog(page).getByLabel('Type the name of the node').fill(of.node);
+  await dialog(page).getByLabel('What did you do?').fill(options.statement);
+  await dialog(page).getByLabel('Type the name of the node').fill(options.node);
   await dialog(page).getByRole('button', { name: 'Attest' }).click();
 };
 

@@ -31,8 +31,8 @@ afterEach(async () => {
   await harness.close();
 });
 
-const post = (of: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> =>
-  harness.call('chat.postMessage', { channel: 'C0BATON', text: 'x', ...of });
+const post = (options: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> =>
+  harness.call('chat.postMessage', { channel: 'C0BATON', text: 'x', ...options });
 const open = (view: unknown): Promise<Record<string, unknown>> =>
   harness.call('views.open', { trigger_id: harness.slack.workspace.trigger('U0ALEX'), view });
 const messages = () => page.getByRole('list', { name: 'Messages' });
@@ -95,7 +95,9 @@ describe('hostile text', () => {
       'try { document.body.innerHTML = "<b>x</b>"; "made" } catch (error) { error.name }',
     );
     expect(result).toBe('TypeError');
-    expect(pageErrors.splice(0).some((one) => one.includes("'TrustedHTML' assignment"))).toBe(true);
+    expect(pageErrors.splice(0).some((item) => item.includes("'TrustedHTML' assignment"))).toBe(
+      true,
+    );
   });
 });
 

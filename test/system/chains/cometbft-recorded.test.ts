@@ -17,7 +17,7 @@ import * as rpc from '../../support/cometbft-rpc.ts';
 describe.each(fullNodeVersions)('CometBFT %s', (version) => {
   const recording = readRecording(version);
   const replayed = (scene: Scene) => async (path: string) =>
-    recording.exchanges.find((one) => one.scene === scene && one.path === path) ?? {
+    recording.exchanges.find((exchange) => exchange.scene === scene && exchange.path === path) ?? {
       status: 404,
       body: null,
     };
@@ -71,7 +71,7 @@ test('the fake of /consensus_state has the real fields, and formats votes as the
   const real = findRecorded(readRecording(round.recordedClient.version), '/consensus_state');
   const shown = round.consensusState({ height: 9, step: 4, prevotes: round.voterAddresses });
   expect(findUnexpected(shown, real)).toEqual([]);
-  for (const reply of [real, shown].map((one) => JSON.stringify(one))) {
+  for (const reply of [real, shown].map((item) => JSON.stringify(item))) {
     expect(reply).toMatch(
       /"Vote\{\d:\w{12} \d+\/\d\d\/SIGNED_MSG_TYPE_PREVOTE\(Prevote\)( \w{12}){3} @ [^ ]+Z\}"/,
     );

@@ -56,9 +56,9 @@ export abstract class ChainHarness {
 
   /** Waits for `count` new duties of a node. */
   async more(name: string, count: number): Promise<void> {
-    const of = (): number => this.done().filter(({ node }) => node === name).length;
-    const before = of();
-    await this.until(() => of() >= before + count);
+    const source = (): number => this.done().filter(({ node }) => node === name).length;
+    const before = source();
+    await this.until(() => source() >= before + count);
   }
 
   facts(from: string, to: string): SwitchFacts {

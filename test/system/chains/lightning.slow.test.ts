@@ -29,13 +29,13 @@ const sql = { recovery: 'f', commit: 'on', late: '0', others: '0' };
 const connected =
   "select count(*) from pg_stat_activity where datname = current_database() and backend_type = 'client backend' " +
   'and pid <> pg_backend_pid()';
-const psql = (of: typeof sql): string => `
+const psql = (options: typeof sql): string => `
 [ "$1 $2 $3" = "--no-psqlrc --tuples-only --no-align" ] && [ "$4" = "--dbname=postgresql://lnd@db/lnd" ] && [ $# = 5 ] || exit 2
 case $5 in
-  "--command=select pg_is_in_recovery()") echo ${of.recovery} ;;
-  "--command=show synchronous_commit") echo ${of.commit} ;;
-  "--command=select count(*) from pg_stat_replication where sync_state = 'async'") echo ${of.late} ;;
-  "--command=${connected}") echo ${of.others} ;;
+  "--command=select pg_is_in_recovery()") echo ${options.recovery} ;;
+  "--command=show synchronous_commit") echo ${options.commit} ;;
+  "--command=select count(*) from pg_stat_replication where sync_state = 'async'") echo ${options.late} ;;
+  "--command=${connected}") echo ${options.others} ;;
   *) exit 1 ;;
 esac`;
 const lines = [
@@ -57,10 +57,14 @@ const conf = (text: readonly string[]): void => {
     `${text.join('\n').replaceAll('KEYDIR', join(root, 'run'))}\n`,
   );
 };
-const guard = (of: Record<string, unknown> = {}): void => {
+const guard = (options: Record<string, unknown> = {}): void => {
   writeFileSync(
     join(root, 'ln-1.json'),
-    JSON.stringify({ chain: { kind: 'systemd' }, paths: { keyDir: join(root, 'run') }, ...of }),
+    JSON.stringify({
+      chain: { kind: 'systemd' },
+      paths: { keyDir: join(root, 'run') },
+      ...options,
+    }),
   );
 };
 const unit = (execStart: string, code = 0): void => {
@@ -252,8 +256,8 @@ describe('the page', () => {
       '',
     );
   test('has a valid validators.yaml', () => {
-    const [one] = parseValidatorsFile(parse(block('yaml')), registry).validators;
-    expect(one).toMatchObject({
+    const [item] = parseValidatorsFile(parse(block('yaml')), registry).validators;
+    expect(item).toMatchObject({
       id: 'ln-1',
       custody: 'release',
       policy: { evidence: ['stopped', 'powered-off'] },

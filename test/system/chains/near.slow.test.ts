@@ -60,7 +60,8 @@ describe('activation', () => {
   });
   const otherSeed = Buffer.alloc(32, 7);
   const otherPublic = rawPublicKeyOf(toPrivateKey(otherSeed));
-  const key = (of: object): Buffer => Buffer.from(JSON.stringify({ ...harness.chain.key, ...of }));
+  const key = (source: object): Buffer =>
+    Buffer.from(JSON.stringify({ ...harness.chain.key, ...source }));
   test.each<[string, () => Buffer, string]>([
     [
       'of another account',

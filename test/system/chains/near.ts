@@ -38,12 +38,12 @@ export class NearHarness extends ChainHarness {
     return Buffer.from(JSON.stringify(this.chain.key));
   }
 
-  async side(name: string, of: { stopMs?: number; keyFile?: string } = {}): Promise<NearSide> {
+  async side(name: string, options: { stopMs?: number; keyFile?: string } = {}): Promise<NearSide> {
     const [home, keyDir] = [join(this.root, name), join(this.root, name, 'run')];
     const stand = this.chain.node({
       name,
       home,
-      keyFile: of.keyFile ?? join(keyDir, 'validator_key.json'),
+      keyFile: options.keyFile ?? join(keyDir, 'validator_key.json'),
     });
     await stand.start();
     const node: { -readonly [K in keyof NearNode]: NearNode[K] } = {
@@ -58,7 +58,7 @@ export class NearHarness extends ChainHarness {
     };
     const units = createUnits(unit, stand, node);
     units.properties['User'] = userInfo().username;
-    const deps = this.nodeDeps(home, unit, units, of.stopMs ?? 3_000);
+    const deps = this.nodeDeps(home, unit, units, options.stopMs ?? 3_000);
     const boot = (): NearDriver =>
       new NearDriver({ ...deps, chain: node, hangUp: () => stand.hangUp() });
     return { stand, units, driver: boot(), boot, follow, keyDir };

@@ -54,7 +54,7 @@ beforeEach(() => {
 /** A new guard on this machine, whose node is down and has lost its memory. */
 const boot = (
   mode: PolkadotNode['mode'],
-  of: {
+  options: {
     name?: string;
     witness?: string;
     clock?: Clock;
@@ -62,11 +62,11 @@ const boot = (
     stand?: FakePolkadotNode;
   } = {},
 ): GuardRun => {
-  const { name = 'amber' } = of;
+  const { name = 'amber' } = options;
   const keyDir = join(harness.root, name, 'run');
   const keystore = mode === 'insert-key' ? keyDir : join(harness.root, name, 'keystore');
   const keys = mode === 'insert-key' ? harness.keys : createSessionKeys(name);
-  const stand = of.stand ?? harness.chain.node({ name, keystore });
+  const stand = options.stand ?? harness.chain.node({ name, keystore });
   if (mode === 'distinct-keys') {
     stand.keep('gran', keys.grandpa);
     stand.keep('babe', keys.babe);
@@ -78,15 +78,16 @@ const boot = (
     sessionKeys: keys.all,
     babeKey: keys.babe,
     rpc: 'http://127.0.0.1:9',
-    ...(of.witness === undefined ? {} : { witness: of.witness }),
+    ...(options.witness === undefined ? {} : { witness: options.witness }),
   };
   const units = createUnits('polkadot.service', stand, node);
-  units.properties['ExecStart'] = of.execStart ?? `polkadot --validator --keystore-path ${keyDir}`;
+  units.properties['ExecStart'] =
+    options.execStart ?? `polkadot --validator --keystore-path ${keyDir}`;
   const driver = new PolkadotDriver({
     unit: 'polkadot.service',
     stopMs: durationMs(1_000),
     paths: { keyDir, stateDir: join(harness.root, name, 'state') },
-    clock: of.clock ?? systemClock,
+    clock: options.clock ?? systemClock,
     units,
     run: runCommand,
     clearWatermark: () => undefined,

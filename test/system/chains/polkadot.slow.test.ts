@@ -186,10 +186,10 @@ describe('insert-key', () => {
       () => key((keys) => keys.slice(1)),
       'are not the session keys of this validator',
     ],
-    ['that repeats one key', () => key(([one]) => [one, one]), 'are not the session keys'],
+    ['that repeats one key', () => key(([item]) => [item, item]), 'are not the session keys'],
     [
       'of another validator',
-      () => key(([one]) => [one, { type: 'babe', suri: '//x', public: `0x${'ab'.repeat(32)}` }]),
+      () => key(([item]) => [item, { type: 'babe', suri: '//x', public: `0x${'ab'.repeat(32)}` }]),
       'are not the session keys',
     ],
   ])('a key %s is not inserted', async (_, bad, message) => {
@@ -264,7 +264,7 @@ describe('insert-key', () => {
 });
 
 describe('the configuration', () => {
-  const check = (mode: string, of: object): unknown => {
+  const check = (mode: string, source: object): unknown => {
     const { policy } = makeConfig();
     const chain = {
       kind: 'polkadot',
@@ -274,7 +274,7 @@ describe('the configuration', () => {
     };
     return rules.check?.({
       chain,
-      policy: { ...policy, evidence: ['stopped', 'powered-off'], ...of },
+      policy: { ...policy, evidence: ['stopped', 'powered-off'], ...source },
     });
   };
   test.each([
@@ -291,8 +291,8 @@ describe('the configuration', () => {
     ],
     ['insert-key', { mode: 'auto' }, 'policy.mode is auto'],
     ['distinct-keys', { mode: 'auto', evidence: ['relinquished'] }, null],
-  ])('%s with %j', (mode, of, message) => {
-    const found = check(mode, of);
+  ])('%s with %j', (mode, source, message) => {
+    const found = check(mode, source);
     if (message === null) expect(found).toBe(null);
     else expect(found).toMatchObject({ message: expect.stringContaining(message) as unknown });
   });

@@ -52,7 +52,7 @@ export class PolkadotHarness extends ChainHarness {
 
   async side(
     name: string,
-    of: {
+    options: {
       mode?: PolkadotNode['mode'];
       stopMs?: number;
       execStart?: string;
@@ -60,12 +60,12 @@ export class PolkadotHarness extends ChainHarness {
       keys?: SessionKeys;
     } = {},
   ): Promise<PolkadotSide> {
-    const mode = of.mode ?? 'distinct-keys';
+    const mode = options.mode ?? 'distinct-keys';
     const keyDir = join(this.root, name, 'run');
     const keystore =
-      of.keystore ?? (mode === 'insert-key' ? keyDir : join(this.root, name, 'keystore'));
+      options.keystore ?? (mode === 'insert-key' ? keyDir : join(this.root, name, 'keystore'));
     const stand = this.chain.node({ name, keystore });
-    const keys = of.keys ?? (mode === 'insert-key' ? this.keys : createSessionKeys(name));
+    const keys = options.keys ?? (mode === 'insert-key' ? this.keys : createSessionKeys(name));
     if (mode === 'distinct-keys') {
       stand.keep('gran', keys.grandpa);
       stand.keep('babe', keys.babe);
@@ -81,9 +81,9 @@ export class PolkadotHarness extends ChainHarness {
     };
     const units = createUnits(unit, stand, node);
     units.properties['ExecStart'] =
-      of.execStart ??
+      options.execStart ??
       `{ path=/usr/bin/polkadot ; argv[]=/usr/bin/polkadot --validator --keystore-path ${keyDir} ; }`;
-    const deps = this.nodeDeps(join(this.root, name), unit, units, of.stopMs ?? 3_000);
+    const deps = this.nodeDeps(join(this.root, name), unit, units, options.stopMs ?? 3_000);
     const boot = (): PolkadotDriver => new PolkadotDriver({ ...deps, chain: node });
     return { stand, units, driver: boot(), boot, keys, keyDir };
   }

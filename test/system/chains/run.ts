@@ -62,11 +62,11 @@ const toRow = (facts: ChainFacts, unit: string): Row => {
   };
 };
 
-const drill = (of: {
+const drill = (options: {
   scenario: 'switchover' | 'crash';
   guarded: boolean;
 }): Promise<DrillResult> => {
-  log(`cometbft: ${of.guarded ? of.scenario : 'no guard'}`);
+  log(`cometbft: ${options.guarded ? options.scenario : 'no guard'}`);
   const how = {
     clock: systemClock,
     chain: 'cometbft',
@@ -74,7 +74,7 @@ const drill = (of: {
     built: null,
     ask: null,
   } as const;
-  return runDrill({ ...how, ...of, report: (line) => log(`  ${line}`) }, () => undefined);
+  return runDrill({ ...how, ...options, report: (line) => log(`  ${line}`) }, () => undefined);
 };
 
 const cometbft = async (): Promise<Row> => {

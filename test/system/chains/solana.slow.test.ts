@@ -341,7 +341,7 @@ describe('the fakes exit with 1 on wrong usage', () => {
     [['-l', 'LEDGER', 'reset-identity']],
   ])('agave-validator %j', async (args) => {
     const { node } = await harness.side('amber', { asProcess: true });
-    const typed = args.map((one) => (one === 'LEDGER' ? node.ledger : one));
+    const typed = args.map((arg) => (arg === 'LEDGER' ? node.ledger : arg));
     expect((await runCommand([...node.command, ...typed], { timeoutMs: 10_000 })).exitCode).toBe(1);
   });
   test.each([
@@ -351,7 +351,7 @@ describe('the fakes exit with 1 on wrong usage', () => {
     [['keys']],
   ])('fdctl %j', async (args) => {
     const { node } = await harness.side('amber', { client: 'firedancer', asProcess: true });
-    const typed = args.map((one) => (one === 'FILE' ? (node.configFile ?? '') : one));
+    const typed = args.map((arg) => (arg === 'FILE' ? (node.configFile ?? '') : arg));
     expect(
       (await runCommand([...node.command, ...typed], { timeoutMs: 10_000, input: harness.key() }))
         .exitCode,

@@ -75,12 +75,12 @@ export class SolanaHarness extends ChainHarness {
 
   async side(
     name: string,
-    of: { client?: SolanaNode['client']; stopMs?: number; asProcess?: boolean } = {},
+    options: { client?: SolanaNode['client']; stopMs?: number; asProcess?: boolean } = {},
   ): Promise<SolanaSide> {
     const ledger = join(this.root, name);
     const stand = this.cluster.node({ name, ledger });
     await stand.start();
-    const client = of.client ?? 'agave';
+    const client = options.client ?? 'agave';
     const program = client === 'agave' ? 'agave-validator' : 'fdctl';
     const configFile = join(ledger, 'config.toml');
     writeFileSync(configFile, `[ledger]\n  path = "${ledger}"\n`);
@@ -88,7 +88,9 @@ export class SolanaHarness extends ChainHarness {
       kind: 'solana',
       client,
       command:
-        of.asProcess === true ? [process.execPath, join(programs, `${program}.ts`)] : [program],
+        options.asProcess === true
+          ? [process.execPath, join(programs, `${program}.ts`)]
+          : [program],
       ledger,
       configFile,
       identity: this.cluster.identity.address,
@@ -97,8 +99,8 @@ export class SolanaHarness extends ChainHarness {
       rpc: stand.url,
     };
     const units = createUnits(unit, stand, node);
-    const deps = this.nodeDeps(ledger, unit, units, of.stopMs ?? 10_000);
-    const run = of.asProcess === true ? runCommand : runInside;
+    const deps = this.nodeDeps(ledger, unit, units, options.stopMs ?? 10_000);
+    const run = options.asProcess === true ? runCommand : runInside;
     const boot = (): SolanaDriver => new SolanaDriver({ ...deps, run, chain: node });
     return { stand, units, node, driver: boot(), boot };
   }

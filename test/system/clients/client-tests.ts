@@ -89,10 +89,13 @@ const cometbft = (version: string): ClientTest => {
   };
 };
 
-const fakeClientTest = (chain: string, of: { client: string; version: string }): ClientTest => ({
+const fakeClientTest = (
+  chain: string,
+  options: { client: string; version: string },
+): ClientTest => ({
   chain,
-  client: of.client,
-  version: of.version,
+  client: options.client,
+  version: options.version,
   real: 'nothing: only a stand-in, written from its sources',
   recorded: 'nothing',
   standIn: true,

@@ -65,7 +65,8 @@ class Validator {
     const found = await soon(`${scene} at ${rpc}`, () =>
       recordScene(scene, this.net, proxyTo(rpc)),
     );
-    if (!this.exchanges.some((one) => one.scene === scene)) this.exchanges.push(...(found ?? []));
+    if (!this.exchanges.some((exchange) => exchange.scene === scene))
+      this.exchanges.push(...(found ?? []));
   }
 
   /** Activates a home, and waits until a final commit holds a vote that it has signed since. */
@@ -202,16 +203,16 @@ const preparedNet = async (dir: string, binary: string): Promise<Testnet> => {
 };
 
 /** @throws at the first failing check, and then keeps the logs. */
-export const nodeChecks = async (of: {
+export const nodeChecks = async (options: {
   readonly version: string;
   readonly binary: string;
   readonly record: boolean;
   readonly say: (line: string) => void;
 }): Promise<string[]> => {
-  const { version, say: log } = of;
+  const { version, say: log } = options;
   const dir = mkdtempSync(join(tmpdir(), 'baton-cometbft-'));
   log(`CometBFT ${version} logs to ${dir}`);
-  const net = await preparedNet(dir, of.binary);
+  const net = await preparedNet(dir, options.binary);
   const validator = new Validator(net);
   const { amber, birch, exchanges } = validator;
   const stop = new AbortController();
@@ -228,10 +229,10 @@ export const nodeChecks = async (of: {
     await Promise.all([feeding, amber.powerOff(), birch.powerOff(), net.close()]);
   }
   rmSync(dir, { recursive: true });
-  if (of.record) {
+  if (options.record) {
     writeRecording({ version, chainId: net.chainId, publicKey: net.publicKey, exchanges });
   }
   const drift = findDrift(exchanges, readRecording(version));
   const next = 'Next: npm run clients -- --only cometbft --record';
-  return [...checks, ...drift.map((one) => `failed: unlike the recording, ${one}. ${next}`)];
+  return [...checks, ...drift.map((item) => `failed: unlike the recording, ${item}. ${next}`)];
 };

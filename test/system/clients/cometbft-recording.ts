@@ -54,7 +54,8 @@ export type Scene = keyof typeof scenes;
 export const sceneNames = Object.keys(scenes) as Scene[];
 
 /**
- * Runs the readers against `respond`. @returns the exchanges if they found the scene, or else null.
+ * Runs the readers against `respond`.
+ * @returns the exchanges if they found the scene, or else null.
  */
 export const recordScene = async (
   scene: Scene,
@@ -105,7 +106,8 @@ const toRoute = (path: string): string => path.replace(/\?.*/, '');
 
 /** A recorded reply of this route, such as `/commit`. */
 export const findRecorded = ({ exchanges }: Recording, route: string, status = 200): unknown =>
-  exchanges.find((one) => toRoute(one.path) === route && one.status === status)?.body;
+  exchanges.find((exchange) => toRoute(exchange.path) === route && exchange.status === status)
+    ?.body;
 
 /** The differences in shape between live and recorded replies. */
 export const findDrift = (live: readonly Exchange[], recording: Recording): string[] => [

@@ -44,11 +44,11 @@ if (!/^([2-9]|1[0-2])$/.test(options.slotSeconds)) {
 if (values.quick && values.write) refuse('--write needs whole runs: leave out --quick');
 
 const chosen = offered.filter(({ chain }) => only?.includes(chain) ?? true);
-const results = new Map(chosen.map((one) => [one, 'not run']));
+const results = new Map(chosen.map((test) => [test, 'not run']));
 const formatName = ({ client, version }: ClientTest): string => `${client} ${version}`;
-const unbuilt = only === undefined ? chosen.filter((one) => one.isBuilt?.() === false) : [];
-for (const one of unbuilt) {
-  log(`${formatName(one)} takes long to build. Next: npm run clients -- --only ${one.chain}`);
+const unbuilt = only === undefined ? chosen.filter((test) => test.isBuilt?.() === false) : [];
+for (const test of unbuilt) {
+  log(`${formatName(test)} takes long to build. Next: npm run clients -- --only ${test.chain}`);
 }
 
 const fail = (clientTest: ClientTest, lines: readonly string[]): void => {
@@ -60,12 +60,14 @@ const fail = (clientTest: ClientTest, lines: readonly string[]): void => {
 /** Runs two at a time, and continues after a failure. */
 const inPairs = async (
   list: readonly ClientTest[],
-  work: (one: ClientTest) => Promise<unknown>,
+  work: (test: ClientTest) => Promise<unknown>,
 ) => {
   const queue = list.values();
   const lane = async (): Promise<void> => {
-    for (const one of queue) {
-      await work(one).catch((error: Error) => fail(one, [`failed: ${error.message.slice(-600)}`]));
+    for (const test of queue) {
+      await work(test).catch((error: Error) =>
+        fail(test, [`failed: ${error.message.slice(-600)}`]),
+      );
     }
   };
   await Promise.all([lane(), lane()]);
@@ -86,19 +88,19 @@ const runClientTest = async (clientTest: ClientTest): Promise<void> => {
 // The longest goes first. Everything is built before anything runs, because Ethereum misses slots
 // while a compiler is running.
 const selected = chosen
-  .filter((one) => !unbuilt.includes(one))
+  .filter((test) => !unbuilt.includes(test))
   .toSorted((a, b) => Number(b.chain === 'ethereum') - Number(a.chain === 'ethereum'));
-await inPairs(selected, async (one) => one.build?.(options));
-const built = selected.filter((one) => results.get(one) !== 'failed');
+await inPairs(selected, async (test) => test.build?.(options));
+const built = selected.filter((test) => results.get(test) !== 'failed');
 await inPairs(
   built.filter(({ runsAlone }) => !runsAlone),
   runClientTest,
 );
-for (const one of built.filter(({ runsAlone }) => runsAlone)) await inPairs([one], runClientTest);
+for (const test of built.filter(({ runsAlone }) => runsAlone)) await inPairs([test], runClientTest);
 
 process.stdout.write(formatTable(results));
 if (values.quick) log('--quick has run whole nodes of the last version only.');
 if (values.write) {
-  for (const one of unbuilt) results.delete(one);
+  for (const test of unbuilt) results.delete(test);
   writeFileSync(pageFile, updatePage(readFileSync(pageFile, 'utf8'), clientTests, results));
 }

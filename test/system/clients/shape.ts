@@ -13,7 +13,7 @@ export const findUnexpected = (reply: unknown, real: unknown, path = ''): string
   if (real === undefined) return [`${path} is in one only`];
   if (getType(reply) !== getType(real)) return [`${path}: ${getType(reply)} and ${getType(real)}`];
   if (Array.isArray(reply) && Array.isArray(real)) {
-    return reply.flatMap((one) => findUnexpected(one, real[0] ?? null, `${path}[]`));
+    return reply.flatMap((item) => findUnexpected(item, real[0] ?? null, `${path}[]`));
   }
   if (!isRecord(reply) || !isRecord(real)) return [];
   return Object.keys(reply).flatMap((key) =>

@@ -35,7 +35,7 @@ const toShape = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.slice(0, 1).map(toShape);
   if (typeof value !== 'object') return typeof value;
   return Object.fromEntries(
-    Object.entries(value).map(([name, one]) => [name.length > 40 ? 'KEY' : name, toShape(one)]),
+    Object.entries(value).map(([name, item]) => [name.length > 40 ? 'KEY' : name, toShape(item)]),
   );
 };
 
@@ -67,12 +67,12 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
     const node = cluster.node({ name: 'amber', ledger });
     await node.start();
     const faked: SolanaExchange[] = [];
-    const of = {
+    const source = {
       url: node.url,
       identity: cluster.identity.address,
       voteAccount: cluster.voteAccount,
     };
-    await runQueries(noting(callRpc, faked), of, signal);
+    await runQueries(noting(callRpc, faked), source, signal);
     // The fake follows 4.4, which refuses an identity without leader slots. 4.2 returns {}.
     const as42 = faked.map(({ error, ...rest }) =>
       error?.code === -32022 ? { ...rest, result: {} } : rest,

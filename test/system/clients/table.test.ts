@@ -29,7 +29,7 @@ test('baton doctor lists as tested exactly what the table has run', () => {
   );
   // lnd runs as chain kind systemd, whose guard knows no client.
   const ofTable = clientTests
-    .filter((one) => one.chain !== 'lightning' && findResult(page, one) !== 'not run')
+    .filter((test) => test.chain !== 'lightning' && findResult(page, test) !== 'not run')
     .map(
       ({ chain, client, version, standIn = false }) =>
         `${chain} ${client} ${version.replace(/^v/, '')} ${standIn}`,

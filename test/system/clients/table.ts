@@ -32,7 +32,7 @@ export const findResult = (page: string, clientTest: ClientTest): string | undef
 export const updatePage = (page: string, all: readonly ClientTest[], results: Results): string => {
   if (!between.test(page)) throw new Error(`${pageFile} lacks the markers <!-- clients -->`);
   const rows = all.map(
-    (one) => [one, results.get(one) ?? findResult(page, one) ?? 'not run'] as const,
+    (test) => [test, results.get(test) ?? findResult(page, test) ?? 'not run'] as const,
   );
   return page.replace(between, () => formatTable(new Map(rows)));
 };

@@ -32,16 +32,16 @@ export interface GateReport {
 
 const countMissed = (
   machines: readonly MemberMachine[],
-  of: { indices: readonly number[]; from: number; to: number },
+  options: { indices: readonly number[]; from: number; to: number },
 ): number => {
   const voted = new Set(
     machines
       .flatMap(({ proxy }) => proxy.published)
-      .flatMap((one) => (one.kind === 'vote' ? [`${one.validator}/${one.target}`] : [])),
+      .flatMap((duty) => (duty.kind === 'vote' ? [`${duty.validator}/${duty.target}`] : [])),
   );
   let missed = 0;
-  for (const index of of.indices) {
-    for (let epoch = of.from; epoch < of.to; epoch += 1) {
+  for (const index of options.indices) {
+    for (let epoch = options.from; epoch < options.to; epoch += 1) {
       missed += voted.has(`${index}/${epoch}`) ? 0 : 1;
     }
   }
@@ -50,21 +50,21 @@ const countMissed = (
 
 const started = async (
   net: PrysmNet,
-  of: { indices: readonly number[]; arbiter: ArbiterStore },
+  options: { indices: readonly number[]; arbiter: ArbiterStore },
 ): Promise<MemberMachine[]> => {
-  await openLanes(of.arbiter, of.indices, zero);
+  await openLanes(options.arbiter, options.indices, zero);
   const machines: MemberMachine[] = [];
   for (const [at, name] of ['amber', 'birch', 'cedar'].entries()) {
     const machine = await memberMachine(
       {
         net,
-        indices: of.indices,
-        arbiter: of.arbiter,
+        indices: options.indices,
+        arbiter: options.arbiter,
         node: nodes[at] ?? nodeId.parse('i-00000000'),
       },
       name,
     );
-    const key = buildKeyFile(of.indices);
+    const key = buildKeyFile(options.indices);
     await machine.driver.activate(key);
     key.fill(0);
     machines.push(machine);
@@ -75,7 +75,7 @@ const started = async (
 /** @param of.indices which of the chain's validators are on all three. */
 export const runActiveActive = async (
   net: PrysmNet,
-  of: { say: (line: string) => void; indices: readonly number[] },
+  options: { say: (line: string) => void; indices: readonly number[] },
 ): Promise<GateReport> => {
   await net.start();
   const { slotsPerEpoch } = net;
@@ -90,7 +90,7 @@ export const runActiveActive = async (
       maxAttempts: 1,
     });
     const machines = await started(net, {
-      indices: of.indices,
+      indices: options.indices,
       arbiter: new ArbiterStore({ client, table: 'baton' }),
     });
     const [amber, birch] = machines;
@@ -100,16 +100,16 @@ export const runActiveActive = async (
     const firstSlot = steady * slotsPerEpoch;
     const middle = slotsPerEpoch / 2;
     await net.untilSlot((steady + 2) * slotsPerEpoch + middle);
-    of.say('amber is killed.');
+    options.say('amber is killed.');
     await amber.crash();
     await net.untilSlot((steady + 4) * slotsPerEpoch + middle);
-    of.say('birch has no way to the arbiter.');
+    options.say('birch has no way to the arbiter.');
     birch.reaches = false;
     const end = steady + 7;
     await net.untilSlot(end * slotsPerEpoch);
     const conflicts = findConflicts(machines.flatMap(({ proxy }) => proxy.published)).length;
     const missed = (from: number, to: number): number =>
-      countMissed(machines, { indices: of.indices, from, to });
+      countMissed(machines, { indices: options.indices, from, to });
     const missedVotes = {
       none: missed(steady, steady + 2),
       oneKilled: missed(steady + 2, steady + 4),
@@ -119,7 +119,7 @@ export const runActiveActive = async (
       Object.fromEntries(
         machines.map(({ name, proxy }) => [
           name,
-          proxy.published.filter((one) => one.kind === kind).length,
+          proxy.published.filter((duty) => duty.kind === kind).length,
         ]),
       );
     const votes = count('vote');
@@ -127,7 +127,7 @@ export const runActiveActive = async (
     return {
       ok,
       conflicts,
-      keys: of.indices.length,
+      keys: options.indices.length,
       slots: end * slotsPerEpoch - firstSlot,
       missedVotes,
       votes,

@@ -38,7 +38,7 @@ const reporting = (machine: Machine, signal: AbortSignal): { ceiling?: Ceiling |
 /** @returns the signer's refusal, or else the beacon node's status for the exit. */
 const submitExit = async (
   net: PrysmNet,
-  of: { signerPort: number; key: string; index: number | undefined },
+  options: { signerPort: number; key: string; index: number | undefined },
 ): Promise<number> => {
   const post = (url: string, body: unknown): Promise<Response> =>
     fetch(url, {
@@ -48,12 +48,15 @@ const submitExit = async (
     });
   const state = await fetch(`${net.url}/eth/v1/beacon/states/head/fork`);
   const { data: fork } = (await state.json()) as { data: unknown };
-  const message = { epoch: '1', validator_index: String(of.index) };
-  const signed = await post(`http://127.0.0.1:${of.signerPort}/api/v1/eth2/sign/${of.key}`, {
-    type: 'VOLUNTARY_EXIT',
-    fork_info: { fork, genesis_validators_root: net.genesisValidatorsRoot },
-    voluntary_exit: message,
-  });
+  const message = { epoch: '1', validator_index: String(options.index) };
+  const signed = await post(
+    `http://127.0.0.1:${options.signerPort}/api/v1/eth2/sign/${options.key}`,
+    {
+      type: 'VOLUNTARY_EXIT',
+      fork_info: { fork, genesis_validators_root: net.genesisValidatorsRoot },
+      voluntary_exit: message,
+    },
+  );
   if (!signed.ok) return signed.status;
   const { signature } = (await signed.json()) as { signature: string };
   return (await post(`${net.url}/eth/v1/beacon/pool/voluntary_exits`, { message, signature }))
@@ -62,15 +65,15 @@ const submitExit = async (
 
 const runTeam = async (
   net: PrysmNet,
-  of: { indices: readonly number[]; names: readonly [string, string]; declareSource: boolean },
+  options: { indices: readonly number[]; names: readonly [string, string]; declareSource: boolean },
 ) => {
-  const { indices, declareSource } = of;
+  const { indices, declareSource } = options;
   const { slotsPerEpoch } = net;
   const publicKeys = await derivePublicKeys(indices);
   const settings = { declareSource, exitKeys: publicKeys.slice(0, 1) };
-  const from = await signerMachine({ net, indices }, of.names[0], settings);
+  const from = await signerMachine({ net, indices }, options.names[0], settings);
   const signerPort = await freePort();
-  const to = await signerMachine({ net, indices }, of.names[1], { ...settings, signerPort });
+  const to = await signerMachine({ net, indices }, options.names[1], { ...settings, signerPort });
   const first = new AbortController();
   const table = reporting(from, first.signal);
   await open(from, { indices, floor: zero, term: t(1) });
@@ -99,7 +102,7 @@ const runTeam = async (
   const exits = publicKeys
     .slice(0, 2)
     .map((key, at) => submitExit(net, { signerPort, key, index: indices[at] }));
-  const votes = to.proxy.published.filter((one) => one.kind === 'vote');
+  const votes = to.proxy.published.filter((duty) => duty.kind === 'vote');
   return {
     floor,
     votesWithoutFinality: votes.filter(({ target }) => target < epochs.returns).length,

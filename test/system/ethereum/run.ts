@@ -181,20 +181,22 @@ const crashed = async (net: PrysmNet, team: Team, before: Watermark): Promise<Mo
 /** Which epochs each key did not vote for, from `from` to before `to`. */
 const findMissed = (
   all: readonly PublishedDuty[],
-  of: { indices: readonly number[]; from: number; to: number },
+  options: { indices: readonly number[]; from: number; to: number },
 ): number => {
   const voted = new Set(
-    all.flatMap((one) => (one.kind === 'vote' ? [`${one.validator}/${one.target}`] : [])),
+    all.flatMap((duty) => (duty.kind === 'vote' ? [`${duty.validator}/${duty.target}`] : [])),
   );
-  return of.indices.flatMap((index) =>
-    range(of.from, of.to - of.from).filter((epoch) => !voted.has(`${index}/${epoch}`)),
+  return options.indices.flatMap((index) =>
+    range(options.from, options.to - options.from).filter(
+      (epoch) => !voted.has(`${index}/${epoch}`),
+    ),
   ).length;
 };
 
 const teamReport = (
   team: Team,
   moves: readonly Move[],
-  of: { steady: number; cut: number; end: number },
+  options: { steady: number; cut: number; end: number },
 ) => {
   const all = team.machines.flatMap(({ proxy }) => proxy.published);
   const [first, second] = team.machines;
@@ -208,8 +210,8 @@ const teamReport = (
     machine.proxy.published.filter(({ kind }) => kind === 'block').length;
   return {
     keys: team.indices.length,
-    votes: Object.fromEntries(team.machines.map((one) => [one.name, votes(one)])),
-    blocks: Object.fromEntries(team.machines.map((one) => [one.name, blocks(one)])),
+    votes: Object.fromEntries(team.machines.map((machine) => [machine.name, votes(machine)])),
+    blocks: Object.fromEntries(team.machines.map((machine) => [machine.name, blocks(machine)])),
     blocksWithGraffiti: all.filter(
       ({ kind, data }) => kind === 'block' && Buffer.from(data, 'base64').includes(graffiti),
     ).length,
@@ -227,15 +229,16 @@ const teamReport = (
     // The crashed machine has its power again, with the keys on its disk in mode keymanager.
     afterReturn: second.proxy.published.length - crash.published[0],
     isBack:
-      team.machines.every((one) => votes(one) > 0) &&
+      team.machines.every((machine) => votes(machine) > 0) &&
       team.indices.every(
-        (index) => findMissed(all, { indices: [index], from: of.end - 2, to: of.end }) < 2,
+        (index) =>
+          findMissed(all, { indices: [index], from: options.end - 2, to: options.end }) < 2,
       ),
     missedVotes: {
-      before: missed(of.steady, of.cut),
-      powerCut: missed(of.cut, switched.fromEpoch),
+      before: missed(options.steady, options.cut),
+      powerCut: missed(options.cut, switched.fromEpoch),
       plannedSwitch: missed(switched.fromEpoch, crash.fromEpoch),
-      crash: missed(crash.fromEpoch, of.end),
+      crash: missed(crash.fromEpoch, options.end),
     },
     moves,
   };
@@ -266,7 +269,7 @@ const start = async (net: PrysmNet): Promise<{ signer: Team; keymanager: Team }>
 const controlReport = (machines: readonly { readonly proxy: RecordingProxy }[]) => {
   const all = machines.map(({ proxy }) => proxy.published);
   const counted = (kind: PublishedDuty['kind']): number[] =>
-    all.map((published) => published.filter((one) => one.kind === kind).length);
+    all.map((published) => published.filter((duty) => duty.kind === kind).length);
   return {
     votes: counted('vote'),
     blocks: counted('block'),

@@ -50,10 +50,10 @@ export const zero: EthereumWatermark = { kind: 'eip3076', slot: 0, source: 0, ta
 
 /** How many of these duties the starting watermark forbids. */
 export const countBlocked = (floor: EthereumWatermark, duties: readonly PublishedDuty[]): number =>
-  duties.filter((one) =>
-    one.kind === 'block'
-      ? one.slot <= floor.slot
-      : one.target <= floor.target || one.source < floor.source,
+  duties.filter((duty) =>
+    duty.kind === 'block'
+      ? duty.slot <= floor.slot
+      : duty.target <= floor.target || duty.source < floor.source,
   ).length;
 
 export interface Team {
@@ -98,13 +98,13 @@ const startProxy = async (
   return { proxy, url: await proxy.start() };
 };
 
-const buildNode = async (of: Places, more: Record<string, unknown>): Promise<EthereumNode> =>
+const buildNode = async (places: Places, more: Record<string, unknown>): Promise<EthereumNode> =>
   nodeSchema.parse({
     kind: 'ethereum',
-    publicKeys: await derivePublicKeys(of.indices),
-    genesisValidatorsRoot: of.net.genesisValidatorsRoot,
-    slotsPerEpoch: of.net.slotsPerEpoch,
-    beacon: of.net.url,
+    publicKeys: await derivePublicKeys(places.indices),
+    genesisValidatorsRoot: places.net.genesisValidatorsRoot,
+    slotsPerEpoch: places.net.slotsPerEpoch,
+    beacon: places.net.url,
     ...more,
   });
 
@@ -120,15 +120,15 @@ const createApi = async (home: string): Promise<{ api: KeymanagerEndpoint; apiAr
 
 /** Mode signer: the client asks the guard for each signature. */
 export const signerMachine = async (
-  of: Places,
+  places: Places,
   name: string,
   settings: Partial<EthereumNode> = {},
 ): Promise<Machine> => {
-  const { proxy, url } = await startProxy(of, name);
+  const { proxy, url } = await startProxy(places, name);
   const signerPort = settings.signerPort ?? (await freePort());
-  const home = join(of.net.folder, name);
-  const chain = await buildNode(of, { mode: 'signer', signerPort, ...settings });
-  const config = buildConfig(of.net, name, chain);
+  const home = join(places.net.folder, name);
+  const chain = await buildNode(places, { mode: 'signer', signerPort, ...settings });
+  const config = buildConfig(places.net, name, chain);
   const newDriver = (): Driver =>
     new SignerDriver({
       config,
@@ -150,7 +150,7 @@ export const signerMachine = async (
       machine.driver = newDriver();
       const running = machine.driver.run(stop.signal);
       await machine.driver.demote(stop.signal);
-      const client = of.net.client(name, { url, args: withSigner(signerPort) });
+      const client = places.net.client(name, { url, args: withSigner(signerPort) });
       end = async () => {
         await stopSupervised(client);
         stop.abort();
@@ -175,17 +175,21 @@ export interface MemberMachine {
 }
 
 export const memberMachine = async (
-  of: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
+  source: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
   name: string,
 ): Promise<MemberMachine> => {
-  const { proxy, url } = await startProxy(of, name);
+  const { proxy, url } = await startProxy(source, name);
   const signerPort = await freePort();
-  const config = buildConfig(of.net, name, await buildNode(of, { mode: 'signer', signerPort }));
+  const config = buildConfig(
+    source.net,
+    name,
+    await buildNode(source, { mode: 'signer', signerPort }),
+  );
   const stop = new AbortController();
   const driver = new EthereumMemberDriver({
     config: {
       validator: activeActiveValidator,
-      node: of.node,
+      node: source.node,
       chain: config.chain,
       paths: config.paths,
     },
@@ -194,11 +198,11 @@ export const memberMachine = async (
     maySign: () => true,
     claim: async (claim, signal) =>
       machine.reaches
-        ? of.arbiter.claim(claim, signal)
+        ? source.arbiter.claim(claim, signal)
         : { outcome: 'unknown', cause: new Error('there is no way to the arbiter') },
   });
   const running = driver.run(stop.signal);
-  const client = of.net.client(name, {
+  const client = source.net.client(name, {
     url,
     args: withSigner(signerPort),
   });
@@ -238,9 +242,12 @@ export const openLanes = async (
 type KeymanagerMachine = Machine & { readonly api: KeymanagerEndpoint };
 
 /** Mode keymanager: keys are imported into the client, and deleted from it. */
-export const keymanagerMachine = async (of: Places, name: string): Promise<KeymanagerMachine> => {
-  const { proxy, url } = await startProxy(of, name);
-  const home = join(of.net.folder, name);
+export const keymanagerMachine = async (
+  places: Places,
+  name: string,
+): Promise<KeymanagerMachine> => {
+  const { proxy, url } = await startProxy(places, name);
+  const home = join(places.net.folder, name);
   const { api, apiArgs } = await createApi(home);
   const keymanager = {
     ...api,
@@ -250,10 +257,14 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Keyma
       default: { feeRecipient: `0x${'ab'.repeat(20)}`, gasLimit: 45_000_000, graffiti },
     },
   };
-  const config = buildConfig(of.net, name, await buildNode(of, { mode: 'keymanager', keymanager }));
+  const config = buildConfig(
+    places.net,
+    name,
+    await buildNode(places, { mode: 'keymanager', keymanager }),
+  );
   // Without a builder, Prysm accepts no gas limit.
-  const args = [...of.net.wallet(name), ...apiArgs, '--enable-builder'];
-  const unit = createProcessUnit(() => of.net.client(name, { url, args }), 'KILL');
+  const args = [...places.net.wallet(name), ...apiArgs, '--enable-builder'];
+  const unit = createProcessUnit(() => places.net.client(name, { url, args }), 'KILL');
   const newDriver = (): Driver =>
     new KeymanagerDriver({
       config,
@@ -273,7 +284,7 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Keyma
       machine.driver = newDriver();
       await machine.driver.demote(signal);
       await unit.start();
-      await of.net.until(
+      await places.net.until(
         `the keymanager of ${name} answers`,
         async () => (await fetch(`${api.url}/eth/v1/keystores`)).status === 401,
         120_000,
@@ -289,23 +300,26 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Keyma
  * something.
  */
 export const plainMachine = async (
-  of: Places,
+  places: Places,
   name: string,
 ): Promise<{ proxy: RecordingProxy }> => {
-  const { proxy, url } = await startProxy(of, name);
-  of.net.client(name, { url, args: withKeys(of.indices[0] ?? 0, of.indices.length) });
+  const { proxy, url } = await startProxy(places, name);
+  places.net.client(name, { url, args: withKeys(places.indices[0] ?? 0, places.indices.length) });
   return { proxy };
 };
 
 /** Activates the machine as the guard would. */
 export const open = async (
   machine: Machine,
-  of: { indices: readonly number[]; floor: Watermark; term?: Term; again?: boolean },
+  options: { indices: readonly number[]; floor: Watermark; term?: Term; again?: boolean },
 ): Promise<void> => {
-  const key = buildKeyFile(of.indices);
-  machine.driver.prepare(of.floor, of.term);
+  const key = buildKeyFile(options.indices);
+  machine.driver.prepare(options.floor, options.term);
   machine.maySign = true;
-  await machine.driver.activate({ key, floor: of.floor, isResumed: of.again ?? false }, signal);
+  await machine.driver.activate(
+    { key, floor: options.floor, isResumed: options.again ?? false },
+    signal,
+  );
   key.fill(0);
   const { distress } = await machine.driver.health(true, signal);
   if (distress?.code === 'ProposerNotSet') throw new Error(distress.message);

@@ -45,15 +45,15 @@ const run = async (document: string, validator: string): Promise<ScriptResult> =
  */
 const install = async (
   validator: string,
-  of: { unitDir?: string; service: string },
+  options: { unitDir?: string; service: string },
 ): Promise<void> => {
-  const file = `${of.unitDir ?? '/etc/systemd/system'}/${validator}.service`;
+  const file = `${options.unitDir ?? '/etc/systemd/system'}/${validator}.service`;
   const facts = formatFacts({ validator, unit: `${validator}.service`, standbyRuns: false });
   await sh(`set -e
     mkdir -p /etc/baton /run/baton/${validator} /var/lib/baton/${validator}
     printf '%s' '${facts}' >/etc/baton/${validator}.env
     printf secret >/run/baton/${validator}/key
-    printf '[Service]\\n%b\\n' '${of.service}' >${file}
+    printf '[Service]\\n%b\\n' '${options.service}' >${file}
     printf '[Service]\\nExecStart=/bin/sleep 100000\\nRestart=always\\n' >/etc/systemd/system/baton-guard@.service
     systemctl daemon-reload
     systemctl start ${validator}.service baton-guard@${validator}.service`);
@@ -109,8 +109,8 @@ test.each<[string, string, Parameters<typeof install>[1]]>([
   ],
 ])(
   '%s is fenced',
-  async (_, validator, of) => {
-    await install(validator, of);
+  async (_, validator, options) => {
+    await install(validator, options);
     const { code, last } = await run('fence', validator);
     expect({ code, reason: last['reason'] }).toEqual({ code: 0, reason: undefined });
     expect(fenceOutput.parse(last)).toMatchObject({

@@ -46,10 +46,10 @@ const release = (name: string, change: (folder: string) => void): void => {
     .split('\n')
     .map((line) => line.slice(66));
   const sums = names.map(
-    (one) =>
+    (name) =>
       `${createHash('sha256')
-        .update(readFileSync(join(folder, one)))
-        .digest('hex')}  ${one}\n`,
+        .update(readFileSync(join(folder, name)))
+        .digest('hex')}  ${name}\n`,
   );
   writeFileSync(join(folder, 'SHA256SUMS'), sums.join(''));
 };
@@ -127,11 +127,11 @@ const sh = async (script: string): Promise<string> =>
   (await machine.run(script, {}, limitMs)).stdout.trim();
 const install = async (
   from: string,
-  of: string,
+  source: string,
   validator = 'hub-1',
 ): Promise<{ code: number; said: string }> => {
   const { exitCode, stdout, stderr } = await machine.run(
-    `/releases/${from}/install.sh --validator ${validator} --unit ${validator}.service ${of}`,
+    `/releases/${from}/install.sh --validator ${validator} --unit ${validator}.service ${source}`,
     {},
     limitMs,
   );

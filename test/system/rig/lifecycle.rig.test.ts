@@ -405,13 +405,13 @@ test('node remove spares the holder until it is retired, and resumes after a kil
 
 test('a machine with its own role serves two validators: one already running, and one with the first release’s guard', async () => {
   const template = readFileSync(join(cwd, 'guards/amber/hub-1.json'), 'utf8');
-  const [one] = (
+  const [item] = (
     parse(readFileSync(join(cwd, 'validators.yaml'), 'utf8')) as { validators: [{ chain: object }] }
   ).validators;
   const validators = ['hub-2', 'hub-3'].map((id) => ({
-    ...one,
+    ...item,
     id,
-    chain: { ...one.chain, progressPath: `/${id}` },
+    chain: { ...item.chain, progressPath: `/${id}` },
     nodes: [{ name: 'amber', id: ids.amber }],
   }));
   writeFileSync(join(cwd, 'validators.yaml'), stringify({ version: 1, validators }));
@@ -429,7 +429,7 @@ test('a machine with its own role serves two validators: one already running, an
     );
   }
   const { bundleGuard } = (await import(join(releasedTree(), 'infra/build/bundle-guard.ts'))) as {
-    bundleGuard: (of: object) => Promise<string>;
+    bundleGuard: (source: object) => Promise<string>;
   };
   await bundleGuard({ outdir: join(dir, 'tick/old') });
 

@@ -21,12 +21,12 @@ const ownMembership = 'member#hub-1#i-0a11ce0000000001';
 const [ownKey = '', otherKey = ''] = signingKeys;
 /** The request context that KMS evaluates when the signer uses its validator's key. */
 export const signs = (
-  of: Readonly<Record<string, string>> = {},
+  options: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> => ({
   'aws:ResourceTag/baton-validator': 'hub-1',
   'kms:SigningAlgorithm': 'ED25519_SHA_512',
   'kms:MessageType': 'RAW',
-  ...of,
+  ...options,
 });
 const without = (key: string): Context =>
   Object.fromEntries(Object.entries(signs()).filter(([name]) => name !== key));

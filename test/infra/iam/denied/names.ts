@@ -23,7 +23,7 @@ export interface Denied extends AccessRequest {
 
 /** The KMS signing keys of hub-1 and hub-2. */
 export const signingKeys = ['1', '2'].map(
-  (one) => `arn:aws:kms:us-east-1:${account}:key/0a1b2c3d-0000-4000-8000-00000000000${one}`,
+  (item) => `arn:aws:kms:us-east-1:${account}:key/0a1b2c3d-0000-4000-8000-00000000000${item}`,
 );
 const allFeatures = {
   SlackEnabled: 'true',
@@ -93,10 +93,10 @@ export const roleArn = (name: string): string => `arn:aws:iam::${account}:role/$
 
 export const role = (id: string): Identity => ({ role: `${id}Role` });
 /** amber, one of the nodes of hub-1. */
-export const node = (of: { tags?: Readonly<Record<string, string>> } = {}): Identity => ({
+export const node = (options: { tags?: Readonly<Record<string, string>> } = {}): Identity => ({
   policy: 'NodePolicy+AmazonSSMManagedInstanceCore',
   name: 'baton-node-amber',
-  tags: of.tags ?? { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
+  tags: options.tags ?? { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
 });
 
 export const guardItem = [
@@ -141,16 +141,16 @@ export const sealedFor = (term: string, node = 'i-0a11ce0000000001'): Context =>
   'kms:CallerAccount': account,
 });
 export const sameKey: Context = { 'kms:ReEncryptOnSameKey': 'true' };
-export const grant = (of: Context = {}): Context => ({
+export const grant = (options: Context = {}): Context => ({
   ...sealedFor('2'),
   'kms:GrantConstraintType': 'EncryptionContextEquals',
   'kms:GrantOperations': ['Decrypt'],
   'kms:GranteePrincipal': roleArn('baton-node-amber'),
-  ...of,
+  ...options,
 });
 
 /** A role of the stack may be named by its logical id. */
-export const toAccessRequest = (one: Denied): AccessRequest => {
-  const stack = stacks[one.in ?? 'home'];
-  return { ...one, resource: stack.roleArn[one.resource] ?? one.resource };
+export const toAccessRequest = (denied: Denied): AccessRequest => {
+  const stack = stacks[denied.in ?? 'home'];
+  return { ...denied, resource: stack.roleArn[denied.resource] ?? denied.resource };
 };

@@ -60,7 +60,7 @@ export const bundle = target<{ text: string }>({
         content: { is: mutate(random, content) },
       }));
       return {
-        text: formatBundle(strange.map((one) => JSON.parse(JSON.stringify(one)) as BundleRecord))
+        text: formatBundle(strange.map((item) => JSON.parse(JSON.stringify(item)) as BundleRecord))
           .text,
       };
     }

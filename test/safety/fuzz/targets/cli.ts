@@ -335,9 +335,9 @@ export const cli = target<Input>({
         );
       }
     }
-    for (const one of started) {
-      check.assertValid(check.isExecution, one.name, 'the name of an execution');
-      check.assertValid(isStart, one.input, 'the input of an execution');
+    for (const item of started) {
+      check.assertValid(check.isExecution, item.name, 'the name of an execution');
+      check.assertValid(isStart, item.input, 'the input of an execution');
     }
     if (failed !== null) throw failed;
     ensure(input.command === 'apply' || input.name.length <= 80, 'a name of any length was taken');

@@ -85,15 +85,15 @@ const isSigned = ({ commit, http }: Input, requestedHeight: number): boolean | n
   }
   if (
     list.some(
-      (one) =>
-        ![1, 2, 3].includes(at(one, 'block_id_flag') as number) ||
-        typeof at(one, 'validator_address') !== 'string',
+      (item) =>
+        ![1, 2, 3].includes(at(item, 'block_id_flag') as number) ||
+        typeof at(item, 'validator_address') !== 'string',
     )
   ) {
     return null;
   }
   return list.some(
-    (one) => at(one, 'validator_address') === ownAddress && at(one, 'block_id_flag') !== 1,
+    (item) => at(item, 'validator_address') === ownAddress && at(item, 'block_id_flag') !== 1,
   );
 };
 const isInSet = ({ validators, http }: Input): boolean | null => {
@@ -105,8 +105,8 @@ const isInSet = ({ validators, http }: Input): boolean | null => {
   ) {
     return null;
   }
-  return list.every((one) => typeof at(one, 'address') === 'string')
-    ? list.some((one) => at(one, 'address') === ownAddress)
+  return list.every((item) => typeof at(item, 'address') === 'string')
+    ? list.some((item) => at(item, 'address') === ownAddress)
     : null;
 };
 
@@ -125,8 +125,8 @@ const expected = (input: Input): { observation: Observation; head: number | null
   const final = head - 1;
   const from = Math.max(1, final - 4, input.head ?? final - 1);
   const seen: boolean[] = [];
-  for (let one = from; one <= final; one += 1) {
-    const signed = isSigned(input, one);
+  for (let item = from; item <= final; item += 1) {
+    const signed = isSigned(input, item);
     if (signed === null) return blind;
     seen.push(signed);
   }
@@ -192,10 +192,10 @@ export const cometbftProbe = target<Input>({
         head === null
           ? []
           : Array.from({ length: 5 }, (_, index) => head - index).filter(
-              (one) => one > input.above,
+              (item) => item > input.above,
             );
       ensure(
-        !landed.signed || requested.some((one) => isSigned(input, one) === true),
+        !landed.signed || requested.some((item) => isSigned(input, item) === true),
         'a signature landed that is in no commit',
       );
       return landed.head === null ? 'refused' : 'accepted';

@@ -30,7 +30,7 @@ export const cometbftRound = target<{ readonly text: string }>({
     if (waiting === null) return 'accepted';
     const { height, round, step } = waiting.duty;
     ensure(
-      [height, round].every((one) => Number.isSafeInteger(one) && one >= 0),
+      [height, round].every((item) => Number.isSafeInteger(item) && item >= 0),
       'a height and a round',
     );
     ensure(step === 2 || step === 3, 'a prevote or a precommit');

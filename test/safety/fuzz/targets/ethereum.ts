@@ -60,17 +60,17 @@ const findHighest = (text: string): EthereumWatermark => {
       signed_attestations: { source_epoch: string; target_epoch: string }[];
     }[];
   };
-  const votes = data.flatMap((one) => one.signed_attestations);
+  const votes = data.flatMap((item) => item.signed_attestations);
   const max = (list: readonly string[]): number => Math.max(0, ...list.map(Number));
   return {
     kind: 'eip3076',
     slot: max(
-      data.flatMap((one) =>
-        one.signed_attestations.length === 0 ? [] : one.signed_blocks.map(({ slot }) => slot),
+      data.flatMap((item) =>
+        item.signed_attestations.length === 0 ? [] : item.signed_blocks.map(({ slot }) => slot),
       ),
     ),
-    source: max(votes.map((one) => one.source_epoch)),
-    target: max(votes.map((one) => one.target_epoch)),
+    source: max(votes.map((vote) => vote.source_epoch)),
+    target: max(votes.map((vote) => vote.target_epoch)),
   };
 };
 
@@ -177,7 +177,7 @@ const keymanager = target<Replies>({
           list.includes(key) &&
           /^\{"data":\[/.test(list) &&
           (JSON.parse(list) as { data: { validating_pubkey?: string }[] }).data.some(
-            (one) => one.validating_pubkey === key,
+            (item) => item.validating_pubkey === key,
           ),
       ),
       'given up while it is listed',
@@ -264,12 +264,12 @@ const web3signer = target<string[]>({
     const targetEpoch = random.between(3, 9);
     return Array.from({ length: random.between(1, 6) }, (_, at) => {
       const fill = random.pick(['01', '04']);
-      const one = random.once(2)
+      const item = random.once(2)
         ? voteRequest(random.between(1, targetEpoch), targetEpoch + random.below(3), fill)
         : blockRequest(random.between(11, 14), fill);
       return jsonText(
         random,
-        valid && at === 0 ? voteRequest(2, 4, '01') : one,
+        valid && at === 0 ? voteRequest(2, 4, '01') : item,
         (valid && at === 0) || random.once(2),
       );
     });
@@ -293,7 +293,7 @@ const web3signer = target<string[]>({
     });
     signer.load(Buffer.from(secret), startingWatermark, () => ({
       publicKey: keys[0] ?? '',
-      sign: (of) => `0x${of.toString('hex').repeat(3)}`,
+      sign: (buffer) => `0x${buffer.toString('hex').repeat(3)}`,
     }));
     const signed: Signed[] = [];
     let outcome: Outcome = 'refused';
@@ -322,7 +322,7 @@ const web3signer = target<string[]>({
         'a signature at or below the starting watermark',
       );
       ensure(
-        !signed.some((one) => conflict(one, { kind, mark: own, signingRoot })),
+        !signed.some((signed) => conflict(signed, { kind, mark: own, signingRoot })),
         'two signatures that conflict',
       );
       signed.push({ kind, mark: own, signingRoot });

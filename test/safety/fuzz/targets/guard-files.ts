@@ -70,13 +70,13 @@ const hasValidPeers = ({
   if (onControlPlaneLoss !== 'ask' || peers === undefined) {
     return onControlPlaneLoss !== 'ask' && peers === undefined;
   }
-  const once = (of: 'node' | 'address' | 'publicKey'): boolean =>
-    new Set(peers.nodes.map((one) => one[of])).size === peers.nodes.length;
+  const once = (source: 'node' | 'address' | 'publicKey'): boolean =>
+    new Set(peers.nodes.map((node) => node[source])).size === peers.nodes.length;
   if (
     !once('node') ||
     !once('address') ||
     !once('publicKey') ||
-    peers.nodes.some((one) => one.node === node)
+    peers.nodes.some((item) => item.node === node)
   ) {
     return false;
   }
@@ -376,7 +376,7 @@ const health = target<Input>({
       (slot !== null) ===
         (digits.length >= 1 &&
           digits.length <= 15 &&
-          [...digits].every((one) => one >= '0' && one <= '9')),
+          [...digits].every((digit) => digit >= '0' && digit <= '9')),
       'another slot',
     );
     if (slot !== null) {

@@ -168,10 +168,10 @@ const parameter = target<{ text: string }>({
       throw error;
     }
     ensure(found.destinations.length >= 1 && found.destinations.length <= 10, 'too many');
-    for (const one of found.destinations) {
-      ensure(/^[a-z0-9-]{1,40}$/.test(one.name), 'a name');
-      if (one.kind !== 'webhook') continue;
-      const { protocol, hostname, username } = new URL(one.url);
+    for (const destination of found.destinations) {
+      ensure(/^[a-z0-9-]{1,40}$/.test(destination.name), 'a name');
+      if (destination.kind !== 'webhook') continue;
+      const { protocol, hostname, username } = new URL(destination.url);
       ensure(
         protocol === 'https:' && username === '' && hostname.includes('.'),
         'an address that may not be called',

@@ -79,15 +79,15 @@ export const signer = target<Input>({
       step: 2,
     };
     const memory = new Memory();
-    let one = createSigner(memory, startingWatermark);
+    let signer = createSigner(memory, startingWatermark);
     const signed = new Map<string, string>();
     let highest: readonly [number, number, number] = [floorHeight, 1, 2];
     for (const [index, bytes] of requests.entries()) {
-      if (index === restartAt) one = createSigner(memory, startingWatermark);
+      if (index === restartAt) signer = createSigner(memory, startingWatermark);
       const request = readRequest(bytes);
       if (request.kind !== 'sign') continue;
       const { duty } = request;
-      const outcome = one.sign(duty, request.chainId);
+      const outcome = signer.sign(duty, request.chainId);
       if (!outcome.ok) continue;
       const position = [Number(duty.height), duty.round, getStep(duty)] as const;
       const [height, round, step] = position;

@@ -297,9 +297,9 @@ export const checkFleet = (found: unknown, given: unknown): void => {
 
 /** Mutations that keep each field valid, so that the checks across fields are reached. */
 const listInconsistencies = (value: Plain): Plain[] => {
-  const [one] = value['validators'] as Plain[];
-  const set = (fields: Plain): Plain => ({ ...value, validators: [{ ...one, ...fields }] });
-  const nodes = (one?.['nodes'] ?? []) as Plain[];
+  const [plain] = value['validators'] as Plain[];
+  const set = (fields: Plain): Plain => ({ ...value, validators: [{ ...plain, ...fields }] });
+  const nodes = (plain?.['nodes'] ?? []) as Plain[];
   return [
     set({ holder: 'zebra' }),
     set({ nodes: nodes.map((node) => ({ ...node, id: nodes[0]?.['id'] })) }),
@@ -315,8 +315,8 @@ const listInconsistencies = (value: Plain): Plain[] => {
     set({ policy: { approvers: ['role/a'], verdict: { vantages: 3 } } }),
     set({ timing: { leaseMs: 8_000 } }),
     set({ timing: { movingPollMs: 1_001 } }),
-    { ...value, validators: [one, one] },
-    { ...value, validators: [one, { ...one, id: 'hub-9' }] },
+    { ...value, validators: [plain, plain] },
+    { ...value, validators: [plain, { ...plain, id: 'hub-9' }] },
     set({ custody: 'gate' }),
   ];
 };

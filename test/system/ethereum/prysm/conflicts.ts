@@ -44,19 +44,19 @@ const findConflict = (a: PublishedDuty, b: PublishedDuty): Conflict['kind'] | nu
 export const findConflicts = (all: readonly PublishedDuty[]): Conflict[] => {
   const found: Conflict[] = [];
   const byValidator = new Map<number, PublishedDuty[]>();
-  for (const one of all) {
-    const before = byValidator.get(one.validator) ?? [];
+  for (const duty of all) {
+    const before = byValidator.get(duty.validator) ?? [];
     for (const other of before) {
-      const kind = findConflict(other, one);
+      const kind = findConflict(other, duty);
       if (kind !== null) {
         found.push({
           kind,
-          validator: one.validator,
-          sentence: `${kind} of validator ${one.validator}: slot ${other.slot} by ${other.by}, slot ${one.slot} by ${one.by}`,
+          validator: duty.validator,
+          sentence: `${kind} of validator ${duty.validator}: slot ${other.slot} by ${other.by}, slot ${duty.slot} by ${duty.by}`,
         });
       }
     }
-    byValidator.set(one.validator, [...before, one]);
+    byValidator.set(duty.validator, [...before, duty]);
   }
   return found;
 };

@@ -109,15 +109,15 @@ export class PrysmNet {
   }
 
   /** A validator client on the beacon node at `url`. */
-  client(name: string, of: { url: string; args: readonly string[] }): ChildProcess {
+  client(name: string, options: { url: string; args: readonly string[] }): ChildProcess {
     return this.#run(name, [
       this.#options.programs.validator,
       ...common,
       `--datadir=${join(this.folder, name, 'data')}`,
       `--graffiti=${name}`,
       '--enable-beacon-rest-api',
-      `--beacon-rest-api-provider=${of.url}`,
-      ...of.args,
+      `--beacon-rest-api-provider=${options.url}`,
+      ...options.args,
     ]);
   }
 

@@ -38,9 +38,9 @@ export class RecordingProxy {
   /** Publications in a form that it cannot read. */
   unknown = 0;
 
-  constructor(of: { name: string; target: string }) {
-    this.#name = of.name;
-    this.#target = new URL(of.target);
+  constructor(options: { name: string; target: string }) {
+    this.#name = options.name;
+    this.#target = new URL(options.target);
   }
 
   /** @returns its own URL. */
@@ -78,7 +78,7 @@ export class RecordingProxy {
 
   #record(path: string, body: Buffer, isSsz: boolean): void {
     if (path === '/eth/v2/beacon/pool/attestations' && !isSsz) {
-      for (const one of JSON.parse(body.toString('utf8')) as WireVote[]) this.#recordVote(one);
+      for (const vote of JSON.parse(body.toString('utf8')) as WireVote[]) this.#recordVote(vote);
     } else if (path === '/eth/v2/beacon/blocks' && isSsz) {
       const block = body.subarray(body.readUInt32LE(0) + beforeBlock, body.readUInt32LE(4));
       this.published.push({

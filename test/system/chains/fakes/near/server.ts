@@ -42,16 +42,16 @@ export class FakeNearNode {
   #endpoint: Endpoint | null = null;
   url = '';
 
-  constructor(chain: FakeNear, of: { name: string; home: string; keyFile: string }) {
+  constructor(chain: FakeNear, options: { name: string; home: string; keyFile: string }) {
     this.#chain = chain;
-    this.name = of.name;
-    this.home = of.home;
-    mkdirSync(of.home, { recursive: true });
+    this.name = options.name;
+    this.home = options.home;
+    mkdirSync(options.home, { recursive: true });
     writeFileSync(
-      join(of.home, 'config.json'),
+      join(options.home, 'config.json'),
       JSON.stringify({
         genesis_file: 'genesis.json',
-        validator_key_file: of.keyFile,
+        validator_key_file: options.keyFile,
         expected_shutdown: null,
       }),
     );
@@ -112,8 +112,8 @@ export class FakeNear {
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
-  node(of: { name: string; home: string; keyFile: string }): FakeNearNode {
-    const made = new FakeNearNode(this, of);
+  node(options: { name: string; home: string; keyFile: string }): FakeNearNode {
+    const made = new FakeNearNode(this, options);
     this.nodes.push(made);
     return made;
   }
@@ -215,7 +215,7 @@ export class FakeNear {
     if (typeof height !== 'number' || height > this.height) {
       throw new RpcError(-32000, 'Server error');
     }
-    const mine = this.produced.some((one) => one.height === height);
+    const mine = this.produced.some((produced) => produced.height === height);
     return { author: mine ? this.account : 'other.poolv1.near', header: { height }, chunks: [] };
   }
 

@@ -68,11 +68,11 @@ export class FakePolkadotNode {
   #endpoint: Endpoint | null = null;
   url = '';
 
-  constructor(chain: FakePolkadot, of: { name: string; keystore: string }) {
+  constructor(chain: FakePolkadot, options: { name: string; keystore: string }) {
     this.#chain = chain;
-    this.name = of.name;
-    this.keystore = of.keystore;
-    mkdirSync(of.keystore, { recursive: true });
+    this.name = options.name;
+    this.keystore = options.keystore;
+    mkdirSync(options.keystore, { recursive: true });
   }
 
   async start(): Promise<void> {
@@ -166,8 +166,8 @@ export class FakePolkadot {
     this.next = this.queued = this.current = keys.all;
   }
 
-  node(of: { name: string; keystore: string }): FakePolkadotNode {
-    const made = new FakePolkadotNode(this, of);
+  node(options: { name: string; keystore: string }): FakePolkadotNode {
+    const made = new FakePolkadotNode(this, options);
     this.nodes.push(made);
     return made;
   }

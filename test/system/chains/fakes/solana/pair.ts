@@ -27,7 +27,7 @@ export const readPair = (text: string): Pair => {
   if (
     !Array.isArray(value) ||
     value.length !== 64 ||
-    !value.every((one) => Number.isInteger(one) && one >= 0 && one <= 255)
+    !value.every((item) => Number.isInteger(item) && item >= 0 && item <= 255)
   ) {
     throw new Error('invalid keypair');
   }

@@ -23,8 +23,8 @@ const list = (entries: readonly Buffer[]): Buffer =>
   Buffer.concat([u64(entries.length), ...entries]);
 const blockId = (slot: number): Buffer =>
   Buffer.concat([u64(slot), createHash('sha256').update(String(slot)).digest()]);
-const vote = (tag: number, of: Buffer): Buffer =>
-  Buffer.concat([Buffer.from([tag]), of, Buffer.alloc(2)]);
+const vote = (tag: number, buffer: Buffer): Buffer =>
+  Buffer.concat([Buffer.from([tag]), buffer, Buffer.alloc(2)]);
 
 /**
  * agave-votor's `VoteHistory`, field by field: one vote to notarize and one to finalize for each of
@@ -32,11 +32,11 @@ const vote = (tag: number, of: Buffer): Buffer =>
  */
 export const buildVoteHistory = (identity: Pair, last: number, count = 3): Buffer => {
   const slots = Array.from({ length: count }, (_, index) => last - index);
-  const set = (name: string, of: readonly number[], entry: (slot: number) => Buffer): Buffer =>
+  const set = (name: string, source: readonly number[], entry: (slot: number) => Buffer): Buffer =>
     list(
-      of
+      source
         .map((slot) => ({ slot, place: createHash('sha256').update(`${name} ${slot}`).digest() }))
-        .toSorted((one, other) => one.place.compare(other.place))
+        .toSorted((item, other) => item.place.compare(other.place))
         .map(({ slot }) => entry(slot)),
     );
   const fields = [

@@ -57,13 +57,13 @@ export class FakeSolanaNode {
   #admin: AdminSocket | null = null;
   url = '';
 
-  constructor(cluster: SolanaCluster, of: { name: string; ledger: string; spare: Pair }) {
+  constructor(cluster: SolanaCluster, options: { name: string; ledger: string; spare: Pair }) {
     this.#cluster = cluster;
-    this.name = of.name;
-    this.ledger = of.ledger;
-    this.spare = of.spare;
-    this.identity = of.spare;
-    mkdirSync(of.ledger, { recursive: true });
+    this.name = options.name;
+    this.ledger = options.ledger;
+    this.spare = options.spare;
+    this.identity = options.spare;
+    mkdirSync(options.ledger, { recursive: true });
   }
 
   /** Starts as under systemd: with the spare identity and without a voter. */
@@ -166,8 +166,8 @@ export class SolanaCluster {
   #ending = new AbortController();
   #running: Promise<void> | null = null;
 
-  node(of: { name: string; ledger: string }): FakeSolanaNode {
-    const made = new FakeSolanaNode(this, { ...of, spare: randomPair() });
+  node(options: { name: string; ledger: string }): FakeSolanaNode {
+    const made = new FakeSolanaNode(this, { ...options, spare: randomPair() });
     this.nodes.push(made);
     return made;
   }
