@@ -90,7 +90,7 @@ const run = async (target: Target): Promise<{ count: Count; failed: boolean }> =
   );
   for (const fault of faults) console.log(fault);
   const count = countOf(mutants);
-  return { count, failed: scoreOf(count) < target.least || faults.length > 0 };
+  return { count, failed: scoreOf(count) < target.minScore || faults.length > 0 };
 };
 
 if (asked.mutate && asked.only === undefined) {

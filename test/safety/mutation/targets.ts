@@ -1,21 +1,16 @@
-/** What `npm run mutate` mutates, which tests must notice it, and the least score that passes. */
+/** Files that `npm run mutate` mutates, and the tests that must detect each mutant. */
 export interface Target {
   readonly name: string;
   /** Globs of the files to mutate. */
   readonly mutate: readonly string[];
-  /**
-   * Globs of the tests that each mutant is run against: these and no others, so that a run stays
-   * short.
-   */
+  /** Globs of the only tests that run against each mutant, so that a run stays short. */
   readonly tests: readonly string[];
-  /** Least score in percent. */
-  readonly least: number;
+  /** The lowest score that passes, in percent. */
+  readonly minScore: number;
 }
 
-/**
- * What people are told, and what is practised and kept: no right to sign hangs on it.
- */
-const told = [
+/** Reports, notifications, self-tests and history. None of it decides who may sign. */
+const reporting = [
   'core/errors.ts',
   'core/slack/*.ts',
   'core/fleet/*.ts',
@@ -35,11 +30,11 @@ const told = [
     'slack-threads',
   ].map((name) => `adapters/aws/${name}.ts`),
 ];
-const besidesTold = told.map((file) => `!${file}`);
+const exceptReporting = reporting.map((file) => `!${file}`);
 
-/** Pure rules that only the command line uses. They are held as strictly as core/. */
-const rulesOfCli = ['cli/doctor/{check-kms,proof-outlook}.ts', 'cli/recover/next-step.ts'];
-const testsOfRules = [
+/** Pure rules that only the command line uses. They need the same score as core/. */
+const cliRules = ['cli/doctor/{check-kms,proof-outlook}.ts', 'cli/recover/next-step.ts'];
+const ruleTests = [
   'core/**/*.test.ts',
   'cli/doctor/{check-{config,kms,stack,validator},finding,proof-outlook}.test.ts',
   'cli/{bundle,recover}/*.test.ts',
@@ -49,22 +44,22 @@ const noTests = '!**/*.test.ts';
 export const targets: readonly Target[] = [
   {
     name: 'core',
-    mutate: ['core/**/*.ts', ...rulesOfCli, noTests, ...besidesTold],
-    tests: testsOfRules,
-    least: 100,
+    mutate: ['core/**/*.ts', ...cliRules, noTests, ...exceptReporting],
+    tests: ruleTests,
+    minScore: 100,
   },
   {
     name: 'told',
-    mutate: [...told, noTests],
-    tests: [...testsOfRules, 'adapters/aws/*.test.ts'],
-    least: 95,
+    mutate: [...reporting, noTests],
+    tests: [...ruleTests, 'adapters/aws/*.test.ts'],
+    minScore: 95,
   },
-  // What the adapters read of a reply lies in adapters/os, for the probes of chains read it too.
+  // reply.ts is in adapters/os because the chain probes share it with the AWS adapters.
   {
     name: 'aws',
-    mutate: ['adapters/aws/*.ts', noTests, ...besidesTold, 'adapters/os/reply.ts'],
+    mutate: ['adapters/aws/*.ts', noTests, ...exceptReporting, 'adapters/os/reply.ts'],
     tests: ['adapters/aws/*.test.ts', 'adapters/os/reply.test.ts'],
-    least: 95,
+    minScore: 95,
   },
 ];
 
