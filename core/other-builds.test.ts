@@ -168,23 +168,29 @@ describe('a value that matches two branches of a union except for unknown fields
   const dated = z.strictObject({ by: z.string(), at: z.number().optional() });
   const count = z.strictObject({ count: z.number() });
   const either = z.union([count, entry, dated]);
-  const source = { what: 'lease#v', code: 'LeaseInvalid' } as const;
+  const parseOptions = { what: 'lease#v', code: 'LeaseInvalid' } as const;
   test('is read without those fields', () => {
-    expect(parseCompatible(either, { by: 'a', colour: 'red' }, source)).toMatchObject({ by: 'a' });
-    expect(listUnknownFields(parseCompatible(either, { by: 'a', colour: 'red' }, source))).toEqual([
-      'colour',
-    ]);
+    expect(parseCompatible(either, { by: 'a', colour: 'red' }, parseOptions)).toMatchObject({
+      by: 'a',
+    });
+    expect(
+      listUnknownFields(parseCompatible(either, { by: 'a', colour: 'red' }, parseOptions)),
+    ).toEqual(['colour']);
   });
   test('is read by the branch that knows the most fields, in any order', () => {
     for (const options of [[entry, dated] as const, [dated, entry] as const]) {
-      const found = parseCompatible(z.union(options), { by: 'a', at: 1, colour: 'red' }, source);
+      const found = parseCompatible(
+        z.union(options),
+        { by: 'a', at: 1, colour: 'red' },
+        parseOptions,
+      );
       expect(JSON.parse(JSON.stringify(found))).toEqual({ by: 'a', at: 1 });
       expect(listUnknownFields(found)).toEqual(['colour']);
     }
   });
   test('is read inside another union too', () => {
     const outer = z.union([z.boolean(), z.strictObject({ who: either })]);
-    const found = parseCompatible(outer, { who: { by: 'a', colour: 'red' } }, source);
+    const found = parseCompatible(outer, { who: { by: 'a', colour: 'red' } }, parseOptions);
     expect(JSON.parse(JSON.stringify(found))).toEqual({ who: { by: 'a' } });
   });
   test('is not read by a branch whose own fields are invalid', () => {
@@ -193,13 +199,13 @@ describe('a value that matches two branches of a union except for unknown fields
     const found = parseCompatible(
       z.union([dated, painted, sized]),
       { by: 'a', at: 'noon', colour: 'red', weight: 1 },
-      source,
+      parseOptions,
     );
     expect(JSON.parse(JSON.stringify(found))).toEqual({ by: 'a', colour: 'red' });
   });
   test('is refused if it is invalid for every branch', () => {
     for (const wrong of [{ by: 1, colour: 'red' }, { count: 'a', colour: 'red' }, 7]) {
-      expect(() => parseCompatible(either, wrong, source)).toThrow(
+      expect(() => parseCompatible(either, wrong, parseOptions)).toThrow(
         expect.objectContaining({ code: 'LeaseInvalid' }),
       );
     }
@@ -209,15 +215,21 @@ describe('a value that matches two branches of a union except for unknown fields
 test('a schema for part of an item passes the rest through, even fields listed in `needs`', () => {
   const part = z.object({ term: z.number() });
   const loose = z.looseObject({ kind: z.string() });
-  const source = { what: 'config', code: 'LeaseInvalid' } as const;
-  expect(parseCompatible(part, { term: 2, colour: 'red', needs: ['colour'] }, source).term).toBe(2);
+  const parseOptions = { what: 'config', code: 'LeaseInvalid' } as const;
   expect(
-    parseCompatible(loose, { kind: 'slot', colour: 'red', needs: ['colour'] }, source),
+    parseCompatible(part, { term: 2, colour: 'red', needs: ['colour'] }, parseOptions).term,
+  ).toBe(2);
+  expect(
+    parseCompatible(loose, { kind: 'slot', colour: 'red', needs: ['colour'] }, parseOptions),
   ).toMatchObject({ kind: 'slot', colour: 'red' });
   expect(
-    parseCompatible(loose, { kind: 'slot', more: [{ colour: 'red' }], needs: ['colour'] }, source),
+    parseCompatible(
+      loose,
+      { kind: 'slot', more: [{ colour: 'red' }], needs: ['colour'] },
+      parseOptions,
+    ),
   ).toMatchObject({ kind: 'slot' });
-  expect(() => parseCompatible(part, { term: 2, needs: ['colour'] }, source)).toThrow(
+  expect(() => parseCompatible(part, { term: 2, needs: ['colour'] }, parseOptions)).toThrow(
     'for readers that know colour',
   );
 });
@@ -229,9 +241,9 @@ test('a recursive schema works too', () => {
       return tree.optional();
     },
   });
-  const source = { what: 'config', code: 'LeaseInvalid' } as const;
-  expect(parseCompatible(tree, { by: 'a', needs: ['inner'] }, source).by).toBe('a');
-  expect(() => parseCompatible(tree, { by: 'a', needs: ['colour'] }, source)).toThrow(
+  const parseOptions = { what: 'config', code: 'LeaseInvalid' } as const;
+  expect(parseCompatible(tree, { by: 'a', needs: ['inner'] }, parseOptions).by).toBe('a');
+  expect(() => parseCompatible(tree, { by: 'a', needs: ['colour'] }, parseOptions)).toThrow(
     'for readers that know colour',
   );
 });

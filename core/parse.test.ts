@@ -92,7 +92,7 @@ describe('the error names the field, its value and what was expected', () => {
 });
 
 describe('validators.yaml', () => {
-  const fileWith = (...source: unknown[]): unknown => ({ version: 1, validators: source });
+  const fileWith = (...validators: unknown[]): unknown => ({ version: 1, validators });
   const item = (fields: Fields = {}): unknown => ({
     ...(yaml() as { validators: Fields[] }).validators[0],
     ...fields,

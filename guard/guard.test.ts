@@ -267,9 +267,9 @@ describe('closing', () => {
   });
   test('the driver receives the term and the handover that came with the key', async () => {
     const sealed = { node: amber, term: t(1), box: 'x', dataKey: 'x', grantToken: 'x' };
-    const activations = async (source: object): Promise<unknown> => {
+    const activations = async (overrides: object): Promise<unknown> => {
       const finished = await withGuard({}, async (running) => {
-        running.lease = makeLease({ sealed: { ...sealed, ...source } });
+        running.lease = makeLease({ sealed: { ...sealed, ...overrides } });
         await running.during(3_000);
       });
       return finished.driver.activations.map(({ term, handover }) => ({

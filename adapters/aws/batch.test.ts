@@ -113,21 +113,21 @@ describe('reads of many items', () => {
 test('an unchanged item is not parsed again, but a parse failure is not cached', () => {
   const known = new ParseCache<string>();
   let parsed = 0;
-  const source = (pk: string, text: string): string =>
+  const lookup = (pk: string, text: string): string =>
     known.get(pk, buildItem(text), () => {
       parsed += 1;
       if (text === 'bad') throw new Error('bad');
       return `${text}!`;
     });
   expect([
-    source('a', 'one'),
-    source('a', 'one'),
-    source('b', 'one'),
-    source('a', 'two'),
-    source('a', 'one'),
+    lookup('a', 'one'),
+    lookup('a', 'one'),
+    lookup('b', 'one'),
+    lookup('a', 'two'),
+    lookup('a', 'one'),
   ]).toEqual(['one!', 'one!', 'one!', 'two!', 'one!']);
   expect(parsed).toBe(4);
-  expect(() => source('c', 'bad')).toThrow('bad');
-  expect(() => source('c', 'bad')).toThrow('bad');
+  expect(() => lookup('c', 'bad')).toThrow('bad');
+  expect(() => lookup('c', 'bad')).toThrow('bad');
   expect(parsed).toBe(6);
 });

@@ -129,7 +129,7 @@ describe('sealing', () => {
 
 describe('releasing', () => {
   const vault = { box: boxOfHub1, dataKey: base64('data key at rest') };
-  const source = { vault, validator: v, node: birch, term: t(2), principal };
+  const input = { vault, validator: v, node: birch, term: t(2), principal };
   const moved = { CiphertextBlob: base64('data key for birch') };
   const granted = { GrantToken: 'grant-token', GrantId: 'g' };
   const released = (reEncrypt: FakeResponse, createGrant: FakeResponse) =>
@@ -138,7 +138,7 @@ describe('releasing', () => {
   test('binds the data key to validator, node and term, and lets exactly this principal decrypt exactly that', async () => {
     const { sent, keys } = released(moved, granted);
     const signal = someSignal();
-    expect(await keys.releaseTo(source, signal)).toEqual({
+    expect(await keys.releaseTo(input, signal)).toEqual({
       node: birch,
       term: 2,
       box: boxOfHub1,
@@ -173,7 +173,7 @@ describe('releasing', () => {
   test('uses a different grant name for another term or principal', async () => {
     const { sent, keys } = released(moved, granted);
     for (const change of [{}, { term: t(3) }, { principal: `${principal}2` }]) {
-      await keys.releaseTo({ ...source, ...change });
+      await keys.releaseTo({ ...input, ...change });
     }
     const names = sent
       .filter(({ action }) => action === 'CreateGrant')
@@ -182,7 +182,7 @@ describe('releasing', () => {
   });
   test('creates no grant if the data key was not re-encrypted', async () => {
     const { sent, keys } = released(new Refusal('InvalidCiphertextException'), granted);
-    await expect(keys.releaseTo(source)).rejects.toMatchObject({ code: 'KeyServiceFailed' });
+    await expect(keys.releaseTo(input)).rejects.toMatchObject({ code: 'KeyServiceFailed' });
     expect(sent.map(({ action }) => action)).toEqual(['ReEncrypt']);
   });
   test.each<[string, FakeResponse, FakeResponse, string, object]>([
@@ -209,7 +209,7 @@ describe('releasing', () => {
       { message: 'the answer holds no encrypted data key' },
     ],
   ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name, cause) => {
-    await expect(released(reEncrypt, createGrant).keys.releaseTo(source)).rejects.toMatchObject(
+    await expect(released(reEncrypt, createGrant).keys.releaseTo(input)).rejects.toMatchObject(
       serviceFailed(`KMS did not seal the key for the node: ${name}`, cause),
     );
   });

@@ -99,20 +99,20 @@ describe('reads', () => {
   );
   test("a guard's table claim is read before its report, and returned with it", async () => {
     const rest = { table: 'table-1', term: 3 };
-    const source = (found: Record<string, unknown> | undefined) =>
+    const read = (found: Record<string, unknown> | undefined) =>
       recordsWith(({ input }) => {
         const item = (input as { Key: { pk: { S: string } } }).Key.pk.S.endsWith('#table')
           ? found
           : makeReport();
         return item === undefined ? {} : { Item: toItem(item) };
       });
-    const { sent, records } = source(rest);
+    const { sent, records } = read(rest);
     expect(await records.readPlaced(v, amber)).toEqual({ ...makeReport(), rest });
     expect(sent.map(({ input }) => (input as { Key: unknown }).Key)).toEqual([
       { pk: { S: `node#hub-1#${amber}#table` } },
       { pk: { S: `node#hub-1#${amber}` } },
     ]);
-    expect(await source(undefined).records.readPlaced(v, amber)).toEqual(makeReport());
+    expect(await read(undefined).records.readPlaced(v, amber)).toEqual(makeReport());
   });
   test('the shard key is read from a configuration, whatever else it contains', async () => {
     const vantages = [{ name: 'one', url: 'http://a.example:1' }];

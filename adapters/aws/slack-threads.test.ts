@@ -66,8 +66,8 @@ describe("an execution's thread record", () => {
     ['no version', { version: 0 }],
     ['nobody’s write', { attempt: '' }],
     ['a write without end', { attempt: 'x'.repeat(65) }],
-  ])('with %s is rejected', async (_, source) => {
-    await expect(holding(stored(source)).threads.read(execution)).rejects.toMatchObject({
+  ])('with %s is rejected', async (_, overrides) => {
+    await expect(holding(stored(overrides)).threads.read(execution)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });

@@ -140,9 +140,9 @@ describe('sending', () => {
 });
 
 describe('the result', () => {
-  const source = { commandId: id, node: amber };
+  const target = { commandId: id, node: amber };
   const ours = { CommandId: id, InstanceId: amber };
-  const getResult = (answer: FakeResponse) => commandWith(() => answer).command.result(source);
+  const getResult = (answer: FakeResponse) => commandWith(() => answer).command.result(target);
   const invocation = (Status: string, more: Record<string, string> = {}): FakeResponse => ({
     ...ours,
     Status,
@@ -152,7 +152,7 @@ describe('the result', () => {
   test('is queried for exactly this command and node', async () => {
     const { sent, command } = commandWith(() => invocation('Pending'));
     const signal = someSignal();
-    await command.result(source, signal);
+    await command.result(target, signal);
     expect(sent).toEqual([
       { action: 'GetCommandInvocation', input: { CommandId: id, InstanceId: amber }, signal },
     ]);

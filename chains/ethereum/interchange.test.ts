@@ -120,7 +120,7 @@ describe('an export is read', () => {
 });
 
 describe('the watermark from a client’s export after deletion', () => {
-  const source = (text: string, publicKeys = [first]): EthereumWatermark =>
+  const getLastDuty = (text: string, publicKeys = [first]): EthereumWatermark =>
     getExportWatermark({ text, publicKeys, genesisValidatorsRoot: chain, floor });
   const exportFor = (watermarks: Record<string, EthereumWatermark>): string =>
     writeInterchange(
@@ -132,7 +132,7 @@ describe('the watermark from a client’s export after deletion', () => {
       [first]: { ...floor, slot: 12, target: 7 },
       [second]: { ...floor, source: 6, target: 6 },
     });
-    expect(source(text, [first, second])).toEqual({
+    expect(getLastDuty(text, [first, second])).toEqual({
       kind: 'eip3076',
       slot: 12,
       source: 6,
@@ -140,7 +140,7 @@ describe('the watermark from a client’s export after deletion', () => {
     });
   });
   test('may equal the starting watermark, if nothing was signed since', () => {
-    expect(source(exportFor({ [first]: floor }))).toEqual(floor);
+    expect(getLastDuty(exportFor({ [first]: floor }))).toEqual(floor);
   });
   test.each([
     ['empty', exportFor({}), 'says nothing whole'],
@@ -152,18 +152,18 @@ describe('the watermark from a client’s export after deletion', () => {
     ],
     ['null', 'null', 'has no valid content'],
   ])('fails if the export is %s', (_, text, message) => {
-    expect(() => source(text, [first, second])).toThrow(message);
+    expect(() => getLastDuty(text, [first, second])).toThrow(message);
   });
   test.each(['signed_blocks', 'signed_attestations'] as const)(
     'fails if a key has no %s, because it was imported with some',
     (part) => {
       const text = JSON.parse(exportFor({ [first]: floor })) as typeof example;
       (text.data[0] ?? { [part]: null })[part] = [];
-      expect(() => source(JSON.stringify(text))).toThrow('says nothing whole');
+      expect(() => getLastDuty(JSON.stringify(text))).toThrow('says nothing whole');
     },
   );
   test('fails without keys', () => {
-    expect(() => source(exportFor({}), [])).toThrow('names no key');
+    expect(() => getLastDuty(exportFor({}), [])).toThrow('names no key');
   });
 });
 

@@ -29,8 +29,8 @@ describe('a keystore', () => {
     ).rejects.toThrow();
   });
   test('is different each time it is created, and holds the secret', async () => {
-    const source = { publicKey, secret: Buffer.from(secret, 'hex') };
-    const [a, b] = [await sealKeystore(source), await sealKeystore(source)];
+    const key = { publicKey, secret: Buffer.from(secret, 'hex') };
+    const [a, b] = [await sealKeystore(key), await sealKeystore(key)];
     expect(a.password).not.toBe(b.password);
     expect(a.keystore).not.toContain(secret);
     for (const item of [a, b]) {

@@ -49,9 +49,7 @@ beforeEach(() => {
   Object.assign(world, { answers: replies, bad: null });
 });
 const ownValidator = (): Validator => {
-  const found = replies.validators.current_validators.find(
-    (current_validator) => current_validator.account_id === account,
-  );
+  const found = replies.validators.current_validators.find((entry) => entry.account_id === account);
   if (!found) throw new Error('not there');
   return found;
 };

@@ -195,14 +195,14 @@ describe('the next step', () => {
 describe('the approval message', () => {
   const withPolicy = (policy: Record<string, unknown>) => makeConfig({ policy });
   test('names the approvers and their command', () => {
-    const source = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
-    expect(describeApproval(source, robin)).toBe(
+    const facts = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
+    expect(describeApproval(facts, robin)).toBe(
       '2 of role/approver, user/sam must approve it, and the requester cannot: baton approve hub-1',
     );
   });
   test('says when too few approvers are left', () => {
-    const source = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
-    expect(describeApproval(source, robin)).toBe(
+    const facts = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
+    expect(describeApproval(facts, robin)).toBe(
       '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });

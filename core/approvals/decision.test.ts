@@ -19,8 +19,11 @@ describe('a decision request', () => {
     { answer: 'deny' },
     { plan: '0123456789abcdef'.repeat(4) },
     { plan: 'a'.repeat(8) },
-  ])('%j is accepted unchanged', (source) => {
-    expect(decisionRequest.parse({ ...request, ...source })).toEqual({ ...request, ...source });
+  ])('%j is accepted unchanged', (overrides) => {
+    expect(decisionRequest.parse({ ...request, ...overrides })).toEqual({
+      ...request,
+      ...overrides,
+    });
   });
   test.each([
     { by: 'arn:aws:iam::123456789012:user/eve' },
@@ -29,8 +32,8 @@ describe('a decision request', () => {
     { answer: 'approved' },
     { statement: '' },
     { statement: 'x'.repeat(1_001) },
-  ])('%j is refused', (source) => {
-    expect(decisionRequest.safeParse({ ...request, ...source }).success).toBe(false);
+  ])('%j is refused', (overrides) => {
+    expect(decisionRequest.safeParse({ ...request, ...overrides }).success).toBe(false);
   });
   test.each([
     '',
@@ -65,8 +68,11 @@ describe('a decision response', () => {
     { state: 'approved', counted: 0 },
     { state: 'denied', counted: 50 },
     { state: 'expired', quorum: 10 },
-  ])('%j is accepted', (source) => {
-    expect(decisionResponse.parse({ ...response, ...source })).toEqual({ ...response, ...source });
+  ])('%j is accepted', (overrides) => {
+    expect(decisionResponse.parse({ ...response, ...overrides })).toEqual({
+      ...response,
+      ...overrides,
+    });
   });
   test.each([
     { token: 'x' },
@@ -78,8 +84,8 @@ describe('a decision response', () => {
     { quorum: 11 },
     { execution: 'a b' },
     { validator: '' },
-  ])('%j is refused', (source) => {
-    expect(decisionResponse.safeParse({ ...response, ...source }).success).toBe(false);
+  ])('%j is refused', (overrides) => {
+    expect(decisionResponse.safeParse({ ...response, ...overrides }).success).toBe(false);
   });
 });
 
@@ -88,8 +94,11 @@ describe('a failure', () => {
     {},
     { field: 'x'.repeat(400) },
     { message: 'x'.repeat(3_000), fix: 'y'.repeat(3_000) },
-  ])('%j is accepted', (source) => {
-    expect(decisionFailure.parse({ ...failure, ...source })).toEqual({ ...failure, ...source });
+  ])('%j is accepted', (overrides) => {
+    expect(decisionFailure.parse({ ...failure, ...overrides })).toEqual({
+      ...failure,
+      ...overrides,
+    });
   });
   test.each(['Unexpected', '', 7, undefined])(
     'with the unknown code %j becomes WorkflowFailed and keeps its message',
@@ -101,8 +110,8 @@ describe('a failure', () => {
     },
   );
   test('with an overlong message is truncated', () => {
-    const source = { message: 'm'.repeat(3_001), fix: 'x'.repeat(3_001), field: 'y'.repeat(401) };
-    expect(decisionFailure.parse({ ...failure, ...source })).toEqual({
+    const input = { message: 'm'.repeat(3_001), fix: 'x'.repeat(3_001), field: 'y'.repeat(401) };
+    expect(decisionFailure.parse({ ...failure, ...input })).toEqual({
       code: 'PlanChanged',
       message: 'm'.repeat(3_000),
       fix: 'x'.repeat(3_000),
@@ -111,8 +120,8 @@ describe('a failure', () => {
   });
   test.each([{ message: '' }, { fix: '' }, { field: '' }, { message: 7 }, { stack: 'at' }])(
     '%j is refused',
-    (source) => {
-      expect(decisionFailure.safeParse({ ...failure, ...source }).success).toBe(false);
+    (overrides) => {
+      expect(decisionFailure.safeParse({ ...failure, ...overrides }).success).toBe(false);
     },
   );
 });

@@ -8,11 +8,11 @@ const risky: ChainRules = {
   risk: { ...cometbft.risk, policy: { mode: 'auto', maxLag: 9 }, timing: { coolDownMs: 7_000 } },
 };
 const chains = { risky };
-const source = (overrides: Record<string, unknown>): unknown =>
+const applyRules = (overrides: Record<string, unknown>): unknown =>
   applyChainDefaults({ id: 'a', chain: { kind: 'risky' }, ...overrides }, chains);
 
 test("the chain's defaults apply where the file sets no value", () => {
-  expect(source({})).toStrictEqual({
+  expect(applyRules({})).toStrictEqual({
     id: 'a',
     chain: { kind: 'risky' },
     policy: { mode: 'auto', maxLag: 9 },
@@ -22,7 +22,7 @@ test("the chain's defaults apply where the file sets no value", () => {
 
 test('values in the file are kept', () => {
   expect(
-    source({ policy: { mode: 'watch', quorum: 2 }, timing: { coolDownMs: 1, probeMs: 2 } }),
+    applyRules({ policy: { mode: 'watch', quorum: 2 }, timing: { coolDownMs: 1, probeMs: 2 } }),
   ).toStrictEqual({
     id: 'a',
     chain: { kind: 'risky' },
@@ -47,7 +47,7 @@ test.each<[string, unknown]>([
 });
 
 test('a policy of another shape is left for the schema to refuse', () => {
-  expect(source({ policy: 'strict', timing: [] })).toStrictEqual({
+  expect(applyRules({ policy: 'strict', timing: [] })).toStrictEqual({
     id: 'a',
     chain: { kind: 'risky' },
     policy: 'strict',

@@ -100,8 +100,8 @@ describe('one validator', () => {
     const [node, vantage] = [base()['nodes'] as object[], base()['vantages'] as object[]].map(
       (list) => ({ ...list[0], extra: 1 }),
     );
-    for (const source of [{ extra: 1 }, { nodes: [node] }, { vantages: [vantage] }]) {
-      expect(messageAt(source)).toBe('Unrecognized key: "extra"');
+    for (const overrides of [{ extra: 1 }, { nodes: [node] }, { vantages: [vantage] }]) {
+      expect(messageAt(overrides)).toBe('Unrecognized key: "extra"');
     }
   });
 });

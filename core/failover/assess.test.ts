@@ -250,8 +250,8 @@ describe('refusals', () => {
       ),
     ],
   ];
-  test.each(cases)('%s', (_, source, expected) => {
-    expect(assess(makeAssessInput(source()))).toStrictEqual(expected);
+  test.each(cases)('%s', (_, makeOverrides, expected) => {
+    expect(assess(makeAssessInput(makeOverrides()))).toStrictEqual(expected);
   });
 });
 
@@ -301,8 +301,8 @@ describe('conditions that do not prevent a plan', () => {
       'the holder that never reported',
       () => ({ reports: { [birch]: makeReport({ node: birch }) } }),
     ],
-  ])('%s', (_, source) => {
-    expect(assessRequest(makeAssessInput(source()))).toMatchObject({
+  ])('%s', (_, makeOverrides) => {
+    expect(assessRequest(makeAssessInput(makeOverrides()))).toMatchObject({
       decision: 'proceed',
       plan: { candidate: birch },
     });
@@ -311,12 +311,12 @@ describe('conditions that do not prevent a plan', () => {
 
 describe('the choice of standby', () => {
   const heights = (b: number, c: number): AssessInput => {
-    const source = {
+    const reports = {
       [amber]: makeReport(),
       [birch]: makeReport({ node: birch, height: b }),
       [cedar]: makeReport({ node: cedar, height: c }),
     };
-    return makeAssessInput({ config: makeConfig(withCedar), reports: source });
+    return makeAssessInput({ config: makeConfig(withCedar), reports });
   };
   const getCandidate = (input: AssessInput): string => {
     const found = assessRequest(input);

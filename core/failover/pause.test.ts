@@ -22,8 +22,8 @@ describe('a pause', () => {
   });
   test.each([{ untilMs: -1 }, { untilMs: 1.5 }, { untilMs: '1' }, { forMs: 1 }])(
     'with %j is invalid',
-    (source) => {
-      expect(pauseRecord.safeParse({ ...pause, ...source }).success).toBe(false);
+    (overrides) => {
+      expect(pauseRecord.safeParse({ ...pause, ...overrides }).success).toBe(false);
     },
   );
   test('may end at time 0', () => {

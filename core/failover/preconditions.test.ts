@@ -301,16 +301,16 @@ describe('a holder that has relinquished its term', () => {
   test.each([distress, null])(
     'can get a new term, whether or not it reports a lost record (%j)',
     (distress) => {
-      const source = { ...gaveUp(distress), request: { ...byHand, to: amber } };
-      expect(findRow('distress', source)).toBe(`distress | ${amber} | none | none | open`);
-      expect(findRow('candidate', source)).toBe(
+      const input = { ...gaveUp(distress), request: { ...byHand, to: amber } };
+      expect(findRow('distress', input)).toBe(`distress | ${amber} | none | none | open`);
+      expect(findRow('candidate', input)).toBe(
         `candidate | - | ${amber} | one that is ready | open`,
       );
     },
   );
   test('is not ready while anything else is wrong with it', () => {
-    const source = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
-    expect(findRow('distress', source)).toBe(
+    const input = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
+    expect(findRow('distress', input)).toBe(
       `distress | ${amber} | DiskFull: RecordLost: | none | closed`,
     );
   });
@@ -337,12 +337,12 @@ describe('a holder that has relinquished its term', () => {
     ).toBe(`its guard reports: ${distress}`);
   });
   test('must have relinquished the current term', () => {
-    const source = {
+    const input = {
       ...gaveUp(null),
       lease: makeLease({ term: t(2) }),
       request: { ...byHand, to: amber },
     };
-    expect(findRow('candidate', source)).toBe(
+    expect(findRow('candidate', input)).toBe(
       `candidate | - | ${amber} | not the recorded active | closed`,
     );
   });

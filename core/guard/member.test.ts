@@ -17,8 +17,8 @@ const sealedMember: Member = {
 };
 
 test("a member's key must be sealed for its own node and for term 1, or absent", () => {
-  const problem = (source: object) =>
-    member.safeParse({ ...sealedMember, ...source }).error?.issues[0]?.message ?? null;
+  const problem = (overrides: object) =>
+    member.safeParse({ ...sealedMember, ...overrides }).error?.issues[0]?.message ?? null;
   expect(problem({})).toBe(null);
   expect(problem({ sealed: null })).toBe(null);
   expect(problem({ sealed: null, kmsKey })).toBe(null);

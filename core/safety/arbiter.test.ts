@@ -174,8 +174,8 @@ test('retries of a claim share an attempt id, and claims of two nodes do not', (
   expect(claim(at(11), two, birch).attempt).toBe(`i-0b0b000000000002/${two}`);
 });
 test('an item with an incomplete claim is invalid', () => {
-  const withClaim = (source: object) =>
-    arbiter.safeParse({ ...held, claimed: { ...stored, ...source } }).success;
+  const withClaim = (overrides: object) =>
+    arbiter.safeParse({ ...held, claimed: { ...stored, ...overrides } }).success;
   expect(withClaim({})).toBe(true);
   expect(withClaim({ time: null })).toBe(true);
   expect(arbiter.safeParse(opened).success).toBe(true);

@@ -144,13 +144,13 @@ describe('stopped', () => {
 });
 
 describe('lapsed', () => {
-  const source = {
+  const input = {
     waitedMs: 18_579.9,
     timing: { drift: 0.05, marginMs: durationMs(2_000) },
     atMs: 5,
   };
   test('the proof states the time waited and the time required', () => {
-    expect(proveLapsed(lease, makeReport(), source)).toStrictEqual({
+    expect(proveLapsed(lease, makeReport(), input)).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -163,22 +163,22 @@ describe('lapsed', () => {
     });
   });
   test('explains why there is no proof', () => {
-    expect(proveLapsed(fenced, makeReport(), source)).toStrictEqual(notFencing);
-    expect(proveLapsed(lease, undefined, source)).toStrictEqual(
+    expect(proveLapsed(fenced, makeReport(), input)).toStrictEqual(notFencing);
+    expect(proveLapsed(lease, undefined, input)).toStrictEqual(
       noProof('the recorded active never reported'),
     );
-    expect(proveLapsed(lease, makeReport({ node: birch }), source)).toStrictEqual(
+    expect(proveLapsed(lease, makeReport({ node: birch }), input)).toStrictEqual(
       noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
-    expect(proveLapsed(otherValidator, makeReport(), source)).toStrictEqual(
+    expect(proveLapsed(otherValidator, makeReport(), input)).toStrictEqual(
       noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
-      expect(proveLapsed(lease, makeReport(wrong), source)).toStrictEqual(
+      expect(proveLapsed(lease, makeReport(wrong), input)).toStrictEqual(
         noProof('its guard did not declare itself armed for term 1'),
       );
     }
-    expect(proveLapsed(lease, makeReport(), { ...source, waitedMs: 18_578.9 })).toStrictEqual(
+    expect(proveLapsed(lease, makeReport(), { ...input, waitedMs: 18_578.9 })).toStrictEqual(
       noProof('18578 of 18579 ms have passed'),
     );
   });

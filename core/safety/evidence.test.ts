@@ -102,8 +102,8 @@ describe('stopped', () => {
     ],
     ['an invalid unit name', { ...input, output: { ...output, unit: 'a\nb' } }],
     ['no output', { ...input, output: undefined }],
-  ])('%s is not proof', (_, source) => {
-    expect(proveStopped(lease, source, deriveFenceNonce).outcome).toBe('none');
+  ])('%s is not proof', (_, output) => {
+    expect(proveStopped(lease, output, deriveFenceNonce).outcome).toBe('none');
   });
   test('is not proof if it ran on a copy of the machine, whose disk names another guard', () => {
     const [mine, theirs] = ['a'.repeat(32), 'b'.repeat(32)];

@@ -123,7 +123,7 @@ describe('a promise request', () => {
     const response = { ...makePromiseRequest(), outcome: 'promised', why: 'x' };
     expect(promiseRequest.safeParse(makePromiseRequest()).success).toBe(true);
     expect(promiseResponse.safeParse(response).success).toBe(true);
-    for (const source of [
+    for (const overrides of [
       { promiseMs: 0 },
       { promiseMs: 60_001 },
       { promiseMs: 1.5 },
@@ -133,11 +133,13 @@ describe('a promise request', () => {
       { nonce: `b${'a'.repeat(64)}` },
       { more: 1 },
     ]) {
-      expect(promiseRequest.safeParse({ ...makePromiseRequest(), ...source }).success).toBe(false);
-      expect(promiseResponse.safeParse({ ...response, ...source }).success).toBe(false);
+      expect(promiseRequest.safeParse({ ...makePromiseRequest(), ...overrides }).success).toBe(
+        false,
+      );
+      expect(promiseResponse.safeParse({ ...response, ...overrides }).success).toBe(false);
     }
-    for (const source of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
-      expect(promiseResponse.safeParse({ ...response, ...source }).success).toBe(false);
+    for (const overrides of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
+      expect(promiseResponse.safeParse({ ...response, ...overrides }).success).toBe(false);
     }
     expect(
       promiseResponse.safeParse({ ...response, why: 'x'.repeat(200), promiseMs: 60_000 }).success,
@@ -273,8 +275,8 @@ describe("the holder's deadline", () => {
         fc.double({ min: -1, max: 1, noNaN: true }),
         fc.double({ min: -1, max: 1, noNaN: true }),
         (promise, drift, a, b) => {
-          const source = { drift, stopMs: durationMs(0), marginMs: durationMs(0) };
-          const signsFor = usablePromiseMs(durationMs(promise), source) / (1 + a * drift);
+          const input = { drift, stopMs: durationMs(0), marginMs: durationMs(0) };
+          const signsFor = usablePromiseMs(durationMs(promise), input) / (1 + a * drift);
           expect(signsFor).toBeLessThanOrEqual(promise / (1 + b * drift) + 1e-6);
         },
       ),
@@ -367,7 +369,7 @@ test('a clone of a holder under policy ask does not open when the report stops c
 });
 
 describe('a lapse under policy ask', () => {
-  const source = { waitedMs: 100_000, timing, atMs: 0 };
+  const input = { waitedMs: 100_000, timing, atMs: 0 };
   const holder = makeReport({ asks: [birch, cedar] });
   const candidateReport = (more: object = {}) =>
     makeReport({ node: birch, floor: 2, promised: false, ...more });
@@ -376,11 +378,11 @@ describe('a lapse under policy ask', () => {
     lease = fencing(),
     report = holder,
   ): string => {
-    const found = proveLapsed(lease, report, { ...source, candidate });
+    const found = proveLapsed(lease, report, { ...input, candidate });
     return found.outcome === 'none' ? found.reason : '';
   };
   test("is proven by the candidate's report", () => {
-    expect(proveLapsed(fencing(), holder, { ...source, candidate: candidateReport() })).toEqual({
+    expect(proveLapsed(fencing(), holder, { ...input, candidate: candidateReport() })).toEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -425,7 +427,7 @@ describe('a lapse under policy ask', () => {
   });
   test('still needs the wait', () => {
     expect(
-      proveLapsed(fencing(), holder, { ...source, waitedMs: 18_578, candidate: candidateReport() }),
+      proveLapsed(fencing(), holder, { ...input, waitedMs: 18_578, candidate: candidateReport() }),
     ).toEqual({
       outcome: 'none',
       reason: '18578 of 18579 ms have passed',

@@ -383,7 +383,7 @@ describe('the writer state', () => {
     expect(reasonFor(undefined)).toContain('a person states the end of it here.');
   });
   test('a mismatched disk gives up the declared term, unless it was already relinquished', () => {
-    const source = (relinquished: number | null) =>
+    const findLost = (relinquished: number | null) =>
       findLostTerm(
         stored({
           armedTerm: t(4),
@@ -393,11 +393,11 @@ describe('the writer state', () => {
         }),
         null,
       );
-    expect(source(null)).toEqual({ relinquished: { term: 4, watermark: null } });
-    expect(source(3)).toEqual({ relinquished: { term: 4, watermark: null } });
+    expect(findLost(null)).toEqual({ relinquished: { term: 4, watermark: null } });
+    expect(findLost(3)).toEqual({ relinquished: { term: 4, watermark: null } });
     expect([
-      source(4),
-      source(5),
+      findLost(4),
+      findLost(5),
       findLostTerm(undefined, null),
       findLostTerm(makeReport({ armedTerm: undefined }), null),
     ]).toEqual([{}, {}, {}, {}]);

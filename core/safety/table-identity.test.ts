@@ -205,7 +205,7 @@ test('a lapse proves nothing if the guard reads another table, or the table is u
 });
 
 describe('a starting guard gives up', () => {
-  const source = (more: Partial<Parameters<typeof findAbandonedTerm>[0]>): number =>
+  const findAbandoned = (more: Partial<Parameters<typeof findAbandonedTerm>[0]>): number =>
     findAbandonedTerm({
       node: amber,
       moved: false,
@@ -215,17 +215,19 @@ describe('a starting guard gives up', () => {
       ...more,
     });
   test('nothing in the table that it used before', () => {
-    expect(source({})).toBe(0);
-    expect(source({ lease: undefined, highestTermSeen: 9 })).toBe(0);
+    expect(findAbandoned({})).toBe(0);
+    expect(findAbandoned({ lease: undefined, highestTermSeen: 9 })).toBe(0);
   });
   test('every term that it was given, after a move from another table', () => {
-    expect(source({ moved: true })).toBe(1);
-    expect(source({ moved: true, lease: makeLease({ term: t(4) }) })).toBe(4);
-    expect(source({ moved: true, lease: makeLease({ term: t(4), holder: birch }) })).toBe(1);
-    expect(source({ moved: true, report: undefined, lease: makeLease({ holder: birch }) })).toBe(0);
-    expect(source({ moved: true, report: undefined, lease: undefined })).toBe(0);
+    expect(findAbandoned({ moved: true })).toBe(1);
+    expect(findAbandoned({ moved: true, lease: makeLease({ term: t(4) }) })).toBe(4);
+    expect(findAbandoned({ moved: true, lease: makeLease({ term: t(4), holder: birch }) })).toBe(1);
+    expect(
+      findAbandoned({ moved: true, report: undefined, lease: makeLease({ holder: birch }) }),
+    ).toBe(0);
+    expect(findAbandoned({ moved: true, report: undefined, lease: undefined })).toBe(0);
   });
   test('every term that it was given, if the lease is older than a term that it has seen', () => {
-    expect(source({ highestTermSeen: 2, report: makeReport({ armedTerm: t(2) }) })).toBe(2);
+    expect(findAbandoned({ highestTermSeen: 2, report: makeReport({ armedTerm: t(2) }) })).toBe(2);
   });
 });

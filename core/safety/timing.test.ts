@@ -106,33 +106,33 @@ describe('checkTiming', () => {
 });
 
 describe('policy ask', () => {
-  const source = (overrides: Partial<Timing> = {}): Timing => ({ ...defaults(), ...overrides });
+  const makeTiming = (overrides: Partial<Timing> = {}): Timing => ({ ...defaults(), ...overrides });
   test('the usable time of a promise is shorter than the promise', () => {
-    expect(usablePromiseMs(durationMs(15_000), source())).toBe(8_571);
-    expect(usablePromiseMs(durationMs(5_000), source())).toBe(0);
+    expect(usablePromiseMs(durationMs(15_000), makeTiming())).toBe(8_571);
+    expect(usablePromiseMs(durationMs(5_000), makeTiming())).toBe(0);
     expect(
       usablePromiseMs(
         durationMs(4),
-        source({ drift: 0.33, stopMs: durationMs(0), marginMs: durationMs(0) }),
+        makeTiming({ drift: 0.33, stopMs: durationMs(0), marginMs: durationMs(0) }),
       ),
     ).toBe(2);
   });
   test('the defaults leave time to request promises', () => {
-    expect(explainAskTiming(source())).toEqual({
+    expect(explainAskTiming(makeTiming())).toEqual({
       safe: true,
       sentence:
         'poll 3000 + 2 × read timeout 2000 = 7000 ms; lease − stop − margin = 10000 ms; a promise of 15000 ms is good for 8571 ms: both are longer',
     });
-    expect(checkAskTiming(source())).toEqual(source());
+    expect(checkAskTiming(makeTiming())).toEqual(makeTiming());
   });
   test.each<Partial<Timing>>([
     { leaseMs: durationMs(12_000) },
     { promiseMs: durationMs(13_264) },
     { pollMs: durationMs(4_571) },
   ])('timing that leaves no time is refused: %o', (overrides) => {
-    expect(explainAskTiming(source(overrides)).safe).toBe(false);
-    expect(explainAskTiming(source(overrides)).sentence).toContain('both must be longer');
-    expect(() => checkAskTiming(source(overrides))).toThrow(
+    expect(explainAskTiming(makeTiming(overrides)).safe).toBe(false);
+    expect(explainAskTiming(makeTiming(overrides)).sentence).toContain('both must be longer');
+    expect(() => checkAskTiming(makeTiming(overrides))).toThrow(
       expect.objectContaining({
         code: 'TimingUnsafe',
         field: 'timing.promiseMs',
@@ -144,8 +144,8 @@ describe('policy ask', () => {
     );
   });
   test('one millisecond more is enough', () => {
-    expect(explainAskTiming(source({ leaseMs: durationMs(12_001) })).safe).toBe(true);
-    expect(explainAskTiming(source({ promiseMs: durationMs(13_265) })).safe).toBe(true);
-    expect(explainAskTiming(source({ pollMs: durationMs(4_570) })).safe).toBe(true);
+    expect(explainAskTiming(makeTiming({ leaseMs: durationMs(12_001) })).safe).toBe(true);
+    expect(explainAskTiming(makeTiming({ promiseMs: durationMs(13_265) })).safe).toBe(true);
+    expect(explainAskTiming(makeTiming({ pollMs: durationMs(4_570) })).safe).toBe(true);
   });
 });

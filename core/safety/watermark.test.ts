@@ -264,28 +264,28 @@ test('getHeight returns the height or the slot, depending on the kind', () => {
 });
 
 describe('the starting watermark of a new term', () => {
-  const source = { duty: consensus, evidence: {}, head: 9, margin: 2 } as const;
+  const input = { duty: consensus, evidence: {}, head: 9, margin: 2 } as const;
   test('covers what may have been signed', () => {
-    expect(computeStartingWatermark({ ...source, before: null })).toEqual(at(11, 2_147_483_647, 3));
-    expect(computeStartingWatermark({ ...source, before: at(3, 0, 1) })).toEqual(
+    expect(computeStartingWatermark({ ...input, before: null })).toEqual(at(11, 2_147_483_647, 3));
+    expect(computeStartingWatermark({ ...input, before: at(3, 0, 1) })).toEqual(
       at(11, 2_147_483_647, 3),
     );
   });
   test('never falls below the previous one', () => {
-    expect(computeStartingWatermark({ ...source, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
+    expect(computeStartingWatermark({ ...input, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
     expect(
       computeStartingWatermark({
-        ...source,
+        ...input,
         evidence: { watermark: at(7, 1, 2) },
         before: at(12, 0, 1),
       }),
     ).toEqual(at(12, 0, 1));
   });
   test('is unknown if the last duty is unknown, whatever the previous one was', () => {
-    expect(computeStartingWatermark({ ...source, head: null, before: at(12, 0, 1) })).toBe(null);
+    expect(computeStartingWatermark({ ...input, head: null, before: at(12, 0, 1) })).toBe(null);
   });
   test('does not compare heights with slots', () => {
-    expect(() => computeStartingWatermark({ ...source, before: slot(3) })).toThrow(RangeError);
+    expect(() => computeStartingWatermark({ ...input, before: slot(3) })).toThrow(RangeError);
   });
 });
 
@@ -432,10 +432,10 @@ describe('Ethereum: slot, source and target are compared separately', () => {
     expect(getHeight(ethereumWatermark(70, 1, 2))).toBe(70);
   });
   test("a last duty with any part below its term's starting watermark is discarded", () => {
-    const source = (before: Watermark) =>
+    const validate = (before: Watermark) =>
       validateLastDuty({ lastDuty: ethereumWatermark(70, 1, 2), before, signedAbove: false });
-    expect(source(ethereumWatermark(60, 1, 2))).toEqual(ethereumWatermark(70, 1, 2));
-    expect(source(ethereumWatermark(60, 1, 3))).toBe(undefined);
-    expect(source(ethereumWatermark(60, 2, 2))).toBe(undefined);
+    expect(validate(ethereumWatermark(60, 1, 2))).toEqual(ethereumWatermark(70, 1, 2));
+    expect(validate(ethereumWatermark(60, 1, 3))).toBe(undefined);
+    expect(validate(ethereumWatermark(60, 2, 2))).toBe(undefined);
   });
 });

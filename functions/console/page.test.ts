@@ -15,7 +15,7 @@ import { renderDocument, styleSheet, renderWidget, type PageView } from './page.
 import { buildValidatorView } from './validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 
-const source = { watchAlive: true, atMs: nowMs, dryRun: false };
+const fleetFacts = { watchAlive: true, atMs: nowMs, dryRun: false };
 const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
 const mode = { kind: 'widget', endpoint, theme: 'dark' } as const;
 const fleet = (
@@ -23,12 +23,12 @@ const fleet = (
   filter: Partial<FleetFilter> = {},
 ): PageView => ({
   page: 'fleet',
-  view: buildFleetView(snapshots, source),
+  view: buildFleetView(snapshots, fleetFacts),
   filter: { ...defaultFilter, ...filter },
 });
 const item = (snapshots: ValidatorSnapshot): PageView => ({
   page: 'validator',
-  view: buildValidatorView(snapshots, source),
+  view: buildValidatorView(snapshots, fleetFacts),
 });
 const failover: PageView = {
   page: 'failover',
@@ -166,11 +166,11 @@ describe('the fleet', () => {
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
   });
   test('shows a banner when health is unknown', () => {
-    const view = buildFleetView([makeSnapshot()], { ...source, watchAlive: false });
+    const view = buildFleetView([makeSnapshot()], { ...fleetFacts, watchAlive: false });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
   });
   test('shows a banner in a dry run', () => {
-    const view = buildFleetView([makeSnapshot()], { ...source, dryRun: true });
+    const view = buildFleetView([makeSnapshot()], { ...fleetFacts, dryRun: true });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain(
       '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
     );

@@ -30,7 +30,7 @@ const done = (attempt: number): CommandResult => ({
 const poll = async (waitedMs: number, commands?: SentCommands) => {
   const deps = world.deps();
   deps.fenceCommand.result = async ({ commandId }) => results[commandId] ?? { outcome: 'pending' };
-  const source = {
+  const input = {
     deps,
     config: world.config,
     lease: fencing(),
@@ -38,7 +38,7 @@ const poll = async (waitedMs: number, commands?: SentCommands) => {
     waitedMs,
     signal: never,
   };
-  return stopByCommand(source, commands ?? (await readSentCommands(source)));
+  return stopByCommand(input, commands ?? (await readSentCommands(input)));
 };
 const sent = (): string[] => world.sent.map((item) => item.replace(`${amber}/`, ''));
 

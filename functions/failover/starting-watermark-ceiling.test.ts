@@ -24,16 +24,16 @@ interface Case {
   readonly isRestored?: boolean;
 }
 
-const getStartingWatermark = (source: Case) => {
+const getStartingWatermark = (testCase: Case) => {
   const world = new FakeWorld();
   const ceiling = { term: t(2), source: 40 };
   world.reports.set(amber, {
     ...makeReport({ node: amber, height: 3_200, floor: 2, ceiling }),
-    ...source.report,
+    ...testCase.report,
   });
   world.identity = {
     id: 'here',
-    restored: source.isRestored === true ? { from: null, atMs: 0 } : null,
+    restored: testCase.isRestored === true ? { from: null, atMs: 0 } : null,
   };
   const lease = makeLease({
     term: t(3),
@@ -41,7 +41,7 @@ const getStartingWatermark = (source: Case) => {
     phase: 'FENCED',
     watermark: mark(640, 20, 21),
     evidence: proof({ node: amber }),
-    ...source.lease,
+    ...testCase.lease,
   });
   const deps = world.deps();
   const chains = { ...deps.chains, hasSignedAbove: async () => true };
@@ -63,8 +63,8 @@ describe("the starting watermark's source is the holder's ceiling", () => {
       'in a restored table that it has reported into',
       { isRestored: true, report: { rest: { table: 'here', term: 2 } } },
     ],
-  ])('%s', async (_, source) => {
-    expect(await getStartingWatermark(source)).toEqual(mark(3_202, 40, 101));
+  ])('%s', async (_, testCase) => {
+    expect(await getStartingWatermark(testCase)).toEqual(mark(3_202, 40, 101));
   });
 });
 
@@ -81,7 +81,7 @@ describe("the starting watermark's source is the head's epoch, when the ceiling"
     ['lies above the head', { report: { ceiling: { term: t(2), source: 9_000 } } }],
     ['came with a restored table', { isRestored: true }],
     ['was written into another table', { report: { rest: { table: 'there', term: 2 } } }],
-  ])('%s', async (_, source) => {
-    expect(await getStartingWatermark(source)).toEqual(mark(3_202, 100, 101));
+  ])('%s', async (_, testCase) => {
+    expect(await getStartingWatermark(testCase)).toEqual(mark(3_202, 100, 101));
   });
 });

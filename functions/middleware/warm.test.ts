@@ -26,11 +26,11 @@ const warm = { warm: true };
 const requests: string[] = [];
 const server = createServer((request, response) => {
   void readRequestBytes(request, 100_000, () => new Error('too large')).then((body) => {
-    const { TableName: _table, ...source } = JSON.parse(body.toString('utf8') || '{}') as Record<
+    const { TableName: _table, ...input } = JSON.parse(body.toString('utf8') || '{}') as Record<
       string,
       unknown
     >;
-    requests.push(`${String(request.headers['x-amz-target'])} ${JSON.stringify(source)}`);
+    requests.push(`${String(request.headers['x-amz-target'])} ${JSON.stringify(input)}`);
     const missing = String(request.headers['x-amz-target']).startsWith('AmazonSSM');
     response
       .writeHead(missing ? 400 : 200, { 'content-type': 'application/x-amz-json-1.0' })

@@ -118,9 +118,9 @@ describe('a message published to the topic', () => {
       { subject: '<!channel>', message: '<https://evil.example|click> &' },
       '&lt;!channel&gt;',
     ],
-  ])('with %s is posted unchanged, as text', async (_, source, head) => {
+  ])('with %s is posted unchanged, as text', async (_, change, head) => {
     const world = makeWaitingWorld();
-    expect((await invokeAnnounce(world, makeNoticeEvent(source))).posted).toBe(1);
+    expect((await invokeAnnounce(world, makeNoticeEvent(change))).posted).toBe(1);
     expect(listPosts(world)).toEqual([head]);
     expect(getPostedBlocks(world)).not.toMatch(/<(?!https:\/\/us-east-1\.console)/);
   });

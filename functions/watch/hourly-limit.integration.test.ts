@@ -252,7 +252,7 @@ describe('the count', () => {
 });
 
 describe('assess', () => {
-  const source = (execution: ExecutionName) => ({ ...verdictRequest, execution });
+  const makeRequest = (execution: ExecutionName) => ({ ...verdictRequest, execution });
   const counted = async (world: FakeWorld) => (await world.deps().limits.read(hub))?.started ?? [];
   const failing = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
     const world = failingWorld();
@@ -264,9 +264,9 @@ describe('assess', () => {
     world.clock.run(assess(request, world.deps(), never, () => 60_000));
   test('counts what a watcher of an earlier release started, and refuses what is over the limit', async () => {
     const world = failing();
-    expect(await runAssess(world, source(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await runAssess(world, source(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await runAssess(world, source(run('two')))).toMatchObject({
+    expect(await runAssess(world, makeRequest(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, makeRequest(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, makeRequest(run('two')))).toMatchObject({
       decision: 'refused',
       code: 'HeldBack',
       next: 'baton breaker',
@@ -274,9 +274,9 @@ describe('assess', () => {
   });
   test("never limits an operator's request", async () => {
     const world = failing();
-    await runAssess(world, source(run('one')));
+    await runAssess(world, makeRequest(run('one')));
     const byHand = {
-      ...source(run('two')),
+      ...makeRequest(run('two')),
       cause: { kind: 'operator' as const, by: robin, reason: 'It burns.' },
     };
     expect(await runAssess(world, byHand)).toMatchObject({ decision: 'proceed' });
@@ -289,7 +289,7 @@ describe('assess', () => {
     const world = failing(change);
     const { limits, clock } = world.deps();
     await limits.count(hub, { execution: run('one'), nowMs: clock.epochMs() });
-    expect(await runAssess(world, source(run('one')))).toMatchObject({ decision: 'refused' });
+    expect(await runAssess(world, makeRequest(run('one')))).toMatchObject({ decision: 'refused' });
     expect((await counted(world)).map(({ refused }) => refused)).toEqual(keepsSlot ? [true] : []);
     expect(
       await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() }),

@@ -129,7 +129,7 @@ describe('ten watchers', () => {
     const results = await world.clock.run(Promise.all(ten));
     // They start together after 10 s, and know of each other from their second round.
     for (const atMs of [15_000, 20_000, 25_000, 30_000]) {
-      const round = looks.filter((look) => look.atMs === atMs);
+      const round = looks.filter((probe) => probe.atMs === atMs);
       // A failing validator also gets fast probes.
       const healthy = round.filter(({ validator }) => !failing.has(validator));
       expect(healthy.length).toBe(10_000 - failing.size);

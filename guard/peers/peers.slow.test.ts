@@ -344,13 +344,13 @@ describe('two guards', () => {
 });
 
 describe('the configuration', () => {
-  const node = (source: object = {}) => ({
+  const node = (overrides: object = {}) => ({
     node: birch,
     address: 'birch.internal:7946',
     publicKey: encodePublicKey(birchKey.publicKey),
-    ...source,
+    ...overrides,
   });
-  const source = (more: Partial<PeersConfig> = {}) => ({
+  const makeConfigFile = (more: Partial<PeersConfig> = {}) => ({
     node: amber,
     onControlPlaneLoss: 'ask',
     peers: peersShape.parse({
@@ -369,8 +369,8 @@ describe('the configuration', () => {
   };
   test('is accepted', () => {
     expect(() => {
-      checkPeers(source());
-      checkPeers({ ...source(), onControlPlaneLoss: 'stop', peers: undefined });
+      checkPeers(makeConfigFile());
+      checkPeers({ ...makeConfigFile(), onControlPlaneLoss: 'stop', peers: undefined });
     }).not.toThrow();
     expect(parseAddress('[::1]:80')).toEqual({ host: '::1', port: 80 });
     expect(parseAddress('birch:7946')).toEqual({ host: 'birch', port: 7_946 });
@@ -381,13 +381,19 @@ describe('the configuration', () => {
     ).toBe(true);
   });
   test('is refused if policy ask is not allowed or cannot work', () => {
-    refused({ ...source(), onControlPlaneLoss: 'stop' }, 'peers');
-    refused({ ...source(), chain: { kind: 'systemd' } }, 'onControlPlaneLoss');
-    refused({ ...source(), peers: undefined }, 'peers');
-    refused(source({ listen: '0.0.0.0:0' }), 'peers');
-    refused(source({ listen: '0.0.0.0:65536' }), 'peers');
-    refused(source({ nodes: [node({ node: amber })] as PeersConfig['nodes'] }), 'peers.nodes');
-    refused({ ...source(), timing: timing.parse({ promiseMs: 8_000 }) }, 'timing.promiseMs');
+    refused({ ...makeConfigFile(), onControlPlaneLoss: 'stop' }, 'peers');
+    refused({ ...makeConfigFile(), chain: { kind: 'systemd' } }, 'onControlPlaneLoss');
+    refused({ ...makeConfigFile(), peers: undefined }, 'peers');
+    refused(makeConfigFile({ listen: '0.0.0.0:0' }), 'peers');
+    refused(makeConfigFile({ listen: '0.0.0.0:65536' }), 'peers');
+    refused(
+      makeConfigFile({ nodes: [node({ node: amber })] as PeersConfig['nodes'] }),
+      'peers.nodes',
+    );
+    refused(
+      { ...makeConfigFile(), timing: timing.parse({ promiseMs: 8_000 }) },
+      'timing.promiseMs',
+    );
   });
   test.each([
     { node: birch },
@@ -400,7 +406,7 @@ describe('the configuration', () => {
       publicKey: encodePublicKey(strangerKey.publicKey),
       ...same,
     };
-    refused(source({ nodes: [node(), other] as PeersConfig['nodes'] }), 'peers.nodes');
+    refused(makeConfigFile({ nodes: [node(), other] as PeersConfig['nodes'] }), 'peers.nodes');
   });
   test.each(['birch', 'birch:', ':7946', 'a b:1', 'birch:123456', '::1:80'])(
     'the address %s is refused',

@@ -9,7 +9,7 @@ import { hasValidSignature, signedLineSchema, encodeSignedLine } from './wire.ts
 
 const { privateKey, publicKey } = generateKeyPairSync('ed25519');
 const challenge = 'c'.repeat(64);
-const source = { what: 'line', code: 'InputInvalid' } as const;
+const parseOptions = { what: 'line', code: 'InputInvalid' } as const;
 
 describe('a line from a newer guard', () => {
   test('is read without its unknown fields, and its signature covers them', () => {
@@ -17,7 +17,7 @@ describe('a line from a newer guard', () => {
     const line = parseCompatible(
       signedLineSchema(promiseRequest),
       JSON.parse(encodeSignedLine('question', challenge, put, privateKey)),
-      source,
+      parseOptions,
     );
     expect(JSON.parse(JSON.stringify(line.said))).toEqual(makePromiseRequest());
     expect(hasValidSignature('question', challenge, line, publicKey)).toBe(true);
@@ -34,7 +34,7 @@ describe('a line from a newer guard', () => {
     const line = parseCompatible(
       signedLineSchema(promiseRequest),
       { ...sent, said: { ...sent.said, region: 'us-east-1' } },
-      source,
+      parseOptions,
     );
     expect(hasValidSignature('question', challenge, line, publicKey)).toBe(false);
   });
@@ -47,7 +47,7 @@ describe('a line from a newer guard', () => {
       needs: ['until'],
     };
     const line = JSON.parse(encodeSignedLine('answer', challenge, given, privateKey)) as unknown;
-    expect(() => parseCompatible(signedLineSchema(promiseResponse), line, source)).toThrow(
+    expect(() => parseCompatible(signedLineSchema(promiseResponse), line, parseOptions)).toThrow(
       'upgrade this program: a newer one wrote it, for readers that know until',
     );
   });
@@ -60,7 +60,7 @@ describe('a line from a newer guard', () => {
         privateKey,
       ),
     ) as unknown;
-    expect(() => parseCompatible(signedLineSchema(promiseRequest), line, source)).toThrow(
+    expect(() => parseCompatible(signedLineSchema(promiseRequest), line, parseOptions)).toThrow(
       'promiseMs',
     );
   });

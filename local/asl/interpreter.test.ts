@@ -296,9 +296,9 @@ describe('Wait until a timestamp', () => {
       expect(result).toMatchObject({ status: 'FAILED', error: 'States.QueryEvaluationError' });
     },
   );
-  test.each([{}, { Seconds: 1, Timestamp: 'x' }])('%j is not a valid Wait', (source) => {
+  test.each([{}, { Seconds: 1, Timestamp: 'x' }])('%j is not a valid Wait', (overrides) => {
     expect(() =>
-      loadDefinition(machine({ Later: { Type: 'Wait', End: true, ...source } }), {}),
+      loadDefinition(machine({ Later: { Type: 'Wait', End: true, ...overrides } }), {}),
     ).toThrow('expected either Seconds or Timestamp');
   });
 });

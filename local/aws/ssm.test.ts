@@ -34,28 +34,28 @@ afterEach(() => {
 
 const createMachine = (
   clock: Clock,
-  source: Partial<LocalMachine> & { answer?: ScriptResult },
+  options: Partial<LocalMachine> & { answer?: ScriptResult },
 ): LocalMachine => ({
   reachable: () => true,
   powerOff: async () => undefined,
   state: () => 'running',
   run: async () => {
     ran.push(clock.monotonicMs());
-    return source.answer ?? { exitCode: 0, stdout: 'done', stderr: '' };
+    return options.answer ?? { exitCode: 0, stdout: 'done', stderr: '' };
   },
-  ...source,
+  ...options,
 });
 
 /** The status of one command after each of these delays in milliseconds. */
 const pollStatuses = async (
-  source: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentQuirk },
+  options: Partial<LocalMachine> & { answer?: ScriptResult; whim?: AgentQuirk },
   afterMs: readonly number[],
 ): Promise<unknown[]> => {
   const clock = new VirtualClock();
-  const machine = createMachine(clock, source);
+  const machine = createMachine(clock, options);
   const ssm = new LocalSsm({
     ...{ machines: { get: () => machine }, clock, documents: { say: document }, visibleAfterMs: 0 },
-    whim: () => source.whim ?? {},
+    whim: () => options.whim ?? {},
   });
   const poll = async (): Promise<unknown[]> => {
     const sent = (await ssm.handle(

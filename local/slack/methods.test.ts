@@ -155,8 +155,7 @@ describe('a message', () => {
 });
 
 describe('a block', () => {
-  const many = <T>(count: number, nullable: T): T[] =>
-    Array.from({ length: count }, () => nullable);
+  const many = <T>(count: number, value: T): T[] => Array.from({ length: count }, () => value);
   test.each<[string, unknown[], string]>([
     ['of no kind', [{ type: 'marquee' }], 'unsupported type [json-pointer:/blocks/0/type]'],
     [

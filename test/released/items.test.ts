@@ -55,8 +55,8 @@ const firstReaders: Readonly<Record<string, Read>> = {
   config: ([validator]) => records().readConfig(v(validator)),
   fleet: async () => ({ validators: await records().readFleet() }),
   vault: ([validator]) => records().readVault(v(validator)),
-  fence: ([validator, source]) =>
-    records().readFenceIntent(v(validator), term.parse(Number(source))),
+  fence: ([validator, termText]) =>
+    records().readFenceIntent(v(validator), term.parse(Number(termText))),
   history: async ([validator]) => ({ failovers: await records().readHistory(v(validator)) }),
   watch: ([validator, vantage]) => records().readWatch(v(validator), vantage),
   watcher: ([vantage]) => records().readWatcher(vantage),

@@ -79,7 +79,7 @@ describe('the comparison', () => {
       list: z.array(z.strictObject({ n: z.string().max(5) })),
     }),
   );
-  const source = (more: object): Shape =>
+  const makeShape = (more: object): Shape =>
     toShape(
       z.strictObject({
         term: z.int().min(1).max(9),
@@ -115,7 +115,7 @@ describe('the comparison', () => {
     ],
     ['one word less', { kind: z.literal('a') }, []],
   ])('finds %s', (_, more, expected) => {
-    const found = findWidenings(source(more), shape);
+    const found = findWidenings(makeShape(more), shape);
     expect(found).toEqual(expect.arrayContaining(expected));
     expect(found.length > 0).toBe(expected.length > 0);
   });

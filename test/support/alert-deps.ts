@@ -26,11 +26,11 @@ export const alertDeps = (
       up('alert-test');
       return world.alertTest;
     },
-    begin: async (required) => {
+    begin: async (request) => {
       up('alert-test');
-      const { acknowledged, unansweredSinceMs = required.sentAtMs } = world.alertTest ?? {};
+      const { acknowledged, unansweredSinceMs = request.sentAtMs } = world.alertTest ?? {};
       world.alertTest = {
-        ...required,
+        ...request,
         unansweredSinceMs,
         ...(acknowledged ? { acknowledged } : {}),
       };

@@ -190,10 +190,10 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
 export const makeFleet = (count: number): ValidatorSnapshot[] => {
   const others = Object.values(states).slice(1);
   return Array.from({ length: count }, (_, index) => {
-    const source = count > 1 ? others[index] : undefined;
+    const other = count > 1 ? others[index] : undefined;
     const validator = `hub-${index + 1}`;
-    return source
-      ? source(validator)
+    return other
+      ? other(validator)
       : makeSnapshot({
           validator,
           history: [

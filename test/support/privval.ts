@@ -87,17 +87,17 @@ export const createSigner = (
 
 /** A member's signer with its own file and no key yet. By default it is amber's, and never waits. */
 export const createMemberSigner = (
-  source: Pick<MemberSignerOptions, 'claim'> & Partial<MemberSignerOptions>,
+  options: Pick<MemberSignerOptions, 'claim'> & Partial<MemberSignerOptions>,
 ): MemberSigner =>
   new MemberSigner({
     chainId: 'c',
     validator: v,
     node: amber,
     publicKey,
-    state: new StateFile(join(dir, `${source.node ?? amber}.json`)),
+    state: new StateFile(join(dir, `${options.node ?? amber}.json`)),
     isOpen: () => true,
     clock: { timeout: () => new AbortController().signal, sleep: async () => undefined },
-    ...source,
+    ...options,
   });
 
 /** A running driver whose node is the test: `sign` sends a duty as the node would. */

@@ -132,28 +132,28 @@ describe('while KMS is signing', () => {
     ['the key was loaded again', ({ signer, key }) => (signer.unload(), signer.load(key))],
     ['the gate was closed', ({ open }) => (open.now = false)],
   ])('nothing is saved or claimed when %s', async (_, act) => {
-    const source = setUp();
-    source.key.meanwhile = () => act(source);
-    expect(await source.signer.sign(vote(), 'c')).toEqual({
+    const fixture = setUp();
+    fixture.key.meanwhile = () => act(fixture);
+    expect(await fixture.signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
       reason: 'this node ceased to be a member while it signed',
     });
-    expect(source.claims).toEqual([]);
-    expect(existsSync(source.file)).toBe(false);
+    expect(fixture.claims).toEqual([]);
+    expect(existsSync(fixture.file)).toBe(false);
   });
   test('no second duty starts', async () => {
-    const source = setUp();
+    const fixture = setUp();
     let release: () => void = () => undefined;
-    source.key.meanwhile = () =>
-      source.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));
+    fixture.key.meanwhile = () =>
+      fixture.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));
     const [first, second] = [
-      source.signer.sign(vote({ type: 1 }), 'c'),
-      source.signer.sign(vote({ type: 1, blockId: block(2) }), 'c'),
+      fixture.signer.sign(vote({ type: 1 }), 'c'),
+      fixture.signer.sign(vote({ type: 1, blockId: block(2) }), 'c'),
     ];
-    await expect.poll(() => source.key.asked.length).toBe(1);
+    await expect.poll(() => fixture.key.asked.length).toBe(1);
     release();
     expect([await first, await second]).toMatchObject([{ ok: true }, { ok: false, code: 2 }]);
-    expect(source.key.asked.length).toBe(1);
+    expect(fixture.key.asked.length).toBe(1);
   });
 });

@@ -129,16 +129,16 @@ test('a failed read gives an error page', async () => {
 test('events send the page once, then a heartbeat, then each change, then the end', async () => {
   const { url, world } = await start();
   world.execution = { status: 'SUCCEEDED' };
-  const source = `${url}events?of=${encodeURIComponent('/failover/by-hand')}`;
-  const still = await fetchPage(source, { until: 'event: still' });
+  const eventsUrl = `${url}events?of=${encodeURIComponent('/failover/by-hand')}`;
+  const still = await fetchPage(eventsUrl, { until: 'event: still' });
   expect(still.headers['content-type']).toBe('text/event-stream');
   expect(still.body.match(/event: \w+/g)).toEqual(['event: page', 'event: still']);
-  const changed = fetchPage(source, { until: 'ended as FAILED' });
-  await fetchPage(source, { until: 'event: still' });
+  const changed = fetchPage(eventsUrl, { until: 'ended as FAILED' });
+  await fetchPage(eventsUrl, { until: 'event: still' });
   world.execution = { status: 'FAILED' };
   expect((await changed).body.match(/event: page/g)?.length).toBe(2);
-  const ended = fetchPage(source, { until: 'event: end' });
-  await fetchPage(source, { until: 'event: still' });
+  const ended = fetchPage(eventsUrl, { until: 'event: end' });
+  await fetchPage(eventsUrl, { until: 'event: still' });
   await Promise.all(pages.splice(0).map((page) => page.close()));
   expect((await ended).body).toContain('The drill is over');
 });

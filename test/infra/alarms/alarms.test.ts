@@ -15,13 +15,13 @@ describe('each alarm against its series', () => {
     expect(playSeries(series, getAlarm(home, series.alarm))).toBe(series.states);
   });
   test('every alarm fires in one series and stays quiet in another', () => {
-    const source = (id: string): string[] =>
+    const listSeries = (id: string): string[] =>
       series.filter(({ alarm }) => alarm === id).map(({ states }) => states);
-    expect(metricAlarms.filter((id) => !source(id).some((states) => states.includes('A')))).toEqual(
-      [],
-    );
     expect(
-      metricAlarms.filter((id) => !source(id).some((states) => !states.includes('A'))),
+      metricAlarms.filter((id) => !listSeries(id).some((states) => states.includes('A'))),
+    ).toEqual([]);
+    expect(
+      metricAlarms.filter((id) => !listSeries(id).some((states) => !states.includes('A'))),
     ).toEqual([]);
     expect([...new Set(series.map(({ alarm }) => alarm))].sort()).toEqual([...metricAlarms].sort());
   });

@@ -63,7 +63,7 @@ const findMetricErrors = (
 };
 
 const resourceNames = ({ resolved }: Stack): ReadonlySet<string> => {
-  const source = (type: string): string[] =>
+  const listByType = (type: string): string[] =>
     Object.entries(resolved.resources)
       .filter(([, { Type }]) => Type === type)
       .map(([id]) =>
@@ -75,7 +75,7 @@ const resourceNames = ({ resolved }: Stack): ReadonlySet<string> => {
       'AWS::Serverless::Function',
       'AWS::Serverless::StateMachine',
       'AWS::DynamoDB::GlobalTable',
-    ].flatMap(source),
+    ].flatMap(listByType),
   );
 };
 

@@ -64,10 +64,10 @@ const getOutcome = (id: string, changed?: Tree): string => {
   const alarm = getAlarm(home, id, changed);
   const states = allAssumptions.flatMap((open) =>
     series
-      .filter((sery) => sery.alarm === id)
-      .map((sery) => {
+      .filter((sample) => sample.alarm === id)
+      .map((sample) => {
         try {
-          return playSeries(sery, alarm, open);
+          return playSeries(sample, alarm, open);
         } catch (error) {
           return (error as Error).name;
         }

@@ -45,19 +45,19 @@ export interface AlarmCounts {
 export const checkAlarms = (): AlarmCounts => {
   const wrong: string[] = [];
   let evaluations = 0;
-  for (const sery of series) {
-    const alarm = getAlarm(home, sery.alarm);
-    const states = playSeries(sery, alarm);
+  for (const sample of series) {
+    const alarm = getAlarm(home, sample.alarm);
+    const states = playSeries(sample, alarm);
     evaluations += states.length;
-    if (states !== sery.states) {
-      wrong.push(`${sery.alarm}, ${sery.about}: ${states} instead of ${sery.states}`);
+    if (states !== sample.states) {
+      wrong.push(`${sample.alarm}, ${sample.about}: ${states} instead of ${sample.states}`);
     }
     for (const assumptions of allAssumptions) {
-      const other = playSeries(sery, alarm, assumptions);
+      const other = playSeries(sample, alarm, assumptions);
       evaluations += other.length;
-      if (other.indexOf('A') !== sery.states.indexOf('A')) {
+      if (other.indexOf('A') !== sample.states.indexOf('A')) {
         wrong.push(
-          `${sery.alarm}, ${sery.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} fires differently from ${sery.states}`,
+          `${sample.alarm}, ${sample.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} fires differently from ${sample.states}`,
         );
       }
     }

@@ -26,12 +26,12 @@ const conditionWithout = (
   key: string,
   whether: (operator: string) => boolean,
 ): Statement => {
-  const kept = Object.entries(statement.Condition ?? {}).map(([operator, source]) => {
-    const rest = Object.entries(source).filter(([name]) => name !== key || !whether(operator));
+  const kept = Object.entries(statement.Condition ?? {}).map(([operator, conditions]) => {
+    const rest = Object.entries(conditions).filter(([name]) => name !== key || !whether(operator));
     return [operator, Object.fromEntries(rest)] as const;
   });
   const { Condition: _, ...bare } = statement;
-  const left = kept.filter(([, source]) => Object.keys(source).length > 0);
+  const left = kept.filter(([, conditions]) => Object.keys(conditions).length > 0);
   return left.length === 0 ? bare : { ...bare, Condition: Object.fromEntries(left) };
 };
 

@@ -7,8 +7,8 @@ import { toArray, type Stack, type Statement } from './stack.ts';
  */
 
 const listConditionValues = (condition: Statement['Condition'], key: string): readonly string[] =>
-  Object.entries(condition ?? {}).flatMap(([operator, source]) =>
-    operator === 'Null' ? [] : toArray(source[key]),
+  Object.entries(condition ?? {}).flatMap(([operator, conditions]) =>
+    operator === 'Null' ? [] : toArray(conditions[key]),
   );
 
 const formatPermission = (

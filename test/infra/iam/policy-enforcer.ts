@@ -69,7 +69,7 @@ const plainInput = (
       return [
         field,
         Object.fromEntries(
-          Object.entries(value as object).map(([name, source]) => [table(name), source]),
+          Object.entries(value as object).map(([name, value]) => [table(name), value]),
         ),
       ];
     }

@@ -26,21 +26,21 @@ const isAllowed = async (
   context: Context = {},
   stack = all,
 ) => (await evaluateAccess(stack, { who: identity, action, resource, context })).allowed;
-const session = (source: string, role: string, context?: Context) =>
+const session = (accountId: string, role: string, context?: Context) =>
   buildSession(
     [home.resolved, ...others],
-    `arn:aws:sts::${source}:assumed-role/${role}/one`,
+    `arn:aws:sts::${accountId}:assumed-role/${role}/one`,
     context,
   );
-const administrator = (source: string, context: Context = {}, role = 'admin'): Identity => ({
-  arn: `arn:aws:iam::${source}:role/${role}`,
+const administrator = (accountId: string, context: Context = {}, role = 'admin'): Identity => ({
+  arn: `arn:aws:iam::${accountId}:role/${role}`,
   session: 'one',
   context,
   policies: [{ holder: 'admin', statements: [{ Effect: 'Allow', Action: '*', Resource: '*' }] }],
 });
 const filterAsync = async <T>(
   list: readonly T[],
-  predicate: (nullable: T) => Promise<boolean>,
+  predicate: (item: T) => Promise<boolean>,
 ): Promise<T[]> => {
   const found = await Promise.all(list.map(predicate));
   return list.filter((_, index) => found[index]);
@@ -81,7 +81,7 @@ test.each(purposes)(
       expect(
         await filterAsync(
           nodes.map((node) => node.account),
-          (source) => assumes(administrator(source)),
+          (accountId) => assumes(administrator(accountId)),
         ),
       ).toEqual(purpose === 'doctor' ? [account] : []);
     }

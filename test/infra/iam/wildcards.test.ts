@@ -221,8 +221,8 @@ describe.each(stacks)('%s', (_, stack) => {
     const keyed = ({ statement }: (typeof items)[number]): boolean =>
       statement.Condition?.['Null']?.['dynamodb:LeadingKeys'] === 'false' &&
       Object.entries(statement.Condition).some(
-        ([operator, source]) =>
-          operator.startsWith('ForAllValues:') && 'dynamodb:LeadingKeys' in source,
+        ([operator, conditions]) =>
+          operator.startsWith('ForAllValues:') && 'dynamodb:LeadingKeys' in conditions,
       );
     expect(items.filter((item) => !keyed(item)).map(({ name }) => name)).toEqual([]);
   });
@@ -230,7 +230,7 @@ describe.each(stacks)('%s', (_, stack) => {
     const loose = [...own, ...resource].flatMap(({ name, statement }) =>
       Object.entries(statement.Condition ?? {})
         .filter(([operator]) => operator.startsWith('ForAllValues:'))
-        .flatMap(([, source]) => Object.keys(source))
+        .flatMap(([, conditions]) => Object.keys(conditions))
         .filter(
           (key) =>
             !Object.keys(statement.Condition?.['Null'] ?? {}).some(

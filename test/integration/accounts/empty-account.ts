@@ -21,8 +21,8 @@ import { startS3 } from './s3.ts';
  */
 
 export const otherAccount = '022222222222';
-const administrator = (source: string): string =>
-  `arn:aws:sts::${source}:assumed-role/administrator/dana`;
+const administrator = (accountId: string): string =>
+  `arn:aws:sts::${accountId}:assumed-role/administrator/dana`;
 
 const createAliasService = (cloud: () => Cloud, aliases: Set<string>): Service => ({
   target: 'LambdaAliases',

@@ -107,10 +107,10 @@ describe('the local KMS refuses', () => {
       'UnsupportedOperationException',
     ],
     ['a message that is too long', { Message: Buffer.alloc(4_097) }, 'ValidationException'],
-  ])('%s', async (_, source, name) => {
+  ])('%s', async (_, overrides, name) => {
     const { arn } = await createKey();
     await expect(
-      kmsAs(nodeArn(amber)).send(new SignCommand({ KeyId: arn, ...raw, ...source })),
+      kmsAs(nodeArn(amber)).send(new SignCommand({ KeyId: arn, ...raw, ...overrides })),
     ).rejects.toMatchObject({ name });
   });
   test('Ed25519 with a P-256 key, a missing key, a disabled key, and a caller outside the policy', async () => {

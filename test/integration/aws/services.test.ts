@@ -160,9 +160,9 @@ describe('keys', () => {
   });
   test('repeating a release returns the same grant', async () => {
     const vault = await sealSecret();
-    const source = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
-    const item = await createKeys(custodian).releaseTo(source);
-    const two = await createKeys(custodian).releaseTo(source);
+    const input = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
+    const item = await createKeys(custodian).releaseTo(input);
+    const two = await createKeys(custodian).releaseTo(input);
     expect(two.grantToken).toBe(item.grantToken);
   });
   test('a modified box does not open', async () => {

@@ -28,8 +28,8 @@ const writeReports = async (
   ...all: (Partial<NodeReport> & Pick<NodeReport, 'node'>)[]
 ): Promise<void> => {
   const rest = { table: await readTableId(), term: 1 };
-  for (const source of all) {
-    const report = makeReport({ signing: false, ...source });
+  for (const overrides of all) {
+    const report = makeReport({ signing: false, ...overrides });
     await records().writeReport(report);
     await records().writeRest(report, rest);
   }

@@ -83,11 +83,11 @@ describe('apply', () => {
     ['gate', undefined],
     [undefined, 'gate'],
   ])('custody %s never becomes %s', async (before, after) => {
-    const source = (custody: string | undefined) => (item: Record<string, unknown>) => {
+    const withCustody = (custody: string | undefined) => (item: Record<string, unknown>) => {
       if (custody !== undefined) item['custody'] = custody;
     };
-    await enrolled(source(before));
-    const path = writeValidators(source(after), 'other.yaml');
+    await enrolled(withCustody(before));
+    const path = writeValidators(withCustody(after), 'other.yaml');
     expect(await applyAttested(path)).toBe(4);
     expectError({ code: 'CustodyFixed', field: 'hub-1.custody' });
     expect((await records().readConfig(hub))?.config.custody).toBe(before ?? 'release');

@@ -181,21 +181,24 @@ test('doctor checks the key, and who may sign with it', async () => {
   await apply();
   alive([amber, birch]);
   await baton('doctor', 'hub-1');
-  const source = (check: string) =>
+  const findByCheck = (check: string) =>
     (printedJson['findings'] as Finding[]).find((finding) => finding.check === check);
-  expect(source('key')).toMatchObject({
+  expect(findByCheck('key')).toMatchObject({
     state: 'ok',
     sentence: 'The key is in KMS, so none is sealed.',
   });
-  expect(source('kms-key')).toMatchObject({
+  expect(findByCheck('kms-key')).toMatchObject({
     state: 'ok',
     sentence: 'The key in KMS is usable and belongs to this validator.',
   });
-  expect(source('kms-signers')).toMatchObject({ state: 'warn' });
+  expect(findByCheck('kms-signers')).toMatchObject({ state: 'warn' });
   kmsWith();
   await baton('doctor', 'hub-1');
-  expect(source('kms-signers')).toMatchObject({ state: 'ok' });
+  expect(findByCheck('kms-signers')).toMatchObject({ state: 'ok' });
   set({ kms: { send: () => Promise.reject(new Error('no')) } });
   await baton('doctor', 'hub-1');
-  expect([source('kms-key')?.state, source('kms-signers')?.state]).toEqual(['unknown', 'unknown']);
+  expect([findByCheck('kms-key')?.state, findByCheck('kms-signers')?.state]).toEqual([
+    'unknown',
+    'unknown',
+  ]);
 });

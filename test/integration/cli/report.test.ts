@@ -164,17 +164,17 @@ describe('figures', () => {
     });
   });
   test('show a trend if both periods have a median', () => {
-    const source = (ms: number | null) =>
+    const figuresFor = (ms: number | null) =>
       computeFigures(ms === null ? [] : [failoverRun({ toSignatureMs: ms })], 1);
     expect([
-      computeTrend(source(9_000), source(10_000)),
-      computeTrend(source(8_999), source(10_000)),
-      computeTrend(source(11_001), source(10_000)),
+      computeTrend(figuresFor(9_000), figuresFor(10_000)),
+      computeTrend(figuresFor(8_999), figuresFor(10_000)),
+      computeTrend(figuresFor(11_001), figuresFor(10_000)),
     ]).toEqual(['same', 'faster', 'slower']);
-    expect([computeTrend(source(null), source(1)), computeTrend(source(1), source(null))]).toEqual([
-      null,
-      null,
-    ]);
+    expect([
+      computeTrend(figuresFor(null), figuresFor(1)),
+      computeTrend(figuresFor(1), figuresFor(null)),
+    ]).toEqual([null, null]);
   });
   test('draw a sparkline, oldest first', () => {
     const runs = [

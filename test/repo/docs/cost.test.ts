@@ -37,7 +37,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
 
 describe('the guards of one validator', () => {
   const two = buildSampleConfig('hub-1');
-  const source = (more: object): ValidatorConfig => ({ ...two, ...more });
+  const makeValidator = (more: object): ValidatorConfig => ({ ...two, ...more });
   const third = {
     ...two.nodes[1],
     name: 'cedar',
@@ -47,20 +47,20 @@ describe('the guards of one validator', () => {
   test.each<[string, ValidatorConfig, { reads: number; writes: number }]>([
     [
       'one node alone: 20 reads, and a report each 5 s',
-      source({ nodes: two.nodes.slice(0, 1) }),
+      makeValidator({ nodes: two.nodes.slice(0, 1) }),
       { reads: 20, writes: 12 },
     ],
     [
       'a third node: 11 more, and two reports',
-      source({ nodes: [...two.nodes, third] }),
+      makeValidator({ nodes: [...two.nodes, third] }),
       { reads: 42, writes: 16 },
     ],
     [
       'custody gate: each reads its membership',
-      source({ custody: 'gate', nodes: [...two.nodes, third] }),
+      makeValidator({ custody: 'gate', nodes: [...two.nodes, third] }),
       { reads: 60, writes: 6 },
     ],
-    ['another timing', source({ timing }), { reads: 93, writes: 32 }],
+    ['another timing', makeValidator({ timing }), { reads: 93, writes: 32 }],
   ])('%s', (_, config, units) => {
     expect(countGuardUnits(config)).toEqual(units);
   });

@@ -33,7 +33,7 @@ await new Promise<void>((resolve) => {
 });
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-const makeFile = (source: object = {}, more: object = {}): unknown => ({
+const makeFile = (overrides: object = {}, more: object = {}): unknown => ({
   version: 1,
   validators: [
     {
@@ -47,7 +47,7 @@ const makeFile = (source: object = {}, more: object = {}): unknown => ({
         { name: 'one', url },
         { name: 'two', url: `${url}/` },
       ],
-      policy: { approvers: ['role/a'], ...source },
+      policy: { approvers: ['role/a'], ...overrides },
     },
   ],
 });

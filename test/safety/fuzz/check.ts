@@ -30,9 +30,9 @@ export const isFinite =
   (value) =>
     typeof value === 'number' && Number.isFinite(value) && value >= min && value <= max;
 export const isOneOf =
-  (...source: readonly unknown[]): Check =>
+  (...allowed: readonly unknown[]): Check =>
   (value) =>
-    source.includes(value);
+    allowed.includes(value);
 export const isBool: Check = (value) => value === true || value === false;
 export const isHex =
   (length: number): Check =>

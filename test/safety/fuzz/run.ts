@@ -82,8 +82,8 @@ for (const [index, target] of chosen.entries()) {
 await watchdog.terminate();
 print(`${cpuSeconds()} s of one core.`);
 
-const total = (source: (report: Report) => number): number =>
-  reports.reduce((sum, report) => sum + source(report), 0);
+const total = (select: (report: Report) => number): number =>
+  reports.reduce((sum, report) => sum + select(report), 0);
 const count = (kind: Failure['kind']): number =>
   failures.filter((failure) => failure.kind === kind).length;
 console.log(

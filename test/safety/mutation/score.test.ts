@@ -38,8 +38,8 @@ test('a mutant that no test covers has survived; one that loads nowhere and one 
 describe('an exception', () => {
   const proven =
     '  // Stryker disable next-line Regex: equivalent because the text is one character long already.';
-  const faults = (line: string, source = [mutant('Ignored', 2)]): string[] =>
-    proofFaults('core/a.ts', `${line}\nconst a = /x/;`, source);
+  const faults = (line: string, mutants = [mutant('Ignored', 2)]): string[] =>
+    proofFaults('core/a.ts', `${line}\nconst a = /x/;`, mutants);
   test('with a proof passes', () => {
     expect(faults(proven)).toEqual([]);
     expect(faults('')).toEqual([]);

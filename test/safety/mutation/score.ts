@@ -20,15 +20,15 @@ export interface Count {
 }
 
 export const countOf = (mutants: readonly Pick<Mutant, 'status'>[]): Count => {
-  const source = (...statuses: string[]): number =>
+  const countByStatus = (...statuses: string[]): number =>
     mutants.filter(({ status }) => statuses.includes(status)).length;
   return {
     mutants: mutants.length,
-    killed: source('Killed'),
-    timeout: source('Timeout'),
-    survived: source('Survived', 'NoCoverage'),
-    equivalent: source('Ignored'),
-    broken: source('RuntimeError', 'CompileError'),
+    killed: countByStatus('Killed'),
+    timeout: countByStatus('Timeout'),
+    survived: countByStatus('Survived', 'NoCoverage'),
+    equivalent: countByStatus('Ignored'),
+    broken: countByStatus('RuntimeError', 'CompileError'),
   };
 };
 

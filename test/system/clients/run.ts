@@ -44,11 +44,14 @@ if (!/^([2-9]|1[0-2])$/.test(options.slotSeconds)) {
 if (values.quick && values.write) refuse('--write needs whole runs: leave out --quick');
 
 const chosen = offered.filter(({ chain }) => only?.includes(chain) ?? true);
-const results = new Map(chosen.map((test) => [test, 'not run']));
+const results = new Map(chosen.map((clientTest) => [clientTest, 'not run']));
 const formatName = ({ client, version }: ClientTest): string => `${client} ${version}`;
-const unbuilt = only === undefined ? chosen.filter((test) => test.isBuilt?.() === false) : [];
-for (const test of unbuilt) {
-  log(`${formatName(test)} takes long to build. Next: npm run clients -- --only ${test.chain}`);
+const unbuilt =
+  only === undefined ? chosen.filter((clientTest) => clientTest.isBuilt?.() === false) : [];
+for (const clientTest of unbuilt) {
+  log(
+    `${formatName(clientTest)} takes long to build. Next: npm run clients -- --only ${clientTest.chain}`,
+  );
 }
 
 const fail = (clientTest: ClientTest, lines: readonly string[]): void => {
@@ -60,13 +63,13 @@ const fail = (clientTest: ClientTest, lines: readonly string[]): void => {
 /** Runs two at a time, and continues after a failure. */
 const inPairs = async (
   list: readonly ClientTest[],
-  work: (test: ClientTest) => Promise<unknown>,
+  work: (clientTest: ClientTest) => Promise<unknown>,
 ) => {
   const queue = list.values();
   const lane = async (): Promise<void> => {
-    for (const test of queue) {
-      await work(test).catch((error: Error) =>
-        fail(test, [`failed: ${error.message.slice(-600)}`]),
+    for (const clientTest of queue) {
+      await work(clientTest).catch((error: Error) =>
+        fail(clientTest, [`failed: ${error.message.slice(-600)}`]),
       );
     }
   };
@@ -88,19 +91,20 @@ const runClientTest = async (clientTest: ClientTest): Promise<void> => {
 // The longest goes first. Everything is built before anything runs, because Ethereum misses slots
 // while a compiler is running.
 const selected = chosen
-  .filter((test) => !unbuilt.includes(test))
+  .filter((clientTest) => !unbuilt.includes(clientTest))
   .toSorted((a, b) => Number(b.chain === 'ethereum') - Number(a.chain === 'ethereum'));
-await inPairs(selected, async (test) => test.build?.(options));
-const built = selected.filter((test) => results.get(test) !== 'failed');
+await inPairs(selected, async (clientTest) => clientTest.build?.(options));
+const built = selected.filter((clientTest) => results.get(clientTest) !== 'failed');
 await inPairs(
   built.filter(({ runsAlone }) => !runsAlone),
   runClientTest,
 );
-for (const test of built.filter(({ runsAlone }) => runsAlone)) await inPairs([test], runClientTest);
+for (const clientTest of built.filter(({ runsAlone }) => runsAlone))
+  await inPairs([clientTest], runClientTest);
 
 process.stdout.write(formatTable(results));
 if (values.quick) log('--quick has run whole nodes of the last version only.');
 if (values.write) {
-  for (const test of unbuilt) results.delete(test);
+  for (const clientTest of unbuilt) results.delete(clientTest);
   writeFileSync(pageFile, updatePage(readFileSync(pageFile, 'utf8'), clientTests, results));
 }

@@ -67,12 +67,12 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
     const node = cluster.node({ name: 'amber', ledger });
     await node.start();
     const faked: SolanaExchange[] = [];
-    const source = {
+    const target = {
       url: node.url,
       identity: cluster.identity.address,
       voteAccount: cluster.voteAccount,
     };
-    await runQueries(noting(callRpc, faked), source, signal);
+    await runQueries(noting(callRpc, faked), target, signal);
     // The fake follows 4.4, which refuses an identity without leader slots. 4.2 returns {}.
     const as42 = faked.map(({ error, ...rest }) =>
       error?.code === -32022 ? { ...rest, result: {} } : rest,

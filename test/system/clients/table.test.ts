@@ -29,7 +29,10 @@ test('baton doctor lists as tested exactly what the table has run', () => {
   );
   // lnd runs as chain kind systemd, whose guard knows no client.
   const ofTable = clientTests
-    .filter((test) => test.chain !== 'lightning' && findResult(page, test) !== 'not run')
+    .filter(
+      (clientTest) =>
+        clientTest.chain !== 'lightning' && findResult(page, clientTest) !== 'not run',
+    )
     .map(
       ({ chain, client, version, standIn = false }) =>
         `${chain} ${client} ${version.replace(/^v/, '')} ${standIn}`,

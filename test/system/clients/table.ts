@@ -32,7 +32,8 @@ export const findResult = (page: string, clientTest: ClientTest): string | undef
 export const updatePage = (page: string, all: readonly ClientTest[], results: Results): string => {
   if (!between.test(page)) throw new Error(`${pageFile} lacks the markers <!-- clients -->`);
   const rows = all.map(
-    (test) => [test, results.get(test) ?? findResult(page, test) ?? 'not run'] as const,
+    (clientTest) =>
+      [clientTest, results.get(clientTest) ?? findResult(page, clientTest) ?? 'not run'] as const,
   );
   return page.replace(between, () => formatTable(new Map(rows)));
 };

@@ -175,21 +175,21 @@ export interface MemberMachine {
 }
 
 export const memberMachine = async (
-  source: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
+  options: Places & { readonly arbiter: ArbiterStore; readonly node: NodeId },
   name: string,
 ): Promise<MemberMachine> => {
-  const { proxy, url } = await startProxy(source, name);
+  const { proxy, url } = await startProxy(options, name);
   const signerPort = await freePort();
   const config = buildConfig(
-    source.net,
+    options.net,
     name,
-    await buildNode(source, { mode: 'signer', signerPort }),
+    await buildNode(options, { mode: 'signer', signerPort }),
   );
   const stop = new AbortController();
   const driver = new EthereumMemberDriver({
     config: {
       validator: activeActiveValidator,
-      node: source.node,
+      node: options.node,
       chain: config.chain,
       paths: config.paths,
     },
@@ -198,11 +198,11 @@ export const memberMachine = async (
     maySign: () => true,
     claim: async (claim, signal) =>
       machine.reaches
-        ? source.arbiter.claim(claim, signal)
+        ? options.arbiter.claim(claim, signal)
         : { outcome: 'unknown', cause: new Error('there is no way to the arbiter') },
   });
   const running = driver.run(stop.signal);
-  const client = source.net.client(name, {
+  const client = options.net.client(name, {
     url,
     args: withSigner(signerPort),
   });

@@ -127,11 +127,11 @@ const sh = async (script: string): Promise<string> =>
   (await machine.run(script, {}, limitMs)).stdout.trim();
 const install = async (
   from: string,
-  source: string,
+  release: string,
   validator = 'hub-1',
 ): Promise<{ code: number; said: string }> => {
   const { exitCode, stdout, stderr } = await machine.run(
-    `/releases/${from}/install.sh --validator ${validator} --unit ${validator}.service ${source}`,
+    `/releases/${from}/install.sh --validator ${validator} --unit ${validator}.service ${release}`,
     {},
     limitMs,
   );

@@ -429,7 +429,7 @@ test('a machine with its own role serves two validators: one already running, an
     );
   }
   const { bundleGuard } = (await import(join(releasedTree(), 'infra/build/bundle-guard.ts'))) as {
-    bundleGuard: (source: object) => Promise<string>;
+    bundleGuard: (options: object) => Promise<string>;
   };
   await bundleGuard({ outdir: join(dir, 'tick/old') });
 

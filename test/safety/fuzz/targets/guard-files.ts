@@ -70,8 +70,8 @@ const hasValidPeers = ({
   if (onControlPlaneLoss !== 'ask' || peers === undefined) {
     return onControlPlaneLoss !== 'ask' && peers === undefined;
   }
-  const once = (source: 'node' | 'address' | 'publicKey'): boolean =>
-    new Set(peers.nodes.map((node) => node[source])).size === peers.nodes.length;
+  const once = (field: 'node' | 'address' | 'publicKey'): boolean =>
+    new Set(peers.nodes.map((node) => node[field])).size === peers.nodes.length;
   if (
     !once('node') ||
     !once('address') ||

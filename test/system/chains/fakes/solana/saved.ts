@@ -32,9 +32,9 @@ const vote = (tag: number, buffer: Buffer): Buffer =>
  */
 export const buildVoteHistory = (identity: Pair, last: number, count = 3): Buffer => {
   const slots = Array.from({ length: count }, (_, index) => last - index);
-  const set = (name: string, source: readonly number[], entry: (slot: number) => Buffer): Buffer =>
+  const set = (name: string, slots: readonly number[], entry: (slot: number) => Buffer): Buffer =>
     list(
-      source
+      slots
         .map((slot) => ({ slot, place: createHash('sha256').update(`${name} ${slot}`).digest() }))
         .toSorted((item, other) => item.place.compare(other.place))
         .map(({ slot }) => entry(slot)),
