@@ -5,7 +5,7 @@ import { registerCost } from './cost/command.ts';
 import { registerDrill } from './drill/command.ts';
 import { registerEject } from './eject/command.ts';
 import { registerLocal } from './local/command.ts';
-import { setFailureLog } from '../adapters/os/failure-log.ts';
+import { formatFailure, setFailureLog } from '../adapters/os/failure-log.ts';
 import { version } from '../adapters/os/installation.ts';
 import type { Context } from './shared/context.ts';
 import type { GlobalOptions } from './shared/global-options.ts';
@@ -64,8 +64,7 @@ export const buildProgram = (
     async (...args) => {
       const output = makeOutput(program.opts());
       const { verbose } = program.opts();
-      if (verbose)
-        setFailureLog((name, error) => output.progress(`${name} failed: ${String(error)}`));
+      if (verbose) setFailureLog((failure) => output.progress(formatFailure(failure)));
       try {
         output.result(await action(output, ...args));
       } catch (error) {

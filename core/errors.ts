@@ -165,9 +165,6 @@ export interface ErrorParts {
   readonly field?: string | undefined;
 }
 
-/** Logs a failure that the caller survives. */
-export type LogFailure = (message: string, error: unknown) => void;
-
 interface ErrorJson {
   code: ErrorCode;
   reason?: ErrorReason;

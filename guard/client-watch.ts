@@ -11,7 +11,7 @@ import {
 } from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { Systemctl } from '../adapters/os/commands.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logFailure } from '../adapters/os/failure-log.ts';
 
 /** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 
@@ -54,7 +54,6 @@ interface ClientWatch {
   readonly check: ClientCheck | undefined;
   readonly audit?: (() => Promise<StopObstacle | null>) | undefined;
   readonly log?: (message: string) => void;
-  readonly logFailure?: LogFailure;
   readonly chain: ChainConfig;
   readonly launch: () => Promise<Launch>;
   readonly write: (info: ClientInfo) => Promise<void>;
@@ -69,7 +68,7 @@ const toSetting = ({ cause, fix = 'check the unit' }: StopObstacle): ClientInfo[
 
 /** Runs until the signal aborts, and writes only when something has changed. It never throws. */
 export const watchClient = async (
-  { check, audit, log, logFailure, chain, launch, write, clock }: ClientWatch,
+  { check, audit, log, chain, launch, write, clock }: ClientWatch,
   signal: AbortSignal,
 ): Promise<void> => {
   let written: ClientInfo | undefined;
@@ -81,7 +80,7 @@ export const watchClient = async (
       if (message !== null && message !== logged) log?.(message);
       logged = message;
       const release = await check?.release(chain, signal).catch((error: unknown) => {
-        if (!signal.aborted) logFailure?.("Reading the client's version", error);
+        if (!signal.aborted) logFailure("Reading the client's version", error);
         return written?.release;
       });
       let setting = check?.setting?.(await launch());
@@ -91,7 +90,7 @@ export const watchClient = async (
       written = info;
     } catch (error) {
       // For example, an older stack rejects this item. The next round tries again.
-      logFailure?.('Reporting the client', error);
+      logFailure('Reporting the client', error);
     }
     await clock.sleep(intervalMs, signal).catch(() => undefined);
   }

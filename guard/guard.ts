@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import type { Driver, Health } from '../chains/driver.ts';
 import { formatDistress, healthUnknown, type DistressCode } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
@@ -307,9 +308,7 @@ export class Guard {
       await this.#tryReport();
     } catch (error) {
       this.#dropTerm(term);
-      await this.#close().catch((closeError: unknown) => {
-        this.#options.logFailure?.('Closing after a failed open', closeError);
-      });
+      await this.#close().catch(logAndReturn('Closing after a failed open', undefined));
       reporter.distress = { code: null, message: (error as Error).message };
       throw error;
     }
@@ -340,11 +339,7 @@ export class Guard {
               localWatermark,
               lease?.watermark?.kind === localWatermark.kind ? lease.watermark : null,
             );
-      const handover = await readHandover(
-        this.#driver,
-        this.#options.reporter,
-        this.#options.logFailure,
-      );
+      const handover = await readHandover(this.#driver, this.#options.reporter);
       await this.#report(
         { relinquished: { term, watermark, ...(handover === null ? {} : { handover }) } },
         signal,
@@ -397,13 +392,9 @@ export class Guard {
 
   /** @returns whether the table acknowledged the report. */
   #tryReport(signal?: AbortSignal): Promise<boolean> {
-    return isAcknowledged(
-      this.#report({}, signal),
-      (reason) => {
-        this.#logReason(reason);
-      },
-      this.#options.logFailure,
-    );
+    return isAcknowledged(this.#report({}, signal), (reason) => {
+      this.#logReason(reason);
+    });
   }
 
   async #reportLoop(signal: AbortSignal): Promise<void> {
@@ -415,7 +406,7 @@ export class Guard {
       const health: Health = await this.#driver
         .health(this.#isOpen, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
         .catch((error: unknown) => {
-          if (!signal.aborted) this.#options.logFailure?.('The health check', error);
+          if (!signal.aborted) logFailure('The health check', error);
           return { synced: false, height: null, distress: healthUnknown };
         });
       reporter.health = health;
@@ -443,9 +434,9 @@ export class Guard {
       }
       // After the report, which Watch reads first. A lost signal only costs time.
       if (wakesWatch && reporter.lastReport) {
-        this.#options.wakeWatch?.(reporter.lastReport).catch((error: unknown) => {
-          this.#options.logFailure?.('Waking Watch', error);
-        });
+        this.#options
+          .wakeWatch?.(reporter.lastReport)
+          .catch(logAndReturn('Waking Watch', undefined));
       }
       this.#options.onCycle?.('report');
       const pauseMs = durationMs(Math.min(healthPollMs, intervalMs / 2));

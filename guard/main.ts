@@ -24,7 +24,12 @@ import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { createCredentials } from './credentials.ts';
-import { createFailureLog, setFailureLog, type LogFailure } from '../adapters/os/failure-log.ts';
+import {
+  formatFailure,
+  logFailure,
+  setFailureLog,
+  throttleFailures,
+} from '../adapters/os/failure-log.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
@@ -49,8 +54,6 @@ import { WriterFile, getLockScope } from './writer-file.ts';
 const log = (message: string): void => {
   process.stdout.write(`${JSON.stringify({ at: systemClock.epochMs(), guard: message })}\n`);
 };
-
-const logFailure: LogFailure = createFailureLog(systemClock, log);
 
 const diskFreeBytes = (folder: string): number | null => {
   try {
@@ -93,9 +96,8 @@ const onWaitingForTable = (watchdog: Watchdog): void => {
   loggedWaiting = true;
 };
 
-const openUnit = (config: GuardConfig, options: { logFailure?: LogFailure } = {}): ValidatorUnit =>
+const openUnit = (config: GuardConfig): ValidatorUnit =>
   createValidatorUnit(config, {
-    ...options,
     isSandboxed: !isDrill(config, process.env['BATON_ROOT']),
   });
 
@@ -145,13 +147,13 @@ const createSharedParts = (
     if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
     await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
-  const unit = openUnit(config, { logFailure });
+  const unit = openUnit(config);
   const signingUnit = isGuardSigner(config) ? undefined : unit;
   const reporter = new Reporter({
     config,
     clock: systemClock,
     writer: randomHex(16),
-    memory: new WriterFile({ stateDir: config.paths.stateDir, place: getLockScope(), logFailure }),
+    memory: new WriterFile({ stateDir: config.paths.stateDir, place: getLockScope() }),
     deleteWatermark: () => {
       state.remove();
       invalidateTermRecord(config.paths.stateDir);
@@ -166,14 +168,12 @@ const createSharedParts = (
       return systemClock.sleep(durationMs(500), signal);
     },
     timeout,
-    home: () =>
-      identifyHomeTable({ stateDir, log, logFailure, identity, publishClaim: publishTableClaim }),
+    home: () => identifyHomeTable({ stateDir, log, identity, publishClaim: publishTableClaim }),
     // An active-active validator has no lease.
     readLease: async (signal) =>
       config.custody === 'gate' ? undefined : lease.read(config.validator, signal),
     readHighestTerm: () => readHighestTerm(stateDir),
     onTableRolledBack: restartGuard,
-    logFailure,
   });
   const withClientWatch = (guard: Runnable): Runnable => ({
     run: async (signal) => {
@@ -183,7 +183,6 @@ const createSharedParts = (
         clock: systemClock,
         launch: () => inspectLaunch(unit, config.unit),
         log,
-        logFailure,
         audit: signingUnit && (() => signingUnit.audit()),
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
@@ -229,13 +228,11 @@ const createLeaseGuard = (
         reporter,
         privateKey: loadPrivateKey(peers.keyFile),
         log,
-        logFailure,
       }),
     clock: systemClock,
     reporter,
     wakeWatch,
     log,
-    logFailure,
     unit: signingUnit,
     driver: (maySign) =>
       createDriver({
@@ -306,7 +303,6 @@ const createMemberGuard = (
     clock: systemClock,
     reporter,
     log,
-    logFailure,
     driver: (maySign) =>
       createDriver({
         config,
@@ -352,7 +348,6 @@ const createGuard = async (
   notify: ServiceNotify,
   restartGuard: () => void,
 ): Promise<Runnable> => {
-  setFailureLog(logFailure);
   const chain = getChain({ id: config.validator, chain: config.chain });
   if (config.custody === 'gate' && chain.memberDriver) {
     const createDriver = await chain.memberDriver();
@@ -399,7 +394,8 @@ const main = async (): Promise<void> => {
     );
     return;
   }
-  const notify = new ServiceNotify(logFailure);
+  setFailureLog(throttleFailures(systemClock, (failure) => log(formatFailure(failure))));
+  const notify = new ServiceNotify();
   const controller = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) {
     process.once(name, () => {

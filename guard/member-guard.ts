@@ -7,7 +7,7 @@ import { getReportIntervalMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import { isAcknowledged, type Reporter } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
 
@@ -38,7 +38,6 @@ export interface MemberGuardOptions {
   /** `maySign` is true while this node is a member. It applies in addition to the arbiter. */
   readonly driver: (maySign: () => boolean) => MemberDriver;
   readonly log: (message: string) => void;
-  readonly logFailure?: LogFailure;
   /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
   /** Called once the first demotion is verified. */
@@ -181,9 +180,7 @@ export class MemberGuard {
       this.#log('This node signs, and the arbiter decides each signature.');
     } catch (error) {
       reporter.distress = { code: null, message: (error as Error).message };
-      await this.#close().catch((closeError: unknown) => {
-        this.#options.logFailure?.('Closing after a failed open', closeError);
-      });
+      await this.#close().catch(logAndReturn('Closing after a failed open', undefined));
       throw error;
     }
   }
@@ -203,7 +200,6 @@ export class MemberGuard {
       (reason) => {
         this.#log(reason);
       },
-      this.#options.logFailure,
     );
   }
 
@@ -219,7 +215,7 @@ export class MemberGuard {
           AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]),
         )
         .catch((error: unknown) => {
-          if (!signal.aborted) this.#options.logFailure?.('The health check', error);
+          if (!signal.aborted) logFailure('The health check', error);
           return { synced: false, height: null, distress: healthUnknown };
         });
       reporter.health = health;

@@ -4,7 +4,7 @@ import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logAndReturn } from '../adapters/os/failure-log.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './reporter.ts';
 import type { ValidatorUnit } from './validator-unit.ts';
@@ -32,7 +32,6 @@ export interface GuardOptions {
   /** Under policy `ask`: the validator's other guards. */
   readonly peers?: Pick<Peers, 'peerIds' | 'run'> | undefined;
   readonly log: (message: string) => void;
-  readonly logFailure?: LogFailure;
   /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
   /**
@@ -65,13 +64,11 @@ const maxHandoverBytes = 16_384;
 export const readHandover = async (
   driver: Pick<Driver, 'handover'>,
   { lostRecord }: Pick<Reporter, 'lostRecord'>,
-  logFailure?: LogFailure,
 ): Promise<{ term: Term; bytes: string } | null> => {
   if (lostRecord) return null;
-  const handover = await Promise.resolve(driver.handover?.()).catch((error: unknown) => {
-    logFailure?.('Reading the handover', error);
-    return null;
-  });
+  const handover = await Promise.resolve(driver.handover?.()).catch(
+    logAndReturn('Reading the handover', null),
+  );
   return !handover || handover.bytes.length > maxHandoverBytes
     ? null
     : { term: handover.term, bytes: handover.bytes.toString('base64') };

@@ -33,7 +33,7 @@ import {
 import { findAbandonedTerm } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import type { HomeTable } from './table-file.ts';
 import type { WriterStore } from './writer-file.ts';
 
@@ -79,7 +79,6 @@ export interface ReporterOptions {
   readonly readHighestTerm: () => number;
   /** The table was restored while this guard ran, so its state is stale and it must exit. */
   readonly onTableRolledBack?: () => void;
-  readonly logFailure?: LogFailure;
 }
 
 /**
@@ -89,7 +88,6 @@ export interface ReporterOptions {
 export const isAcknowledged = async (
   write: Promise<void>,
   log: (reason: string) => void,
-  logFailure?: LogFailure,
 ): Promise<boolean> => {
   try {
     await write;
@@ -97,7 +95,7 @@ export const isAcknowledged = async (
   } catch (error) {
     const { name, message } = error as Error;
     if (['NodeCloned', 'TableReplaced', 'StopUnproven'].includes(name)) log(message);
-    else logFailure?.('Writing the report', error);
+    else logFailure('Writing the report', error);
     return false;
   }
 };
@@ -224,7 +222,7 @@ export class Reporter {
           : { floor: stored?.floor ?? 0, relinquished };
       } catch (error) {
         if (signal.aborted) return undefined;
-        this.#options.logFailure?.('Reading the report and the lease', error);
+        logFailure('Reading the report and the lease', error);
         await pause(signal).catch(() => undefined);
         if ((error as Error).name === 'LeaseInvalid') throw error;
       }
@@ -299,9 +297,9 @@ export class Reporter {
     this.#state = onRefused(this.#state, stored, clock.monotonicMs());
     if (this.#state.tableRolledBack) this.#options.onTableRolledBack?.();
     else if (stored) {
-      await markRival(stored, this.#state.me, timeout()).catch((error: unknown) => {
-        this.#options.logFailure?.('Notifying the other guard', error);
-      });
+      await markRival(stored, this.#state.me, timeout()).catch(
+        logAndReturn('Notifying the other guard', undefined),
+      );
     }
     throw this.#toRefusalError(
       this.#checkTakeover() ?? 'another guard has written in the name of this node',

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logFailure } from '../adapters/os/failure-log.ts';
 
 type NotifyMessage = 'READY=1' | 'WATCHDOG=1' | 'STOPPING=1';
 
@@ -12,13 +12,8 @@ type NotifyMessage = 'READY=1' | 'WATCHDOG=1' | 'STOPPING=1';
  * watchdog message.
  */
 export class ServiceNotify {
-  readonly #logFailure: LogFailure | undefined;
   #pending = false;
   #ready = false;
-
-  constructor(logFailure?: LogFailure) {
-    this.#logFailure = logFailure;
-  }
 
   send(message: NotifyMessage): void {
     if (message !== 'WATCHDOG=1') this.#ready = message === 'READY=1';
@@ -33,7 +28,7 @@ export class ServiceNotify {
       [`--pid=${process.pid}`, ...messages],
       { timeout: 2_000 },
       (error) => {
-        if (error) this.#logFailure?.('Notifying systemd', error);
+        if (error) logFailure('Notifying systemd', error);
         this.#pending = false;
       },
     );

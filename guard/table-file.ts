@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logFailure } from '../adapters/os/failure-log.ts';
 
 /**
  * Which table this node uses. Each guard queries DynamoDB once at start, and records the result on
@@ -45,10 +45,9 @@ export const identifyHomeTable = async (options: {
   /** Writes the table's id into the item that ReleaseKey reads. */
   readonly publishClaim: (id: string) => Promise<void>;
   readonly log: (message: string) => void;
-  readonly logFailure?: LogFailure;
   readonly disk?: Disk;
 }): Promise<HomeTable> => {
-  const { stateDir, log, logFailure, publishClaim, disk = realDisk } = options;
+  const { stateDir, log, publishClaim, disk = realDisk } = options;
   const facts = await options.identity();
   if (facts === null) {
     log(
@@ -76,7 +75,7 @@ export const identifyHomeTable = async (options: {
       recorded = id;
     } catch (error) {
       // If the disk refuses the write, the next guard gives up its term again, which is safe.
-      logFailure?.(`Writing ${file}`, error);
+      logFailure(`Writing ${file}`, error);
     }
   };
   let published = false;
@@ -89,7 +88,7 @@ export const identifyHomeTable = async (options: {
       try {
         await publishClaim(id);
       } catch (error) {
-        logFailure?.('Publishing which table this guard uses', error);
+        logFailure('Publishing which table this guard uses', error);
         // A restored table releases no key until this write succeeds. The next report tries again.
         published = false;
       }

@@ -6,7 +6,7 @@ import type { RunOnHost } from '../adapters/os/containers.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import { maxScriptBytes } from '../adapters/os/workload.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logFailure } from '../adapters/os/failure-log.ts';
 import { ValidatorUnit, type UnitHost } from './validator-unit.ts';
 
 /** The real machine behind `ValidatorUnit`. */
@@ -39,7 +39,7 @@ const hasProcess = (pid: number): boolean => {
   }
 };
 
-const observationFile = (file: string, logFailure?: LogFailure): UnitHost['observation'] => {
+const observationFile = (file: string): UnitHost['observation'] => {
   let unsaved: string | null = null;
   return {
     read: () => {
@@ -57,7 +57,7 @@ const observationFile = (file: string, logFailure?: LogFailure): UnitHost['obser
         unsaved = null;
       } catch (error) {
         // A full disk must not prevent a stop.
-        logFailure?.(`Writing ${file}`, error);
+        logFailure(`Writing ${file}`, error);
       }
     },
   };
@@ -67,11 +67,7 @@ const observationFile = (file: string, logFailure?: LogFailure): UnitHost['obser
  * @param options `isSandboxed`: the guard's own unit hides home folders and forbids what podman
  * does, so systemd runs these commands in a transient unit.
  */
-const createUnitHost = (options: {
-  stateDir: string;
-  isSandboxed: boolean;
-  logFailure?: LogFailure;
-}): UnitHost => {
+const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): UnitHost => {
   const run: RunOnHost = (argv, settings) => {
     if (!options.isSandboxed && settings.length === 0) return runCommand(argv, { timeoutMs });
     // Rootless podman leaves a helper behind that its containers share.
@@ -95,7 +91,7 @@ const createUnitHost = (options: {
       const { exitCode, stdout } = await run(['head', '-c', String(maxScriptBytes), file], []);
       return exitCode === 0 ? stdout : null;
     },
-    observation: observationFile(join(options.stateDir, 'launch'), options.logFailure),
+    observation: observationFile(join(options.stateDir, 'launch')),
   };
 };
 
@@ -104,7 +100,7 @@ const minSystemctlMs = 3_000;
 
 export const createValidatorUnit = (
   { unit, launches, paths, timing }: Pick<GuardConfig, 'unit' | 'launches' | 'paths' | 'timing'>,
-  options: { isSandboxed: boolean; logFailure?: LogFailure },
+  options: { isSandboxed: boolean },
 ): ValidatorUnit =>
   new ValidatorUnit({
     unit,

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { WriterRecord } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
-import type { LogFailure } from '../adapters/os/failure-log.ts';
+import { logFailure } from '../adapters/os/failure-log.ts';
 
 /**
  * This machine's record of the last guard that reported from it. It is on the same disk as the
@@ -49,19 +49,12 @@ export class WriterFile implements WriterStore {
   readonly statedEnded: string | null;
   readonly #file: string;
   readonly #disk: Disk;
-  readonly #logFailure: LogFailure | undefined;
   #last: WriterRecord | null = null;
 
-  constructor(options: {
-    stateDir: string;
-    place: string | null;
-    disk?: Disk;
-    logFailure?: LogFailure;
-  }) {
+  constructor(options: { stateDir: string; place: string | null; disk?: Disk }) {
     this.place = options.place;
     this.#file = join(options.stateDir, 'writer.json');
     this.#disk = options.disk ?? realDisk;
-    this.#logFailure = options.logFailure;
     this.#disk.mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
     this.statedEnded = this.#readStatedEnded(options.stateDir);
     try {
@@ -69,7 +62,7 @@ export class WriterFile implements WriterStore {
     } catch (error) {
       // Without a readable record the guard proves nothing, and only waits longer.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
-        this.#logFailure?.(`Reading ${this.#file}`, error);
+        logFailure(`Reading ${this.#file}`, error);
       }
     }
   }
@@ -97,7 +90,7 @@ export class WriterFile implements WriterStore {
       );
     } catch (error) {
       // A full disk must not keep the guard from reporting it. The next guard then waits longer.
-      this.#logFailure?.(`Writing ${this.#file}`, error);
+      logFailure(`Writing ${this.#file}`, error);
     }
   }
 }

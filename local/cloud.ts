@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { createFailureLog, setFailureLog } from '../adapters/os/failure-log.ts';
+import { formatFailure, setFailureLog, throttleFailures } from '../adapters/os/failure-log.ts';
 import { isSameSite } from '../core/config/site.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import { randomHex } from '../adapters/os/clock.ts';
@@ -317,7 +317,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     ),
   });
   late.lambda = pool;
-  setFailureLog(createFailureLog(clock, pool.log.bind(pool)));
+  setFailureLog(throttleFailures(clock, (failure) => pool.log(formatFailure(failure))));
   await pool.start();
   const getFunctionName = (id: string): string | undefined =>
     deployment.functions.find(({ logicalId }) => logicalId === id)?.name;

@@ -1,6 +1,7 @@
 import * as z from 'zod';
+import { logAndReturn } from '../os/failure-log.ts';
 import { canonicalJson } from '../../core/canonical.ts';
-import { BatonError, type LogFailure } from '../../core/errors.ts';
+import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { countDecision } from '../../core/approvals/count-decision.ts';
 import {
@@ -56,11 +57,9 @@ const validateRecord = (record: ApprovalRecord): ApprovalRecord => {
 /** Approvals and attestations in the table. The task token stays in the record. */
 export class Approvals {
   readonly #table: Table;
-  readonly #logFailure: LogFailure | undefined;
 
-  constructor(table: Table, logFailure?: LogFailure) {
+  constructor(table: Table) {
     this.#table = table;
-    this.#logFailure = logFailure;
   }
 
   read(id: string, signal?: AbortSignal): Promise<ApprovalRecord | undefined> {
@@ -145,10 +144,7 @@ export class Approvals {
       baselinesKey(id),
       z.object({ looks: baselines }),
       signal,
-    ).catch((error: unknown) => {
-      this.#logFailure?.('Could not read the baseline probes.', error);
-      return undefined;
-    });
+    ).catch(logAndReturn('Reading the baseline probes', undefined));
     return found?.looks;
   }
 

@@ -1,5 +1,5 @@
 import { ConditionalCheckFailedException, DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import {
   enrol,
   reinstate,
@@ -23,6 +23,7 @@ import {
 } from '../../test/support/core.ts';
 import { Refusal, someSignal, type FakeResponse } from '../../test/support/wire.ts';
 import { tableWith } from '../../test/support/dynamo-wire.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 import { compileWrite, LeaseStore } from './lease.ts';
@@ -281,13 +282,11 @@ describe('a wake-up signal to the guards', () => {
   test('that fails returns false, and logs the cause unless there is no lease', async () => {
     const outage = new Error('down');
     const noLease = new ConditionalCheckFailedException({ message: 'absent', $metadata: {} });
-    const logFailure = vi.fn();
+    const failures = captureFailures();
     for (const error of [outage, noLease]) {
       const client = { send: () => Promise.reject(error) } as unknown as DynamoDBClient;
-      expect(
-        await new LeaseStore({ client, table: 'baton' }, logFailure).sendWakeSignal(v, 'ab'),
-      ).toBe(false);
+      expect(await new LeaseStore({ client, table: 'baton' }).sendWakeSignal(v, 'ab')).toBe(false);
     }
-    expect(logFailure.mock.calls).toEqual([['Could not wake the guards of hub-1.', outage]]);
+    expect(failures).toEqual([{ action: 'Waking the guards of hub-1', error: 'Error: down' }]);
   });
 });

@@ -3,7 +3,8 @@ import {
   UpdateItemCommand,
   type UpdateItemCommandInput,
 } from '@aws-sdk/client-dynamodb';
-import { BatonError, type LogFailure } from '../../core/errors.ts';
+import { logFailure } from '../os/failure-log.ts';
+import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
@@ -98,14 +99,18 @@ export const compileWrite = (write: LeaseWrite, table: string): UpdateItemComman
 
 const fields = lease.partial();
 
+const logWakeFailure = (validator: ValidatorId, error: unknown): void => {
+  logFailure(`Waking the guards of ${validator}`, error);
+};
+
 export class LeaseStore {
   readonly #table: Table;
-  readonly #logFailure: LogFailure | undefined;
+  readonly #onWakeFailure: typeof logWakeFailure;
 
-  /** @param logFailure receives the failures of `sendWakeSignal`, which never throws. */
-  constructor(table: Table, logFailure?: LogFailure) {
+  /** @param onWakeFailure lets the CLI warn the operator even without `--verbose`. */
+  constructor(table: Table, onWakeFailure = logWakeFailure) {
     this.#table = table;
-    this.#logFailure = logFailure;
+    this.#onWakeFailure = onWakeFailure;
   }
 
   /** A consistent read. @throws BatonError LeaseUnreachable or LeaseInvalid. */
@@ -145,7 +150,7 @@ export class LeaseStore {
     } catch (error) {
       // The condition fails for a validator without a lease, which has no guards to wake.
       if (!(error instanceof ConditionalCheckFailedException)) {
-        this.#logFailure?.(`Could not wake the guards of ${validator}.`, error);
+        this.#onWakeFailure(validator, error);
       }
       return false;
     }

@@ -1,16 +1,15 @@
 import { SNSClient } from '@aws-sdk/client-sns';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import { Notify } from './notify.ts';
 
 const topic = 'arn:aws:sns:us-east-1:123456789012:people';
 const notifyWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
-  const logFailure = vi.fn();
   return {
     sent,
-    logFailure,
-    notify: new Notify({ client: new SNSClient(options), topic, logFailure }),
+    notify: new Notify({ client: new SNSClient(options), topic }),
   };
 };
 const published =
@@ -62,9 +61,13 @@ test.each<[string, FakeResponse]>([
   ['refused', new Refusal('NotFound')],
   ['lost', new Error('socket hang up')],
 ])('a notice that is %s is logged and returns false', async (_, answer) => {
-  const { notify, logFailure } = notifyWith(answer);
+  const failures = captureFailures();
+  const { notify } = notifyWith(answer);
   expect(await notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
-  expect(logFailure.mock.calls).toEqual([
-    ['Could not publish a notice of kind test.', expect.any(Error)],
+  expect(failures).toEqual([
+    {
+      action: 'Publishing a notice of kind test',
+      error: expect.stringMatching(/NotFound|socket hang up/),
+    },
   ]);
 });

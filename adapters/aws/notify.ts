@@ -1,8 +1,8 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
+import { logFailure } from '../os/failure-log.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { toPrintable, toOneLine } from '../../core/safety/text.ts';
 import { withSignal } from './signal.ts';
-import type { LogFailure } from '../../core/errors.ts';
 
 const maxSubjectLength = 100;
 
@@ -30,12 +30,10 @@ const toMessageAttributes = ({
 export class Notify {
   readonly #client: SNSClient;
   readonly #topic: string;
-  readonly #logFailure: LogFailure | undefined;
 
-  constructor(options: { client: SNSClient; topic: string; logFailure?: LogFailure }) {
+  constructor(options: { client: SNSClient; topic: string }) {
     this.#client = options.client;
     this.#topic = options.topic;
-    this.#logFailure = options.logFailure;
   }
 
   async send(notice: Notice, signal?: AbortSignal): Promise<boolean> {
@@ -51,7 +49,7 @@ export class Notify {
       );
       return true;
     } catch (error) {
-      this.#logFailure?.(`Could not publish a notice of kind ${notice.kind}.`, error);
+      logFailure(`Publishing a notice of kind ${notice.kind}`, error);
       return false;
     }
   }

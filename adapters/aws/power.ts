@@ -4,8 +4,9 @@ import {
   type EC2Client,
 } from '@aws-sdk/client-ec2';
 import * as z from 'zod';
+import { logAndReturn } from '../os/failure-log.ts';
 import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
-import { BatonError, type LogFailure } from '../../core/errors.ts';
+import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
@@ -44,16 +45,13 @@ const toInstanceStatus = ({
 interface PowerOptions {
   readonly client: EC2Client;
   readonly elsewhere?: RemoteClients<EC2Client>;
-  readonly logFailure?: LogFailure;
 }
 
 /** The EC2 power switch. Only a state that EC2 itself reports can become evidence. */
 export class Power {
   readonly #clientAt: (site: NamedSite | undefined) => EC2Client;
-  readonly #logFailure: LogFailure | undefined;
 
-  constructor({ client, elsewhere, logFailure }: PowerOptions) {
-    this.#logFailure = logFailure;
+  constructor({ client, elsewhere }: PowerOptions) {
     this.#clientAt = (site) => elsewhere?.(site) ?? client;
   }
 
@@ -93,7 +91,7 @@ export class Power {
   ): Promise<DescribedInstance | undefined> {
     const response = await this.#clientAt(site)
       .send(new DescribeInstancesCommand({ InstanceIds: [node] }), withSignal(signal))
-      .catch((error: unknown) => this.#logFailure?.(`Could not describe ${node}.`, error));
+      .catch(logAndReturn(`Describing ${node}`, undefined));
     const matches =
       describeInstancesResponse
         .safeParse(response)

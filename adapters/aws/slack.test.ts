@@ -5,6 +5,7 @@ import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { makeApproval } from '../../test/support/core.ts';
 import { botToken, channel, signingSecret, FakeSlack, team } from '../../test/support/slack.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
 import { Slack } from './slack.ts';
 import type { SlackSettings } from './slack-settings.ts';
 
@@ -133,15 +134,15 @@ describe('a message', () => {
 
 describe('when Slack fails', () => {
   test('the status or error code is logged, without the token', async () => {
-    const logFailure = vi.fn();
+    const failures = captureFailures();
     const read = async () => ({ ...settings, botToken: 'xoxb-0000000000-wrong' });
-    const slack = new Slack({ settings: { read }, clock, api: `${fakeSlack.url}/api`, logFailure });
+    const slack = new Slack({ settings: { read }, clock, api: `${fakeSlack.url}/api` });
     fakeSlack.script = [{ status: 404 }];
     await slack.post(message, newSignal());
     await slack.post(message, newSignal());
-    expect(logFailure.mock.calls).toEqual([
-      ['A request to Slack failed.', new Error('status 404')],
-      ['Slack rejected chat.postMessage.', 'invalid_auth'],
+    expect(failures).toEqual([
+      { action: 'A request to Slack', error: 'Error: status 404' },
+      { action: "Calling Slack's chat.postMessage", error: 'invalid_auth' },
     ]);
   });
   test.each([429, 500, 503])('%i is retried twice', async (status) => {

@@ -1,11 +1,11 @@
 import type { ModalView } from '@slack/types';
 import * as z from 'zod';
+import { logAndReturn, logFailure } from '../os/failure-log.ts';
 import { slackMessageRef, type SlackMessageRef } from '../../core/config/slack-names.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
 import { tryParseJson, readBodyText } from '../os/reply.ts';
 import type { SlackParameter } from './slack-settings.ts';
-import type { LogFailure } from '../../core/errors.ts';
 
 /**
  * The parts of the Slack API that Baton uses: posting and editing messages, opening a dialog, and
@@ -28,7 +28,6 @@ export interface SlackOptions {
   readonly clock: Clock;
   /** The API's base URL, without a trailing slash. */
   readonly api?: string;
-  readonly logFailure?: LogFailure;
 }
 
 interface SlackCall {
@@ -43,13 +42,11 @@ export class Slack {
   readonly #settings: Pick<SlackParameter, 'read'>;
   readonly #clock: Clock;
   readonly #api: string;
-  readonly #logFailure: LogFailure | undefined;
 
   constructor(options: SlackOptions) {
     this.#settings = options.settings;
     this.#clock = options.clock;
     this.#api = options.api ?? 'https://slack.com/api';
-    this.#logFailure = options.logFailure;
   }
 
   /**
@@ -103,10 +100,9 @@ export class Slack {
     signal: AbortSignal,
     delays: readonly DurationMs[] = retryDelays,
   ): Promise<unknown> {
-    const settings = await this.#settings.read(signal).catch((error: unknown) => {
-      this.#logFailure?.('Could not read the Slack settings.', error);
-      return null;
-    });
+    const settings = await this.#settings
+      .read(signal)
+      .catch(logAndReturn('Reading the Slack settings', null));
     if (settings === null) return undefined;
     const response = tryParseJson(
       await this.#send(
@@ -116,7 +112,7 @@ export class Slack {
       ),
     );
     const rejection = errorResponse.safeParse(response).data;
-    if (rejection) this.#logFailure?.(`Slack rejected ${method}.`, rejection.error);
+    if (rejection) logFailure(`Calling Slack's ${method}`, rejection.error);
     return response;
   }
 
@@ -146,7 +142,7 @@ export class Slack {
       }
       await this.#clock.sleep(this.#getRetryDelay(response, delay), signal);
     } catch (error) {
-      this.#logFailure?.('A request to Slack failed.', error);
+      logFailure('A request to Slack', error);
       return undefined;
     }
     return this.#send(request, signal, remainingDelays);

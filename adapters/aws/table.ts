@@ -1,5 +1,6 @@
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
+import { logFailure } from '../os/failure-log.ts';
 import {
   adoptCommand,
   getAdoption,
@@ -18,7 +19,6 @@ import {
 } from '../../core/safety/time.ts';
 import { absent, itemKeys, putItem, readParsed, type Table } from './items.ts';
 import { withSignal } from './signal.ts';
-import type { LogFailure } from '../../core/errors.ts';
 
 /** Whether the table can serve as a lock. `unknown` means that it could not be described. */
 export interface TableSafety {
@@ -94,14 +94,12 @@ export const describeRestore = ({ from, atMs }: NonNullable<TableFacts['restored
 export class TableCheck {
   readonly #table: Table;
   readonly #clock: Pick<Clock, 'monotonicMs'> | undefined;
-  readonly #logFailure: LogFailure | undefined;
   #cached: { readonly facts: TableFacts; readonly queriedMs: MonotonicMs } | undefined;
 
   /** @param clock if given, responses are cached briefly. */
-  constructor(table: Table, clock?: Pick<Clock, 'monotonicMs'>, logFailure?: LogFailure) {
+  constructor(table: Table, clock?: Pick<Clock, 'monotonicMs'>) {
     this.#table = table;
     this.#clock = clock;
-    this.#logFailure = logFailure;
   }
 
   async #describe(signal?: AbortSignal): Promise<DescribedTable> {
@@ -145,7 +143,7 @@ export class TableCheck {
         : elapsedMs(this.#cached.queriedMs, queriedMs);
     if (this.#cached && ageMs < cacheTtlMs) return this.#cached.facts;
     const facts = await this.#describe(signal).then(toTableFacts, (error: unknown) => {
-      this.#logFailure?.('Could not describe the table.', error);
+      logFailure('Describing the table', error);
       return null;
     });
     if (facts === null) return this.#cached && ageMs < maxStaleMs ? this.#cached.facts : null;

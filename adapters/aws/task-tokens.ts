@@ -3,7 +3,8 @@ import {
   type SFNClient,
   SendTaskFailureCommand,
 } from '@aws-sdk/client-sfn';
-import { BatonError, type LogFailure } from '../../core/errors.ts';
+import { logAndReturn } from '../os/failure-log.ts';
+import { BatonError } from '../../core/errors.ts';
 import { withSignal } from './signal.ts';
 
 const taskClosedErrors = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
@@ -54,11 +55,9 @@ export class TaskAnswers {
  */
 export class TaskQuestions {
   readonly #client: SFNClient;
-  readonly #logFailure: LogFailure | undefined;
 
-  constructor(client: SFNClient, logFailure?: LogFailure) {
+  constructor(client: SFNClient) {
     this.#client = client;
-    this.#logFailure = logFailure;
   }
 
   /**
@@ -73,6 +72,6 @@ export class TaskQuestions {
     });
     await this.#client
       .send(command, withSignal(signal))
-      .catch((error: unknown) => this.#logFailure?.('Could not end the replaced task.', error));
+      .catch(logAndReturn('Ending the replaced task', undefined));
   }
 }

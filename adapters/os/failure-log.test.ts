@@ -1,50 +1,63 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { monotonicMs } from '../../core/safety/time.ts';
-import { createFailureLog, logAndReturn, logUnlessMissing, setFailureLog } from './failure-log.ts';
+import { captureFailures } from '../../test/support/failure-log.ts';
+import {
+  formatFailure,
+  logAndReturn,
+  logFailure,
+  logUnlessMissing,
+  throttleFailures,
+} from './failure-log.ts';
 
 test('a failure is logged with its cause, at most once a minute for each action', () => {
-  const logs: string[] = [];
+  const lines: string[] = [];
   let nowMs = 0;
-  const logFailure = createFailureLog({ monotonicMs: () => monotonicMs(nowMs) }, (line) =>
-    logs.push(line),
+  const log = throttleFailures({ monotonicMs: () => monotonicMs(nowMs) }, (failure) =>
+    lines.push(formatFailure(failure)),
   );
 
-  logFailure('Writing', new Error('no response', { cause: new RangeError('timeout') }));
+  log({ action: 'Writing', error: 'Error: no response', cause: 'RangeError: timeout' });
   nowMs = 59_999;
-  logFailure('Writing', new Error('too soon'));
-  logFailure('Reading', 'not an error');
+  log({ action: 'Writing', error: 'Error: too soon' });
+  log({ action: 'Reading', error: 'not an error' });
   nowMs = 60_000;
-  logFailure('Writing', new Error('again'));
+  log({ action: 'Writing', error: 'Error: again' });
+  log({ action: 'Reading', error: 'too soon' });
 
-  expect(logs).toEqual([
+  expect(lines).toEqual([
     'Writing failed: Error: no response (RangeError: timeout)',
     'Reading failed: not an error',
     'Writing failed: Error: again',
   ]);
 });
 
-const captureLog = () => {
-  const log = vi.fn();
-  setFailureLog(log);
-  onTestFinished(() => {
-    setFailureLog(undefined);
-  });
-  return log;
-};
-
-test('a rejection is logged without its URL or cause, and gives the fallback', async () => {
-  const log = captureLog();
+test('a rejection is logged without its URL or a cause that is no error, and gives the fallback', async () => {
+  const failures = captureFailures();
   const error = new Error('cannot reach https://rpc.example/token now', { cause: 'token' });
 
   expect(await Promise.reject(error).catch(logAndReturn('Reading', null))).toBe(null);
-  expect(log.mock.calls).toEqual([['Reading', 'Error: cannot reach <url> now']]);
+  expect(failures).toEqual([{ action: 'Reading', error: 'Error: cannot reach <url> now' }]);
+});
+
+test.each([
+  ['cannot parse HTTPS://user:secret@rpc.example/secret', 'cannot parse <url>'],
+  ['wss://rpc.example/?key=secret closed', '<url> closed'],
+  ['"Bearer secret\nsecret" is invalid', '"Bearer <token>" is invalid'],
+])('%j is redacted in the error and in its cause', (message, redacted) => {
+  const failures = captureFailures();
+
+  logFailure('Reading', new Error(message, { cause: new TypeError(message) }));
+
+  expect(failures).toEqual([
+    { action: 'Reading', error: `Error: ${redacted}`, cause: `TypeError: ${redacted}` },
+  ]);
 });
 
 test('a missing file is not logged, but an unreadable one is', () => {
-  const log = captureLog();
+  const failures = captureFailures();
 
   logUnlessMissing('Reading', Object.assign(new Error('missing'), { code: 'ENOENT' }));
   logUnlessMissing('Reading', Object.assign(new Error('denied'), { code: 'EACCES' }));
 
-  expect(log.mock.calls).toEqual([['Reading', 'Error: denied']]);
+  expect(failures).toEqual([{ action: 'Reading', error: 'Error: denied' }]);
 });

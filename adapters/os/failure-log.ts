@@ -1,52 +1,66 @@
 import { elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
-/** Logs a failure that the caller survives. `action` is a phrase such as "Writing the report". */
-export type LogFailure = (action: string, error: unknown) => void;
+/** A failure that the caller survived. `error` and `cause` are already redacted. */
+export interface Failure {
+  /** A phrase such as "Writing the report". */
+  readonly action: string;
+  readonly error: string;
+  readonly cause?: string;
+}
+
+type FailureLog = (failure: Failure) => void;
 
 const repeatAfterMs = 60_000;
 const maxErrorLength = 300;
 
-const describeError = (error: unknown): string =>
-  error instanceof Error && error.cause instanceof Error
-    ? `${String(error)} (${String(error.cause)})`
-    : String(error);
+export const formatFailure = ({ action, error, cause }: Failure): string =>
+  `${action} failed: ${error}${cause === undefined ? '' : ` (${cause})`}`;
 
 /** Logs each action at most once a minute, because the loops retry several times a second. */
-export const createFailureLog = (
+export const throttleFailures = (
   clock: Pick<Clock, 'monotonicMs'>,
-  log: (message: string) => void,
-): LogFailure => {
+  log: FailureLog,
+): FailureLog => {
   const loggedMs = new Map<string, MonotonicMs>();
-  return (action, error) => {
+  return (failure) => {
     const nowMs = clock.monotonicMs();
-    const lastMs = loggedMs.get(action);
-    if (lastMs !== undefined && elapsedMs(lastMs, nowMs) < repeatAfterMs) return;
-    loggedMs.set(action, nowMs);
-    log(`${action} failed: ${describeError(error)}`);
+    for (const [action, lastMs] of loggedMs) {
+      if (elapsedMs(lastMs, nowMs) >= repeatAfterMs) loggedMs.delete(action);
+    }
+    if (loggedMs.has(failure.action)) return;
+    loggedMs.set(failure.action, nowMs);
+    log(failure);
   };
 };
 
-let processLog: LogFailure | undefined;
+let processLog: FailureLog | undefined;
 
 /**
- * Sets where `logFailure` writes. The guard, the Lambda functions and the local cloud call this.
- * The CLI does so only with `--verbose`.
+ * Sets where `logFailure` writes. Only a program's entry point calls this, and the CLI only with
+ * `--verbose`. Until then failures are dropped, so guards that share a test process share no state.
  */
-export const setFailureLog = (log: LogFailure | undefined): void => {
+export const setFailureLog = (log: FailureLog | undefined): void => {
   processLog = log;
 };
 
 /**
- * Logs a failure in a chain or adapter. URLs and the error's cause are left out, because an
- * endpoint's URL may contain a token.
+ * Keeps only the name and message, because the other properties of an SDK error may hold its
+ * request. An endpoint's URL may contain a token, and `fetch` quotes a header that it rejects.
  */
-export const logFailure: LogFailure = (action, error) => {
-  processLog?.(
+const redact = (error: unknown): string =>
+  String(error)
+    .replaceAll(/\b(?:https?|wss?):\/\/\S+/gi, '<url>')
+    .replaceAll(/\bBearer [^"]+/g, 'Bearer <token>')
+    .slice(0, maxErrorLength);
+
+/** Logs a failure that the caller survives. `action` is a phrase such as "Writing the report". */
+export const logFailure = (action: string, error: unknown): void => {
+  const cause = error instanceof Error ? error.cause : undefined;
+  processLog?.({
     action,
-    String(error)
-      .replaceAll(/https?:\/\/\S+/g, '<url>')
-      .slice(0, maxErrorLength),
-  );
+    error: redact(error),
+    ...(cause instanceof Error && { cause: redact(cause) }),
+  });
 };
 
 /** For `catch` on a promise: logs the failure, and continues with `fallback`. */
@@ -58,6 +72,6 @@ export const logAndReturn =
   };
 
 /** For a file that need not exist. */
-export const logUnlessMissing: LogFailure = (action, error) => {
+export const logUnlessMissing = (action: string, error: unknown): void => {
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT') logFailure(action, error);
 };

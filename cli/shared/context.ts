@@ -203,8 +203,8 @@ export const contextFromEnvironment = (output: Output): Context => {
   const home = parseHome(parsed.data.BATON_STATE_MACHINE, parsed.data.BATON_KMS_KEY);
   const context: Context = {
     table: { client, table },
-    lease: new LeaseStore({ client, table }, (message, error) => {
-      output.progress(`! ${message} ${String(error)}`);
+    lease: new LeaseStore({ client, table }, (validator, error) => {
+      output.progress(`! Could not wake the guards of ${validator}. ${String(error)}`);
     }),
     records: createRecords({ client, table }),
     limits: new LimitRecords({ client, table }),

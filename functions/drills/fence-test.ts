@@ -6,7 +6,7 @@ import { fenceTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { testFences, type FenceTestDeps } from './test-fences.ts';
-import { logFailure } from '../middleware/log.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 
 const idBytes = 8;
 const maxConcurrency = 10;
@@ -47,7 +47,7 @@ export const fenceTest: Task<typeof contract, FenceTestDeps> = async (input, dep
       const { config } = await requireConfig(deps, validator, signal);
       records.push(await testFences(deps, { validator, config, only: input.node, id, by }, signal));
     } catch (error) {
-      logFailure(`Could not test the fences of ${validator}.`, error);
+      logFailure(`Testing the fences of ${validator}`, error);
       untested.push(
         `${validator} (${error instanceof BatonError ? `${error.code}: ${error.message}` : 'unknown'})`,
       );

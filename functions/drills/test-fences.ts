@@ -17,7 +17,7 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { runDocument } from '../failover/run-document.ts';
 import { getPowerSwitch } from '../failover/seek-proof.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logFailure } from '../middleware/log.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
  * Tests one validator's fences, as far as possible without stopping anything. An error in one fence
@@ -107,7 +107,7 @@ const testFence = async (
   try {
     return await (kind === 'stopped' ? testStopCommand(context) : testPowerSwitch(context));
   } catch (error) {
-    logFailure(`Could not test the ${kind} fence of ${context.node}.`, error);
+    logFailure(`Testing the ${kind} fence of ${context.node}`, error);
     const how =
       error instanceof BatonError ? `${error.message}.` : 'The test could not be completed.';
     return { code: kind === 'stopped' ? 'CommandNotRun' : 'PowerUnreachable', how };

@@ -23,7 +23,7 @@ import * as make from '../middleware/make.ts';
 import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';
 import { probeUntilVerdict } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** The window of a planned move, or null for a move that starts immediately. */
 const readWindow = async (
@@ -82,7 +82,7 @@ const decide: Task<
     // Optional: without the watch record, a halted chain only takes longer to detect.
     deps.records
       .readWatch(input.validator, homeVantage, signal)
-      .catch(logAndReturn(undefined, 'Could not read the watch record.')),
+      .catch(logAndReturn('Reading the watch record', undefined)),
   ]);
   const nodes = config.nodes.map(({ id }) => id);
   const standbys = nodes.filter((id) =>
@@ -207,7 +207,7 @@ export const assess: typeof decide = async (input, deps, signal, remainingMs) =>
       attempt,
       AbortSignal.any([signal, deps.clock.timeout(journalTimeoutMs)]),
     )
-    .catch(logAndReturn(undefined, 'Could not record the attempt.'));
+    .catch(logAndReturn('Recording the attempt', undefined));
   return assessment;
 };
 

@@ -32,10 +32,11 @@ const getDowntimeMs = (
 };
 
 /** Records how an execution ended, and reports who may sign and which command to run next. */
-export const conclude: Task<
-  typeof contract,
-  Exclude<keyof SnapshotSources, 'logFailure'> | 'notify'
-> = async (input, deps, signal) => {
+export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> = async (
+  input,
+  deps,
+  signal,
+) => {
   const { validator, execution, thrown } = input;
   const snapshot = await readSnapshot(deps, validator, signal);
   const failureReason = thrown

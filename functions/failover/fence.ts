@@ -14,7 +14,7 @@ import { fence as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { seekProof, type Pass } from './seek-proof.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** How long one pass polls before it returns to the state machine. */
 const passMs = durationMs(3_000);
@@ -87,7 +87,7 @@ const runPass: Task<
     requireConfig(deps, input.validator, signal),
     records.journal
       .readSilence(input.validator, homeVantage, signal)
-      .catch(logAndReturn(undefined, 'Could not read whether the holder is silent.')),
+      .catch(logAndReturn('Reading whether the holder is silent', undefined)),
   ]);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
@@ -114,7 +114,7 @@ const runPass: Task<
     // Treat an unreadable report as missing, so that it does not block the other kinds of evidence.
     lastReport = await records
       .readReport(input.validator, lease.holder, signal)
-      .catch(logAndReturn(undefined, "Could not read the holder's report."));
+      .catch(logAndReturn("Reading the holder's report", undefined));
     firstReport ??= lastReport;
     const proof = await seekProof(
       { ...search, lease, report: lastReport, waitedMs: waitedMs() },

@@ -5,7 +5,7 @@ import { isPending } from '../../core/approvals/decision.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 export type ApprovalRequestDeps =
   'clock' | 'records' | 'approvals' | 'workflow' | 'questions' | 'notify';
@@ -37,12 +37,12 @@ const mustYield = async (
   if (!isLive || open.execution === plan.execution) return false;
   const attempts = await deps.records.journal
     .readAttempts(plan.validator, signal)
-    .catch(logAndReturn([], 'Could not read the earlier attempts.'));
+    .catch(logAndReturn('Reading the earlier attempts', []));
   const other = attempts.find(({ execution }) => execution === open.execution);
   if (other?.end || !yieldsToPending(plan, open, other?.move)) return false;
   return deps.workflow
     .isRunning(open.execution, signal)
-    .catch(logAndReturn(true, `Could not check whether ${open.execution} is running.`));
+    .catch(logAndReturn(`Checking whether ${open.execution} is running`, true));
 };
 
 /** Closes an open request in favour of a new one. Returns false if a decision was written first. */

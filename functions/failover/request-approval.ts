@@ -16,7 +16,7 @@ import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** The text that approvers read, without the command to respond with. */
 const describeRequest = (
@@ -119,7 +119,7 @@ export const requestApproval: Task<
   if (posted) {
     await deps.slackThreads
       .add(plan.execution, { ...posted, approval: id }, signal)
-      .catch(logAndReturn(undefined, 'Could not store the location of the Slack message.'));
+      .catch(logAndReturn('Storing the location of the Slack message', undefined));
   }
   return {
     approvalId: id,

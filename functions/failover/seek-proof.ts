@@ -20,7 +20,7 @@ import { ec2Switch } from '../../adapters/power/ec2.ts';
 import type { PowerSwitch } from '../../adapters/power/switch.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readSentCommands, stopByCommand, type SentCommands } from './fence-command.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
  * Checks every kind of evidence that the policy accepts, in parallel. An error in one kind never
@@ -117,7 +117,7 @@ const seekLapse = async ({
   const readCandidateReport = () =>
     deps.records
       .readReport(lease.validator, lease.candidate, signal)
-      .catch(logAndReturn(undefined, "Could not read the candidate's report."));
+      .catch(logAndReturn("Reading the candidate's report", undefined));
   const candidate = report?.asks === undefined ? undefined : await readCandidateReport();
   const proof = proveLapsed(lease, report, {
     waitedMs,

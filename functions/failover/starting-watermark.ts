@@ -19,7 +19,7 @@ import {
 } from '../../core/safety/watermark.ts';
 import { readValidReport } from '../queries/recorded-votes.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** The error message for when no starting watermark can be determined. */
 const explainMissingWatermark = (head: number | null, { heights, maxLag }: NodeHeights): string => {
@@ -195,7 +195,7 @@ export const withHandover = async (
 ): Promise<Sealed> => {
   const report = await deps.records
     .readReport(lease.validator, lease.holder, signal)
-    .catch(logAndReturn(undefined, "Could not read the holder's handover data."));
+    .catch(logAndReturn("Reading the holder's handover data", undefined));
   const handover = getHandover(report, lease);
   return handover === undefined ? sealed : { ...sealed, handover };
 };

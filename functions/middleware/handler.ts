@@ -1,13 +1,14 @@
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import * as z from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseCompatible } from '../../core/other-builds.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Deps, Factories } from './deps.ts';
-import { logFailure, logger } from './log.ts';
+import { enableFailureLog, logger } from './log.ts';
 
 /**
  * The middleware around every function: it validates input and output against contract.ts, sets a
@@ -121,7 +122,7 @@ export const warmUpMiddleware = (
       const signal = instances.clock.timeout(warmUpTimeoutMs);
       await Promise.all([warmUpReads[read](instances, signal), fetch(emptyUrl, { signal })]);
     } catch (error) {
-      logFailure('The warm-up failed.', error);
+      logFailure('The warm-up', error);
     }
     return { warm: true };
   },
@@ -176,14 +177,15 @@ export const createDeps = <Need extends keyof Deps>(
     ...factories,
     clock: () => middlewareDeps.clock,
     measure: () => middlewareDeps.measure,
-    // For the queries, which the command line shares and which therefore import no logger.
-    logFailure: () => logFailure,
   };
   let instances: Pick<Deps, Need | MiddlewareDeps> | undefined;
-  const deps = (): Pick<Deps, Need | MiddlewareDeps> =>
-    (instances ??= Object.fromEntries(
+  const deps = (): Pick<Deps, Need | MiddlewareDeps> => {
+    // Not on import: the command line imports handlers too, and has its own log.
+    if (instances === undefined) enableFailureLog();
+    return (instances ??= Object.fromEntries(
       Object.entries(allFactories).map(([name, make]) => [name, make()]),
     ) as Pick<Deps, Need | MiddlewareDeps>);
+  };
   return { framed: middlewareDeps, deps };
 };
 

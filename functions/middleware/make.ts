@@ -32,7 +32,6 @@ import * as destinations from '../../adapters/alerts/index.ts';
 import * as runtime from '../../adapters/os/clock.ts';
 import type { Relay, Settings } from './deps.ts';
 import { readEnv } from './environment.ts';
-import { enableAdapterLog, logFailure } from './log.ts';
 import { createEmfRecorder, suppressZeros, type MetricsRecorder } from './metrics.ts';
 
 /**
@@ -57,7 +56,7 @@ export const settings = (): Settings => ({
   approvalRequired: readEnv('BATON_APPROVAL_REQUIRED'),
 });
 export const measure = (): MetricsRecorder => suppressZeros(createEmfRecorder());
-export const lease = (): LeaseStore => new LeaseStore(table(), logFailure);
+export const lease = (): LeaseStore => new LeaseStore(table());
 export const records = (): Records => createRecords(table());
 const eventuallyConsistentTable = (): Table => ({ ...table(), mayLag: surveyMayLag });
 export const surveyRecords = (): Records => createRecords(eventuallyConsistentTable());
@@ -67,11 +66,11 @@ const batchedTable = (): Table =>
   (cachedBatchedTable ??= { ...table(), batch: new BatchReads(table()) });
 /** For functions that repeatedly read the items of the whole fleet. */
 export const fleetRecords = (): Records => createRecords(batchedTable());
-export const fleetLease = (): LeaseStore => new LeaseStore(batchedTable(), logFailure);
+export const fleetLease = (): LeaseStore => new LeaseStore(batchedTable());
 export const limits = (): Limits => new Limits(table(), readEnv('BATON_FAILOVERS_PER_HOUR'));
 export const fleetLimits = (): Limits =>
   new Limits(batchedTable(), readEnv('BATON_FAILOVERS_PER_HOUR'));
-export const approvals = (): Approvals => new Approvals(table(), logFailure);
+export const approvals = (): Approvals => new Approvals(table());
 const reach = (purpose: ReachPurpose): Parameters<typeof createRemoteClients>[0] => ({
   home: parseHome(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')),
   sts: clients.sts(),
@@ -92,10 +91,8 @@ export const power = (purpose: ReachPurpose): Power =>
   new Power({
     client: clients.ec2(),
     elsewhere: createRemoteClients(reach(purpose), clients.ec2),
-    logFailure,
   });
 export const remotePower = (): RemoteSwitches => {
-  enableAdapterLog();
   const path = readEnv('BATON_POWER_PATH');
   const loopback = readEnv('BATON_RELAY_REACH') === 'loopback';
   const sightings = new PowerSightings(table());
@@ -139,9 +136,9 @@ export const workflow = (): Workflow =>
 export const executions = (): Workflow => workflow();
 export const answers = (): TaskAnswers =>
   new TaskAnswers(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
-export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn(), logFailure);
+export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn());
 export const notify = (): Notify =>
-  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC'), logFailure });
+  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC') });
 let cachedSlackParameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
   (cachedSlackParameter ??= new SlackParameter({
@@ -149,20 +146,15 @@ export const slackSettings = (): SlackParameter =>
     name: readEnv('BATON_SLACK_PARAMETER'),
     clock: clock(),
   }));
-export const slack = (): Slack =>
-  new Slack({ settings: slackSettings(), clock: clock(), logFailure });
+export const slack = (): Slack => new Slack({ settings: slackSettings(), clock: clock() });
 export const slackThreads = (): SlackThreads =>
   new SlackThreads({ table: table(), randomHex: runtime.randomHex });
 export const stateMachine = (): string => readEnv('BATON_STATE_MACHINE');
-export const chains = (): everyChain.Chains => {
-  enableAdapterLog();
-  return everyChain.chains;
-};
-export const tableCheck = (): TableCheck => new TableCheck(table(), clock(), logFailure);
+export const chains = (): everyChain.Chains => everyChain.chains;
+export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {
-  enableAdapterLog();
   const name = readEnv('BATON_RELAY_PARAMETER');
   const reach = readEnv('BATON_RELAY_REACH');
   const fix = 'Put the parameter again as docs/alerts.md says.';

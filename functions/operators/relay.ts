@@ -7,7 +7,7 @@ import { relay as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** Time reserved for recording which destinations accepted the alert. */
 const recordReserveMs = 3_000;
@@ -30,7 +30,7 @@ const recordTestResult = async (
   );
   await deps.alertTests
     .recordRelayResults(alert.test, relays, signal)
-    .catch(logAndReturn(false, 'Could not record the results of the alert test.'));
+    .catch(logAndReturn('Recording the results of the alert test', false));
 };
 
 /** Never rejects because of a destination: each destination's outcome is in the result. */
@@ -44,7 +44,7 @@ const forwardAlert = async (
   // Without the delivery log the alert is sent again: a duplicate is better than a lost alert.
   const alreadyDelivered = await deps.relayLog
     .takenBy(alert, signal)
-    .catch(logAndReturn<readonly string[]>([], 'Could not read the delivery log.'));
+    .catch(logAndReturn<readonly string[]>('Reading the delivery log', []));
   const outcomes = await Promise.all(
     destinations.map(async (destination): Promise<SendOutcome> => {
       const { name, kind } = destination;
@@ -67,7 +67,7 @@ const forwardAlert = async (
       ? undefined
       : deps.relayLog
           .note(alert, newlyDelivered, signal)
-          .catch(logAndReturn(false, 'Could not write the delivery log.')),
+          .catch(logAndReturn('Writing the delivery log', false)),
     recordTestResult(alert, outcomes, deps, signal),
   ]);
   return outcomes;

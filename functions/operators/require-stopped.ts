@@ -8,7 +8,7 @@ import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../queries/still-signing.ts';
 import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logAndReturn, logFailure } from '../middleware/log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
  * Checks an attestation that a node cannot sign against the chain, whichever channel the
@@ -40,7 +40,7 @@ export const recordBaselineProbe = async (
     await deps.approvals.saveBaselines(record.id, compared, signal);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
-    logFailure('Could not record the baseline probe.', error);
+    logFailure('Recording the baseline probe', error);
   }
 };
 
@@ -74,7 +74,7 @@ export const requireStopped = async (
   // Without the saved probes, the next attempt only takes longer.
   await deps.approvals
     .saveBaselines(record.id, compared, signal)
-    .catch(logAndReturn(undefined, 'Could not store the probes.'));
+    .catch(logAndReturn('Storing the probes', undefined));
   const [name = 'the node'] = parseAttestedNode(record);
   const command = `baton attest ${record.validator}`;
   if (signs.state === 'signs' || signs.state === 'open') {

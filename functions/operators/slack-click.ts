@@ -9,7 +9,7 @@ import { recordDecision } from './record-decision.ts';
 import { buildAttestDialog } from './slack-dialog.ts';
 import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-approver.ts';
 import { updateMessages } from './slack-update.ts';
-import { logFailure } from '../middleware/log.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
  * Handles a button click in Slack: records the decision under the usual rules, replies to the user,
@@ -137,7 +137,7 @@ export const tryUpdateMessages = async (
     if (record !== undefined) await updateAllMessages(request, record.execution, deps, signal);
   } catch (error) {
     // The next click or the next scheduled refresh updates the message.
-    logFailure('Could not update the Slack message.', requireBatonError(error));
+    logFailure('Updating the Slack message', requireBatonError(error));
   }
 };
 

@@ -1,3 +1,4 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getActivePause, type Pause } from '../../core/failover/pause.ts';
@@ -49,11 +50,7 @@ interface ReadErrors {
 }
 
 /** Returns the result of the read, or records the error and returns undefined. */
-const tryRead = async <T>(
-  { logFailure }: Pick<Sources, 'logFailure'>,
-  errors: ReadErrors,
-  read: Promise<T>,
-): Promise<T | undefined> => {
+const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | undefined> => {
   try {
     return await read;
   } catch (error) {
@@ -62,7 +59,7 @@ const tryRead = async <T>(
       errors.malformed ??= error.message;
     } else {
       errors.unreachable = true;
-      logFailure?.('Could not read the state of a validator.', error);
+      logFailure('Reading the state of a validator', error);
     }
     return undefined;
   }
@@ -73,12 +70,11 @@ export const getNodeIds = ({ config }: Pick<Reading, 'config'>): readonly NodeId
 
 /** Reads the nodes' reports again and appends them to the reading. */
 export const pollReports = async (
-  deps: Pick<Sources, 'records' | 'logFailure'>,
+  deps: Pick<Sources, 'records'>,
   reading: Reading,
   signal: AbortSignal,
 ): Promise<void> => {
   const reports = await tryRead(
-    deps,
     reading.readErrors,
     readReports(deps, reading.validator, getNodeIds(reading), signal),
   );
@@ -86,7 +82,7 @@ export const pollReports = async (
 };
 
 export const readValidator = async (
-  deps: Pick<Sources, 'clock' | 'records' | 'lease' | 'approvals' | 'workflow' | 'logFailure'>,
+  deps: Pick<Sources, 'clock' | 'records' | 'lease' | 'approvals' | 'workflow'>,
   options: {
     readonly validator: ValidatorId;
     readonly vantage: string;
@@ -98,14 +94,14 @@ export const readValidator = async (
   const errors: ReadErrors = { malformed: null, unreachable: false };
   // This read is not batched. The others do not wait for it, so that the reads of a whole fleet
   // stay in the same batches.
-  const openRequest = tryRead(deps, errors, deps.approvals.waiting(validator, signal));
+  const openRequest = tryRead(errors, deps.approvals.waiting(validator, signal));
   const [pause, stored, lease, history, watch] = await Promise.all([
-    tryRead(deps, errors, deps.records.readPause(validator, signal)),
-    tryRead(deps, errors, deps.records.readConfig(validator, signal)),
-    tryRead(deps, errors, deps.lease.read(validator, signal)),
+    tryRead(errors, deps.records.readPause(validator, signal)),
+    tryRead(errors, deps.records.readConfig(validator, signal)),
+    tryRead(errors, deps.lease.read(validator, signal)),
 
-    tryRead(deps, errors, deps.records.readHistory(validator, signal)),
-    tryRead(deps, errors, deps.records.readWatch(validator, options.vantage, signal)),
+    tryRead(errors, deps.records.readHistory(validator, signal)),
+    tryRead(errors, deps.records.readWatch(validator, options.vantage, signal)),
   ]);
   // The validator is listed in the fleet, so it was enrolled and these items should exist.
   const needsLease = stored?.config.custody !== 'gate';
@@ -116,9 +112,9 @@ export const readValidator = async (
   const atMs = deps.clock.epochMs();
   const [open, reports, driven, quarantined] = await Promise.all([
     openRequest,
-    tryRead(deps, errors, readReports(deps, validator, nodes, signal)),
-    lease && tryRead(deps, errors, isClaimActive(deps, lease, signal)),
-    tryRead(deps, errors, findQuarantined(deps, validator, nodes, signal)),
+    tryRead(errors, readReports(deps, validator, nodes, signal)),
+    lease && tryRead(errors, isClaimActive(deps, lease, signal)),
+    tryRead(errors, findQuarantined(deps, validator, nodes, signal)),
   ]);
   return {
     validator,

@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { TableSafety } from '../../adapters/aws/table.ts';
 import type { Attempt } from '../../core/failover/attempts.ts';
 import type { Frozen } from '../../core/failover/breaker.ts';
@@ -16,7 +17,7 @@ import type { Sources } from './sources.ts';
 
 export type SnapshotSources = Pick<
   Sources,
-  'clock' | 'records' | 'lease' | 'approvals' | 'workflow' | 'tableCheck' | 'logFailure'
+  'clock' | 'records' | 'lease' | 'approvals' | 'workflow' | 'tableCheck'
 > & {
   /** How many watchers share the fleet. */
   readonly watchShards: number;
@@ -36,14 +37,6 @@ export interface FleetFacts {
 /** Six rounds, which allows for skew in the reader's clock. */
 const watchSilentMs = 30_000;
 
-/** The rejection handler of an optional read: logs the failure and continues with `fallback`. */
-const skipRead =
-  <T>({ logFailure }: Pick<Sources, 'logFailure'>, subject: string, fallback: T) =>
-  (error: unknown): T => {
-    logFailure?.(`Could not read ${subject}.`, error);
-    return fallback;
-  };
-
 const readWatchers = async (
   sources: SnapshotSources,
   signal: AbortSignal,
@@ -54,7 +47,7 @@ const readWatchers = async (
     names.map(async (name) => {
       const watcher = await records
         .readWatcher(name, signal)
-        .catch(skipRead(sources, `the watcher ${name}`, null));
+        .catch(logAndReturn(`Reading the watcher ${name}`, null));
       if (watcher === undefined) return false;
       return watcher?.atMs === undefined ? null : clock.epochMs() - watcher.atMs < watchSilentMs;
     }),
@@ -77,7 +70,7 @@ export const readFleetFacts = async (
     readWatchers(sources, signal),
     sources.records.journal
       .readSurvey(validators, signal)
-      .catch(skipRead(sources, "the survey's notes", null)),
+      .catch(logAndReturn("Reading the survey's notes", null)),
   ]);
   return { frozen, table, ...watchers, notes };
 };
@@ -101,7 +94,7 @@ const findRunningExecutions = async (
   ].filter((name) => !driving.includes(name));
   const isRunning = await Promise.all(
     others.map((name) =>
-      workflow.isRunning(name, signal).catch(skipRead(sources, `the status of ${name}`, true)),
+      workflow.isRunning(name, signal).catch(logAndReturn(`Reading the status of ${name}`, true)),
     ),
   );
   return [...driving, ...others.filter((_, index) => isRunning[index])];
@@ -127,10 +120,10 @@ export const buildSnapshot = async (
       : await Promise.all([
           journal
             .readAttempts(validator, signal)
-            .catch(skipRead(sources, `the attempts of ${validator}`, [])),
+            .catch(logAndReturn(`Reading the attempts of ${validator}`, [])),
           journal
             .readOutage(validator, homeVantage, signal)
-            .catch(skipRead(sources, `the outage of ${validator}`, undefined)),
+            .catch(logAndReturn(`Reading the outage of ${validator}`, undefined)),
         ]);
   const note = facts.notes?.get(validator);
   return {
@@ -179,12 +172,7 @@ export const readSnapshot = async (
  * the request is still sent.
  */
 export const readStatusLine = (
-  {
-    records,
-    lease: leases,
-    clock,
-    logFailure,
-  }: Pick<Sources, 'records' | 'lease' | 'clock' | 'logFailure'>,
+  { records, lease: leases, clock }: Pick<Sources, 'records' | 'lease' | 'clock'>,
   { validator, execution }: { readonly validator: ValidatorId; readonly execution?: string },
   signal: AbortSignal,
 ): Promise<string | undefined> =>
@@ -202,7 +190,7 @@ export const readStatusLine = (
       );
     },
     (error: unknown) => {
-      logFailure?.(`Could not read the status of ${validator}.`, error);
+      logFailure(`Reading the status of ${validator}`, error);
       return undefined;
     },
   );

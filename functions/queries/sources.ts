@@ -5,7 +5,6 @@ import type { TableCheck } from '../../adapters/aws/table.ts';
 import type { Workflow } from '../../adapters/aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import type { LogFailure } from '../../core/errors.ts';
 
 /**
  * The dependencies of the queries. Both a function's `Deps` and a command's `Context` provide them.
@@ -19,6 +18,4 @@ export interface Sources {
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
   readonly workflow: Pick<Workflow, 'isRunning'>;
   readonly chains: Chains;
-  /** Receives the failures of optional reads. */
-  readonly logFailure?: LogFailure;
 }

@@ -12,7 +12,7 @@ import {
   type LatestProbe,
 } from './probe-history.ts';
 import type { ProbeRound } from './probe-vantages.ts';
-import { logFailure } from '../middleware/log.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 
 /**
  * At the first sign of a failure, Watch wakes the guards and probes every new block. These fast
@@ -95,7 +95,7 @@ export const runFastProbe = async (
   const loop = new FastProbeLoop();
   const loopSignal = AbortSignal.any([signal, controller.signal]);
   loop.run(deps, config, loopSignal).catch((error: unknown) => {
-    if (!loopSignal.aborted) logFailure(`Could not probe the chain of ${validator}.`, error);
+    if (!loopSignal.aborted) logFailure(`Probing the chain of ${validator}`, error);
   });
   let isSilenceRecorded = false;
   let lastChecked: FastProbeLoop['last'] = null;

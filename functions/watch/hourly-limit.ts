@@ -12,7 +12,7 @@ import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
  * Limits automatic failovers: only a few per chain and hour, and none while the fleet is frozen.
@@ -176,7 +176,7 @@ export const releaseLimitSlot = async (
   // If this fails, the slot still expires within the hour.
   await deps.limits
     .releaseSlot(chainLabel(request.config.chain), release, signal)
-    .catch(logAndReturn(undefined, 'Could not release the slot in the hourly limit.'));
+    .catch(logAndReturn('Releasing the slot in the hourly limit', undefined));
 };
 
 /**

@@ -3,7 +3,7 @@ import { noteReports } from '../../core/guard/report-age.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import { readReports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { logAndReturn, logFailure } from '../middleware/log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
 /** An outage that a watcher tracks from round to round. */
 export interface TrackedOutage {
@@ -38,7 +38,7 @@ export const recordOutage = async (
   try {
     const nodes = config.nodes.map(({ id }) => id);
     const reports = await readReports(deps, config.id, nodes, signal).catch(
-      logAndReturn(undefined, `Could not read the reports of ${config.id}.`),
+      logAndReturn(`Reading the reports of ${config.id}`, undefined),
     );
     const next = reports
       ? { ...record, reports: noteReports(record.reports, reports, atMs) }
@@ -46,7 +46,7 @@ export const recordOutage = async (
     await deps.records.journal.writeOutage(config.id, vantage, next, signal);
     return state === 'healthy' ? null : { record: next, stored: { state, atMs } };
   } catch (error) {
-    logFailure(`Could not record the outage of ${config.id}.`, error);
+    logFailure(`Recording the outage of ${config.id}`, error);
     return { record, stored };
   }
 };

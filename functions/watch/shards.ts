@@ -10,7 +10,7 @@ import {
   watcherName,
 } from '../../core/watch/shard.ts';
 import { HeartbeatTracker, getSequence } from '../cache/heartbeat.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
  * Divides the fleet among the watchers of one vantage. Each watcher sees from the others' round
@@ -75,7 +75,7 @@ export class Shards {
       // A watcher whose item cannot be read is not seen alive.
       const watcher = await records
         .readWatcher(watcherName(this.#position.vantage, shard), signal)
-        .catch(logAndReturn(null, `Could not read the watcher of shard ${shard}.`));
+        .catch(logAndReturn(`Reading the watcher of shard ${shard}`, null));
       if (watcher === null) return;
       this.#plans.set(shard, watcher?.plan ?? '');
       // A new owner restarts its count at 0, but a new generation or a newly created item also
@@ -110,7 +110,7 @@ export class Shards {
       // A validator whose configuration cannot be read is still probed, in a group of its own.
       const shardKey = await this.#deps.records
         .readShardKey(validator, signal)
-        .catch(logAndReturn(undefined, `Could not read the shard key of ${validator}.`));
+        .catch(logAndReturn(`Reading the shard key of ${validator}`, undefined));
       if (shardKey)
         minProbeMs = durationMs(Math.min(minProbeMs ?? shardKey.probeMs, shardKey.probeMs));
       return { validator, shardKey: shardKey?.asks ?? null };

@@ -6,7 +6,7 @@ import { isHolderDown, type WaitsFor } from '../../core/watch/halted-chain.ts';
 import { getWakeTimeoutMs, type Reports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { FreshVerdict } from './probe-vantages.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
  * Tracks the holder while the whole chain is halted, because on most chains the vantages cannot
@@ -31,7 +31,7 @@ export const readHolderStatus = async (
   // An unreadable report is no evidence either way.
   const report = await records
     .readReport(lease.validator, lease.holder, signal)
-    .catch(logAndReturn(undefined, `Could not read the holder's report for ${lease.validator}.`));
+    .catch(logAndReturn(`Reading the holder's report for ${lease.validator}`, undefined));
   const isSame =
     before?.report !== undefined &&
     before.report.node === report?.node &&

@@ -13,7 +13,7 @@ import {
   type WatchState,
   type WatchDeps,
 } from './watch-round.ts';
-import { logFailure } from '../middleware/log.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 
 const wakeUpPollMs = 250;
 /**
@@ -56,7 +56,6 @@ export class FleetWatcher {
   #isPollingWakeUp = false;
   readonly #stopController = new AbortController();
   readonly #signal: AbortSignal;
-  readonly #logged = new Set<string>();
 
   constructor(deps: Pick<Deps, WatchDeps>, options: FleetWatcherOptions, signal: AbortSignal) {
     this.#deps = deps;
@@ -109,11 +108,9 @@ export class FleetWatcher {
     await Promise.all([...this.#fastProbes.values(), ...this.#busy.values()]);
   }
 
-  /** An outage fails every round, so each message is logged once. Stopping is not a failure. */
-  #logOnce(message: string, error: unknown): void {
-    if (this.#signal.aborted || this.#logged.has(message)) return;
-    this.#logged.add(message);
-    logFailure(message, error);
+  /** Work that `stop` cancels has not failed. */
+  #logUnlessStopped(action: string, error: unknown): void {
+    if (!this.#signal.aborted) logFailure(action, error);
   }
 
   async #pollWakeUp(): Promise<void> {
@@ -127,7 +124,7 @@ export class FleetWatcher {
         this.#startFastProbe(wakeUp.validator);
     } catch (error) {
       // The regular rounds also detect a failing validator, only later.
-      this.#logOnce('Could not read the wake-up signal.', error);
+      this.#logUnlessStopped('Reading the wake-up signal', error);
     } finally {
       this.#isPollingWakeUp = false;
     }
@@ -147,7 +144,7 @@ export class FleetWatcher {
       if (this.#states.has(validator) && !this.#signal.aborted) this.#startProbe(validator, result);
     };
     const done = run()
-      .catch((error: unknown) => this.#logOnce(`The fast probe of ${validator} failed.`, error))
+      .catch((error: unknown) => this.#logUnlessStopped(`The fast probe of ${validator}`, error))
       .finally(() => this.#fastProbes.delete(validator));
     this.#fastProbes.set(validator, done);
   }
@@ -176,7 +173,7 @@ export class FleetWatcher {
       if (started) this.started.push(started);
       if (missedLastDuty(after)) this.#startFastProbe(validator);
     } catch (error) {
-      this.#logOnce(`Could not watch ${validator}.`, error);
+      this.#logUnlessStopped(`Watching ${validator}`, error);
       this.#states.set(validator, {
         ...(this.#states.get(validator) ?? initialWatchState),
         probeFailed: true,

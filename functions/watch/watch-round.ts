@@ -30,7 +30,7 @@ import {
 import { recordOutage, type TrackedOutage } from './record-outage.ts';
 import { pageOperators } from './page-operators.ts';
 import { readHolderStatus, describeDownHolder, type HolderStatus } from './standstill.ts';
-import { logAndReturn } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
  * One round of `watch` for one validator: probe, evaluate, and start a failover if the verdict
@@ -219,7 +219,7 @@ const findDueExecution = async (
   const nowMs = deps.clock.epochMs();
   const attempts = await deps.records.journal
     .readAttempts(validator, signal)
-    .catch(logAndReturn([], `Could not read the attempts of ${validator}.`));
+    .catch(logAndReturn(`Reading the attempts of ${validator}`, []));
   // The execution that took this term has already been approved.
   const others = attempts.map((attempt) =>
     attempt.execution === claim && attempt.move

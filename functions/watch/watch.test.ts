@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import { setFailureLog } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { birch, driven, fencing, makeConfig, robin } from '../../test/support/core.ts';
@@ -7,7 +8,7 @@ import { createFakeMetrics, type FakeMetrics } from '../../test/support/fake-met
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';
-import { logger } from '../middleware/log.ts';
+import { enableFailureLog, logger } from '../middleware/log.ts';
 import { failingWorld, watchUntil } from '../../test/support/failover.ts';
 import { watch } from './watch.ts';
 
@@ -30,6 +31,7 @@ describe('watch', () => {
   });
   test('logs a configuration that it cannot read, and keeps running', async () => {
     const warn = vi.spyOn(logger, 'warn').mockReturnValue();
+    enableFailureLog();
     const world = new FakeWorld();
     const deps = world.deps();
     const error = new BatonError('LeaseUnreachable', 'no answer', {
@@ -39,10 +41,11 @@ describe('watch', () => {
     vi.spyOn(deps.records, 'readConfig').mockRejectedValueOnce(error);
     const { rounds } = await watchUntil(world, 30_000, deps);
     expect(rounds).toBeGreaterThan(0);
-    expect(warn).toHaveBeenCalledExactlyOnceWith('Could not read the configuration of hub-1.', {
+    expect(warn).toHaveBeenCalledExactlyOnceWith('Reading the configuration of hub-1 failed', {
       error: 'LeaseUnreachable: no answer',
       cause: 'Error: timeout',
     });
+    setFailureLog(undefined);
     warn.mockRestore();
   });
   test('hands over without a gap or an overlap', async () => {

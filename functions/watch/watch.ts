@@ -6,7 +6,7 @@ import { LastHeads } from '../cache/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
-import { logFailure } from '../middleware/log.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import * as make from '../middleware/make.ts';
 import { notifyHeldBack } from './hourly-limit.ts';
 import { Shards } from './shards.ts';
@@ -28,9 +28,9 @@ const readConfigs = async (
   const atMs = clock.monotonicMs();
   const configs = await Promise.all(
     fleet.map((id) =>
-      records.readConfig(id, signal).catch((error: unknown) => {
-        logFailure(`Could not read the configuration of ${id}.`, error);
-      }),
+      records
+        .readConfig(id, signal)
+        .catch(logAndReturn(`Reading the configuration of ${id}`, undefined)),
     ),
   );
   return new Map(
@@ -66,9 +66,9 @@ const notifyHeldChains = async (
         deps,
         { held: first.held, config: first.config, share: { failing, all: onChain.length } },
         signal,
-      ).catch((error: unknown) => {
-        logFailure(`Could not notify operators that failovers on ${chain} are held back.`, error);
-      });
+      ).catch(
+        logAndReturn(`Notifying operators that failovers on ${chain} are held back`, undefined),
+      );
     }
   }
 };

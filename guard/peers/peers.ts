@@ -12,7 +12,7 @@ import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
-import type { LogFailure } from '../../adapters/os/failure-log.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { Reporter } from '../reporter.ts';
 import { requestPromise, type Peer } from './client.ts';
 import { parseAddress, type PeersConfig } from './config.ts';
@@ -42,7 +42,6 @@ export interface PeersOptions {
   readonly reporter: Pick<Reporter, 'writer' | 'promises' | 'recordPromises' | 'lastReport'>;
   readonly privateKey: KeyObject;
   readonly log: (message: string) => void;
-  readonly logFailure?: LogFailure;
 }
 
 const pollIntervalMs = durationMs(100);
@@ -156,7 +155,7 @@ export class Peers {
       return await requestPromise(peer, request, this.#options.privateKey, signal);
     } catch (error) {
       // A missing response is not a promise, whatever the cause.
-      this.#options.logFailure?.(`Requesting a promise from ${request.asked}`, error);
+      logFailure(`Requesting a promise from ${request.asked}`, error);
       return null;
     }
   }

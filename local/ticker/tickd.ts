@@ -11,7 +11,12 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { createFailureLog } from '../../adapters/os/failure-log.ts';
+import {
+  formatFailure,
+  logFailure,
+  setFailureLog,
+  throttleFailures,
+} from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
@@ -33,9 +38,11 @@ const settings = z
 const slotFile = join(settings.TICK_DIR, 'slot');
 const readyFile = join(settings.TICK_DIR, 'ready');
 const pollMs = durationMs(40);
-const logLedgerFailure = createFailureLog(systemClock, (line) => {
-  process.stderr.write(`${line}\n`);
-});
+setFailureLog(
+  throttleFailures(systemClock, (failure) => {
+    process.stderr.write(`${formatFailure(failure)}\n`);
+  }),
+);
 
 if (existsSync(join(settings.TICK_DIR, 'broken'))) {
   process.stderr.write('tickd is broken\n');
@@ -80,7 +87,7 @@ for (;;) {
     }
   } catch (error) {
     // The ledger did not respond. The next poll retries.
-    logLedgerFailure('Reaching the ledger', error);
+    logFailure('Reaching the ledger', error);
   }
   await systemClock.sleep(pollMs);
 }
