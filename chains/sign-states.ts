@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
+import { tryParseAnyJson } from '../core/parse.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import { getChain, registry } from './registry.ts';
 
@@ -8,14 +9,6 @@ import { getChain, registry } from './registry.ts';
  * because no chain is configured yet when `baton seal` runs.
  */
 
-const tryParseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    return undefined;
-  }
-};
-
 const stateFormats = Object.values(registry).flatMap(({ states }) => states ?? []);
 
 /**
@@ -23,7 +16,7 @@ const stateFormats = Object.values(registry).flatMap(({ states }) => states ?? [
  * @throws BatonError InputInvalid.
  */
 export const importState = (text: string): Watermark => {
-  const value = tryParseJson(text);
+  const value = tryParseAnyJson(text);
   const format = stateFormats.find(({ matches }) => matches(value));
   if (format) return format.from(text);
   throw new BatonError(

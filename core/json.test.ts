@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { tryParseJson } from './parse.ts';
+import { tryParseAnyJson, tryParseJson } from './parse.ts';
 
 const schema = z.object({ a: z.number() });
 
@@ -11,4 +11,14 @@ test.each<[string, string | undefined, unknown]>([
   ['no text', undefined, undefined],
 ])('%s', (_, text, value) => {
   expect(tryParseJson(schema, text)).toEqual(value);
+});
+
+test.each<[string | undefined, unknown]>([
+  ['{"a":1}', { a: 1 }],
+  ['null', null],
+  ['', undefined],
+  ['{', undefined],
+  [undefined, undefined],
+])('parses the JSON in %j', (text, value) => {
+  expect(tryParseAnyJson(text)).toEqual(value);
 });

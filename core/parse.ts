@@ -68,6 +68,15 @@ export const parseWith = <S extends z.ZodType>(
   });
 };
 
+/** Returns undefined if the text is not JSON. The caller validates the result. */
+export const tryParseAnyJson = (text: string | undefined): unknown => {
+  try {
+    return JSON.parse(String(text));
+  } catch {
+    return undefined;
+  }
+};
+
 /**
  * Parses arbitrary text as JSON with a schema. Returns undefined if it is not JSON or has another
  * shape.
@@ -76,10 +85,6 @@ export const tryParseJson = <S extends z.ZodType>(
   schema: S,
   text: string | undefined,
 ): z.output<S> | undefined => {
-  try {
-    return schema.safeParse(JSON.parse(String(text))).data;
-  } catch {
-    // Text that is not JSON is an expected input.
-  }
-  return undefined;
+  const value = tryParseAnyJson(text);
+  return value === undefined ? undefined : schema.safeParse(value).data;
 };

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { tryParseAnyJson, tryParseJson } from '../../core/parse.ts';
 import { truncate } from './alert.ts';
 import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
 
@@ -26,13 +27,6 @@ const rateLimitReply = z.looseObject({
   parameters: z.looseObject({ retry_after: z.number().int().min(0) }),
 });
 const okReply = z.looseObject({ ok: z.literal(true) });
-const tryParseJson = (body: string): unknown => {
-  try {
-    return JSON.parse(body) as unknown;
-  } catch {
-    return undefined;
-  }
-};
 
 export const telegram: DestinationKind<z.output<typeof telegramSettings>> = {
   buildRequest: (alert, { token, chat }, { hosts }) => {
@@ -56,7 +50,7 @@ export const telegram: DestinationKind<z.output<typeof telegramSettings>> = {
       }),
     };
   },
-  isAccepted: ({ status, body }) => status === 200 && okReply.safeParse(tryParseJson(body)).success,
-  getRetryAfter: ({ body }) =>
-    rateLimitReply.safeParse(tryParseJson(body)).data?.parameters.retry_after,
+  isAccepted: ({ status, body }) =>
+    status === 200 && okReply.safeParse(tryParseAnyJson(body)).success,
+  getRetryAfter: ({ body }) => tryParseJson(rateLimitReply, body)?.parameters.retry_after,
 };

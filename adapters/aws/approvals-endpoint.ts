@@ -18,8 +18,9 @@ import {
   type DecisionRequest,
   type DecisionClient,
 } from '../../core/approvals/decision.ts';
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
-import { tryParseJson, readBodyText } from '../os/reply.ts';
+import { readBodyText } from '../os/reply.ts';
 import { noCredentials } from './identity.ts';
 
 /**
@@ -155,7 +156,7 @@ const parseResponse = <Reply>(
   status: number,
   text: string,
 ): AttemptResult<Reply> => {
-  const body = tryParseJson(text);
+  const body = tryParseAnyJson(text);
   if (status === 200) {
     const reply = parseReply(route, body);
     return reply === null ? { error: unexpectedResponse(route, status, body), status } : { reply };

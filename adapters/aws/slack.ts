@@ -2,9 +2,10 @@ import type { ModalView } from '@slack/types';
 import * as z from 'zod';
 import { logAndReturn, logFailure } from '../os/failure-log.ts';
 import { slackMessageRef, type SlackMessageRef } from '../../core/config/slack-names.ts';
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
-import { tryParseJson, readBodyText } from '../os/reply.ts';
+import { readBodyText } from '../os/reply.ts';
 import type { SlackParameter } from './slack-settings.ts';
 
 /**
@@ -104,7 +105,7 @@ export class Slack {
       .read(signal)
       .catch(logAndReturn('Reading the Slack settings', null));
     if (settings === null) return undefined;
-    const response = tryParseJson(
+    const response = tryParseAnyJson(
       await this.#send(
         { url: `${this.#api}/${method}`, body: body(settings.channel), token: settings.botToken },
         signal,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { tryParseJson, readBodyText } from './reply.ts';
+import { readBodyText } from './reply.ts';
 
 test('a body is read completely, up to its limit in bytes', async () => {
   expect(await readBodyText(new Response('é😀'), 6)).toBe('é😀');
@@ -19,14 +19,4 @@ test('chunks are joined before they are decoded', async () => {
     },
   });
   expect(await readBodyText(new Response(stream), 10)).toBe('é');
-});
-
-test.each<[string | undefined, unknown]>([
-  ['{"a":1}', { a: 1 }],
-  ['null', null],
-  ['', undefined],
-  ['{', undefined],
-  [undefined, undefined],
-])('parses the JSON in %j', (text, value) => {
-  expect(tryParseJson(text)).toEqual(value);
 });

@@ -14,14 +14,3 @@ export const readBodyText = async (response: Response, maxBytes: number): Promis
   }
   return Buffer.concat(chunks).toString('utf8');
 };
-
-/** Returns undefined if the text is not JSON. */
-export const tryParseJson = (text: string | undefined): unknown => {
-  let body: unknown;
-  try {
-    body = JSON.parse(String(text));
-  } catch {
-    // The caller validates the result, and rejects undefined.
-  }
-  return body;
-};

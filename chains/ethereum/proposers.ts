@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { tryParseJson } from '../../adapters/os/reply.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import type { ProposerSettings } from './config.ts';
 import { callKeymanager, type KeymanagerEndpoint } from './keymanager-api.ts';
 
@@ -40,7 +40,7 @@ const setField = async (
   const { status } = await callKeymanager(endpoint, { method: 'POST', path, body }, signal);
   if (status < 200 || status > 299) throw new Error(`the client answers HTTP ${status}`);
   const { text } = await callKeymanager(endpoint, { method: 'GET', path }, signal);
-  const actual = settingResponse.safeParse(tryParseJson(text)).data?.data[field.wire];
+  const actual = tryParseJson(settingResponse, text)?.data[field.wire];
   if (typeof actual !== 'string' || normalize(field, actual) !== normalize(field, value)) {
     throw new Error('the client tells another value afterwards');
   }

@@ -6,6 +6,7 @@ import { UnsupportedKey, type ParsedKey } from '../../chains/key-format.ts';
 import { findKeyFormat, keyFormats } from '../../chains/key-formats.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { decodeText, readBytes } from '../../adapters/os/text-file.ts';
 
 /** Reads and parses the file that is given to `--key-file`. */
@@ -33,14 +34,6 @@ const parseKnownFormat = async (text: string): Promise<ParsedKey | null> => {
   return null;
 };
 
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-};
-
 /** How the key files of the known chains begin. */
 const keyFileStart = /^\s*(\[\s*\d+\s*,|\{.*"(priv_key|pub_key|secret_key|identity|suri|crypto)")/s;
 
@@ -51,14 +44,14 @@ const signState = z.union([
 
 /** A damaged key file or a sign state is a mistake, whatever the chain turns out to be. */
 const isMistake = (text: string): boolean => {
-  const value = parseJson(text);
+  const value = tryParseAnyJson(text);
   return value === undefined ? keyFileStart.test(text) : signState.safeParse(value).success;
 };
 
 const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
   const expected = chain && findKeyFormat(chain)?.description;
   const reason =
-    parseJson(text) === undefined && /^\s*[{[]/.test(text)
+    tryParseAnyJson(text) === undefined && /^\s*[{[]/.test(text)
       ? 'is not valid JSON: it was cut short or edited'
       : 'is not in a key format that Baton knows';
   const next = expected === undefined ? 'For kind systemd, add --raw.' : `Give ${expected}.`;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { tryParseJson } from '../../adapters/os/reply.ts';
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { blocks, formatErrors } from './blocks.ts';
 import type { MethodReply } from './methods.ts';
 import type { Workspace } from './workspace.ts';
@@ -40,7 +40,7 @@ export const handleHook = (
   if (!call.contentType.startsWith('application/json') || call.authorization !== undefined) {
     return plain(400, 'invalid_payload');
   }
-  const parsed = hookBody.safeParse(tryParseJson(call.body), { reportInput: true });
+  const parsed = hookBody.safeParse(tryParseAnyJson(call.body), { reportInput: true });
   if (!parsed.success) {
     return plain(
       400,

@@ -1,7 +1,8 @@
 import { z } from 'zod';
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { tryParseJson, readBodyText } from '../../adapters/os/reply.ts';
+import { readBodyText } from '../../adapters/os/reply.ts';
 import { formatErrors, view, type Block, type Button } from './blocks.ts';
 import { toWireView } from './methods.ts';
 import { signRequest } from './signature.ts';
@@ -236,7 +237,7 @@ export class Interactions {
       this.#workspace.close(modal, false);
       return {};
     }
-    const parsed = reaction.safeParse(tryParseJson(text), { reportInput: true });
+    const parsed = reaction.safeParse(tryParseAnyJson(text), { reportInput: true });
     if (!parsed.success) {
       return {
         warning: `${connectionWarning.warning ?? ''} ${formatErrors(parsed.error, '').join('; ')}`,

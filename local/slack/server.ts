@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
-import { tryParseJson } from '../../adapters/os/reply.ts';
 import { readRequestBytes, closeServer, listen } from '../loopback.ts';
 import { renderPage } from './draw.ts';
 import { handleHook } from './hooks.ts';
@@ -137,7 +137,7 @@ class Page {
       return refused(404, 'not found');
     }
     if (served.headers['content-type'] !== 'application/json') return refused(415, 'not JSON');
-    const outcome = await this.#act(served.path, tryParseJson(served.body));
+    const outcome = await this.#act(served.path, tryParseAnyJson(served.body));
     return outcome ? json(200, outcome) : refused(404, 'no such person, message, button or dialog');
   }
 

@@ -1,3 +1,4 @@
+import { tryParseAnyJson } from '../../core/parse.ts';
 import { toHistory } from '../../chains/ethereum/eip3076.ts';
 import { writeInterchange } from '../../chains/ethereum/interchange.ts';
 import {
@@ -7,7 +8,6 @@ import {
 } from '../../chains/ethereum/keymanager-api.ts';
 import { sealKeystore } from '../../chains/ethereum/keystore.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
-import { tryParseJson } from '../../adapters/os/reply.ts';
 
 /** Requests that are sent to both a real client and its fake, for a key that is on no chain. */
 
@@ -51,7 +51,7 @@ export const keymanagerExchanges = async (
   const exchanges: KeymanagerExchange[] = [];
   for (const [what, request] of requests) {
     const { status, text } = await callKeymanager(place, request, new AbortController().signal);
-    exchanges.push({ what, status, body: tryParseJson(text) ?? null });
+    exchanges.push({ what, status, body: tryParseAnyJson(text) ?? null });
   }
   return exchanges;
 };

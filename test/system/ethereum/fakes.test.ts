@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { tryParseAnyJson } from '../../../core/parse.ts';
 import keymanagerRecording from '../../../chains/ethereum/fixtures/prysm-keymanager.json' with { type: 'json' };
 import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { ethereumClients } from './prysm/install.ts';
-import { tryParseJson } from '../../../adapters/os/reply.ts';
 import { findUnexpected } from '../clients/shape.ts';
 import { recordedBeaconVersion, makeBeaconState, serveBeacon } from '../../support/beacon.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
@@ -67,7 +67,7 @@ test('the beacon node responds to each recorded request alike, with no field tha
   for (const [request, real] of replies) {
     const [method = '', path = ''] = request.split(' ');
     const reply = await fetch(url + path, { method, body: method === 'POST' ? '["0"]' : null });
-    const strange = findUnexpected(tryParseJson(await reply.text()) ?? null, real.body);
+    const strange = findUnexpected(tryParseAnyJson(await reply.text()) ?? null, real.body);
     expect({ request, status: reply.status, strange }).toEqual({
       request,
       status: real.status,
