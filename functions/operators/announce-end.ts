@@ -54,12 +54,12 @@ export const announceEnd = async (
     signal,
   );
   const sentence = {
-    said: 'the result is posted.',
-    before: 'the result was already posted.',
-    lost: 'Slack did not accept the result.',
+    posted: 'the result is posted.',
+    duplicate: 'the result was already posted.',
+    failed: 'Slack did not accept the result.',
   }[outcome];
   return {
-    posted: outcome === 'said' ? 1 : 0,
+    posted: outcome === 'posted' ? 1 : 0,
     edited,
     sentence: `${name} ended ${status}: ${sentence}`,
   };

@@ -92,14 +92,14 @@ export const announceNotice = async (
     signal,
   );
   return {
-    posted: outcome === 'said' ? 1 : 0,
+    posted: outcome === 'posted' ? 1 : 0,
     edited: 0,
     sentence: `${content.subject.slice(0, 200)}: ${outcomeMessages[outcome]}`,
   };
 };
 
 const outcomeMessages = {
-  said: 'posted.',
-  before: 'it was posted before.',
-  lost: 'Slack did not accept it.',
+  posted: 'posted.',
+  duplicate: 'it was posted before.',
+  failed: 'Slack did not accept it.',
 };

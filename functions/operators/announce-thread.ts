@@ -49,11 +49,11 @@ export const postOnce = async (
   },
   { slack, slackThreads }: AnnounceDeps,
   signal: AbortSignal,
-): Promise<'said' | 'before' | 'lost'> => {
-  if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'before';
-  if ((await slack.post(post.message, signal, post.thread)) !== null) return 'said';
+): Promise<'posted' | 'duplicate' | 'failed'> => {
+  if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'duplicate';
+  if ((await slack.post(post.message, signal, post.thread)) !== null) return 'posted';
   await slackThreads.forget(post.execution, post.dedupeKey, signal);
-  return 'lost';
+  return 'failed';
 };
 
 /**
