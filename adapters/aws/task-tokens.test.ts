@@ -1,11 +1,11 @@
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { describe, expect, test } from 'vitest';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
-import { TaskAnswers } from './task-tokens.ts';
+import { DecisionSender } from './task-tokens.ts';
 
 const tasksWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
-  return { sent, tasks: new TaskAnswers(new SFNClient(options)) };
+  return { sent, tasks: new DecisionSender(new SFNClient(options)) };
 };
 const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],

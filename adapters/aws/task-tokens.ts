@@ -10,7 +10,7 @@ import { withSignal } from './signal.ts';
 const taskClosedErrors = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
 
 /** Completes workflow tasks that wait for approvers. Only a few functions may make these calls. */
-export class TaskAnswers {
+export class DecisionSender {
   readonly #client: SFNClient;
 
   constructor(client: SFNClient) {
@@ -50,10 +50,10 @@ export class TaskAnswers {
 }
 
 /**
- * Separate from TaskAnswers, so that the function that requests approval contains no code that can
+ * Separate from DecisionSender, so that the function that requests approval contains no code that can
  * grant it.
  */
-export class TaskQuestions {
+export class TaskCanceller {
   readonly #client: SFNClient;
 
   constructor(client: SFNClient) {

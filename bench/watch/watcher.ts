@@ -56,7 +56,7 @@ const deps: Pick<Deps, WatchDeps> = {
   ...{
     workflow: { start: async () => true } as unknown as Deps['workflow'],
     notify: { send: async () => true },
-    measure: make.measure(),
+    metrics: make.metrics(),
   },
 };
 
@@ -128,7 +128,7 @@ for (let round = 0; round < number('BENCH_ROUNDS'); round += 1) {
   await sharding.pollPeers(never);
   assigned = sharding.selectOwn(fleet);
   await watcher.round(assigned, maxRoundMs);
-  emitRoundMetrics(deps.measure, watcher.getStates());
+  emitRoundMetrics(deps.metrics, watcher.getStates());
   roundsMs.push(elapsedMs(startedMs, systemClock.monotonicMs()));
   process.send?.('round');
   await systemClock.sleep(

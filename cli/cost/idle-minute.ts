@@ -327,7 +327,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   const deps = {
     clock,
     randomHex: (bytes: number) => 'a'.repeat(2 * bytes),
-    measure: suppressZeros(createMetricCounter(metrics)),
+    metrics: suppressZeros(createMetricCounter(metrics)),
     lease: new LeaseStore(table),
     records: createRecords(table),
     approvals: new Approvals(table),

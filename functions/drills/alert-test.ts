@@ -20,5 +20,5 @@ export const handler = createHandler({ name: 'AlertTest', ...contract }, alertTe
   randomHex: make.randomHex,
   alertTests: make.alertTests,
   notify: make.notify,
-  measure: make.measure,
+  metrics: make.metrics,
 });

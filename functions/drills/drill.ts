@@ -93,5 +93,5 @@ export const handler = createHandler({ name: 'Drill', ...contract }, drill, {
   lease: make.lease,
   approvals: make.approvals,
   workflow: make.workflow,
-  measure: make.measure,
+  metrics: make.metrics,
 });

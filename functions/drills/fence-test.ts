@@ -75,5 +75,5 @@ export const handler = createHandler({ name: 'FenceTest', ...contract }, fenceTe
   power: () => make.power('fence-test'),
   remotePower: make.remotePower,
   fenceTests: make.fenceTests,
-  measure: make.measure,
+  metrics: make.metrics,
 });

@@ -221,5 +221,5 @@ export const handler = createHandler({ name: 'Assess', ...contract, warm: 'confi
   chains: make.chains,
   workflow: make.workflow,
   tableCheck: make.tableCheck,
-  measure: make.measure,
+  metrics: make.metrics,
 });

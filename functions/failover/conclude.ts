@@ -106,5 +106,5 @@ export const handler = createHandler({ name: 'Conclude', ...contract }, conclude
   tableCheck: make.tableCheck,
   watchShards: make.watchShards,
   notify: make.notify,
-  measure: make.measure,
+  metrics: make.metrics,
 });

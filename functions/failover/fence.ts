@@ -71,7 +71,7 @@ const getLapseDueMs = (
 const runPass: Task<
   typeof contract,
   | 'clock'
-  | 'measure'
+  | 'metrics'
   | 'records'
   | 'lease'
   | 'approvals'
@@ -124,7 +124,7 @@ const runPass: Task<
       const { evidence } = proof;
       const attempt = attemptId.parse(`${input.claim}/RecordProof/${input.term}`);
       await deps.lease.mustWrite(recordProof(input, { evidence, attempt }), signal);
-      deps.measure.split('FenceMs', evidence.kind, waitedMs());
+      deps.metrics.split('FenceMs', evidence.kind, waitedMs());
       const sentence = `${getNodeName({ config }, lease.holder)} is fenced (${evidence.kind}): ${evidence.how}`;
       return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
     }
@@ -173,7 +173,7 @@ export const fence: typeof runPass = async (input, deps, ...rest) => {
 
 export const handler = createHandler({ name: 'Fence', ...contract, warm: 'config' }, fence, {
   clock: make.clock,
-  measure: make.measure,
+  metrics: make.metrics,
   records: make.records,
   lease: make.lease,
   approvals: make.approvals,

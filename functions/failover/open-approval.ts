@@ -8,7 +8,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 export type ApprovalRequestDeps =
-  'clock' | 'records' | 'approvals' | 'workflow' | 'questions' | 'notify';
+  'clock' | 'records' | 'approvals' | 'workflow' | 'taskCanceller' | 'notify';
 
 /** Each lost race means that another request or decision was written in between. */
 const maxAttempts = 12;
@@ -58,7 +58,7 @@ const replaceRequest = async (
   await Promise.all([
     open.execution === execution
       ? undefined
-      : deps.questions.sendReplaced(open.token, execution, signal),
+      : deps.taskCanceller.sendReplaced(open.token, execution, signal),
     deps.notify.send(buildClosingNotice(open, `The question of ${execution} replaces it.`), signal),
   ]);
   return true;

@@ -97,5 +97,5 @@ export const handler = createHandler({ name: 'Reinstate', ...contract }, reinsta
   tableCheck: make.tableCheck,
   approvals: make.approvals,
   clock: make.clock,
-  measure: make.measure,
+  metrics: make.metrics,
 });

@@ -133,5 +133,5 @@ export const handler = createHandler({ name: 'Rejoin', ...contract }, rejoin, {
   lease: make.lease,
   power: () => make.power('rejoin'),
   rejoinCommand: make.rejoinCommand,
-  measure: make.measure,
+  metrics: make.metrics,
 });

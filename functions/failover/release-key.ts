@@ -145,6 +145,6 @@ export const handler = createHandler(
     keys: make.keys,
     tableCheck: make.tableCheck,
     clock: make.clock,
-    measure: make.measure,
+    metrics: make.metrics,
   },
 );

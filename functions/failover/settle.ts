@@ -24,5 +24,5 @@ export const handler = createHandler({ name: 'Settle', ...contract, warm: 'histo
   clock: make.clock,
   records: make.records,
   lease: make.lease,
-  measure: make.measure,
+  metrics: make.metrics,
 });

@@ -174,5 +174,5 @@ export const handler = createHandler({ name: 'TakeTerm', ...contract, warm: 'con
   randomHex: make.randomHex,
   chains: make.chains,
   tableCheck: make.tableCheck,
-  measure: make.measure,
+  metrics: make.metrics,
 });

@@ -48,7 +48,7 @@ const explainWatermarkBlock = async (
  */
 export const verify: Task<
   typeof contract,
-  'clock' | 'measure' | 'records' | 'lease' | 'chains'
+  'clock' | 'metrics' | 'records' | 'lease' | 'chains'
 > = async (input, deps, signal) => {
   const { clock } = deps;
   const startedMs = clock.monotonicMs();
@@ -73,7 +73,7 @@ export const verify: Task<
           );
     const confirmations = results.filter(({ signed }) => signed).length;
     if (confirmations >= config.policy.verdict.vantages) {
-      deps.measure.add('ReleaseToSignatureMs', waitedMs());
+      deps.metrics.add('ReleaseToSignatureMs', waitedMs());
       return {
         state: 'signing',
         pass: input.pass + 1,
@@ -104,7 +104,7 @@ export const verify: Task<
 
 export const handler = createHandler({ name: 'Verify', ...contract, warm: 'config' }, verify, {
   clock: make.clock,
-  measure: make.measure,
+  metrics: make.metrics,
   records: make.records,
   lease: make.lease,
   chains: make.chains,

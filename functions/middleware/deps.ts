@@ -13,7 +13,7 @@ import type { SlackParameter } from '../../adapters/aws/slack-settings.ts';
 import type { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import type { Command } from '../../adapters/aws/ssm-command.ts';
 import type { TableCheck } from '../../adapters/aws/table.ts';
-import type { TaskAnswers, TaskQuestions } from '../../adapters/aws/task-tokens.ts';
+import type { DecisionSender, TaskCanceller } from '../../adapters/aws/task-tokens.ts';
 import type { Workflow } from '../../adapters/aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -32,7 +32,7 @@ export interface Deps {
   /** Returns `bytes` random bytes as lower-case hex. */
   readonly randomHex: (bytes: number) => string;
   readonly settings: Settings;
-  readonly measure: MetricsRecorder;
+  readonly metrics: MetricsRecorder;
   readonly lease: Pick<LeaseStore, 'read' | 'write' | 'mustWrite' | 'sendWakeSignal'>;
   readonly records: Records;
   /** Counts automatic failovers per chain. */
@@ -53,9 +53,9 @@ export interface Deps {
   /** Read-only access to executions, for display. */
   readonly executions: Pick<Workflow, 'find' | 'history'>;
   /** Sends an approval decision to the execution that waits for it. */
-  readonly answers: Pick<TaskAnswers, 'sendAnswer'>;
+  readonly decisionSender: Pick<DecisionSender, 'sendAnswer'>;
   /** Ends an execution whose approval request was replaced. */
-  readonly questions: Pick<TaskQuestions, 'sendReplaced'>;
+  readonly taskCanceller: Pick<TaskCanceller, 'sendReplaced'>;
   readonly notify: Pick<Notify, 'send'>;
   readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open'>;
   readonly slackSettings: Pick<SlackParameter, 'read'>;

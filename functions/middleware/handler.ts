@@ -33,7 +33,7 @@ export type Task<
 > = Action<z.output<Contract['input']>, z.input<Contract['output']>, Need>;
 
 /** The dependencies that the middleware itself uses. */
-export type MiddlewareDeps = 'clock' | 'measure';
+export type MiddlewareDeps = 'clock' | 'metrics';
 
 export interface HandlerSpec<I extends z.ZodType, O extends z.ZodType> {
   readonly name: string;
@@ -52,15 +52,15 @@ const scheduledFunctions = ['Watch', 'Survey'];
 const getLogMessage = (value: unknown): string =>
   value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
 
-export const loggingMiddleware = (name: string, { clock, measure }: Pick<Deps, MiddlewareDeps>) => {
+export const loggingMiddleware = (name: string, { clock, metrics }: Pick<Deps, MiddlewareDeps>) => {
   let startedMs: MonotonicMs | undefined;
   const recordOutcome = (outcome: 'Done' | 'Failed'): void => {
     if (outcome === 'Done' && scheduledFunctions.includes(name)) return;
-    measure.split(outcome, name, 1);
+    metrics.split(outcome, name, 1);
     if (startedMs !== undefined) {
-      measure.split('StepMs', name, elapsedMs(startedMs, clock.monotonicMs()));
+      metrics.split('StepMs', name, elapsedMs(startedMs, clock.monotonicMs()));
     }
-    measure.flush();
+    metrics.flush();
   };
   return {
     before: () => {
@@ -172,11 +172,11 @@ export const createDeps = <Need extends keyof Deps>(
   readonly framed: Pick<Deps, MiddlewareDeps>;
   readonly deps: () => Pick<Deps, Need | MiddlewareDeps>;
 } => {
-  const middlewareDeps = { clock: factories.clock(), measure: factories.measure() };
+  const middlewareDeps = { clock: factories.clock(), metrics: factories.metrics() };
   const allFactories: Record<string, () => unknown> = {
     ...factories,
     clock: () => middlewareDeps.clock,
-    measure: () => middlewareDeps.measure,
+    metrics: () => middlewareDeps.metrics,
   };
   let instances: Pick<Deps, Need | MiddlewareDeps> | undefined;
   const deps = (): Pick<Deps, Need | MiddlewareDeps> => {

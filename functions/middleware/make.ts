@@ -20,7 +20,7 @@ import { SlackParameter } from '../../adapters/aws/slack-settings.ts';
 import { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import { Command } from '../../adapters/aws/ssm-command.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
-import { TaskAnswers, TaskQuestions } from '../../adapters/aws/task-tokens.ts';
+import { DecisionSender, TaskCanceller } from '../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../adapters/aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -55,7 +55,7 @@ export const settings = (): Settings => ({
   dryRun: readEnv('BATON_DRY_RUN'),
   approvalRequired: readEnv('BATON_APPROVAL_REQUIRED'),
 });
-export const measure = (): MetricsRecorder => suppressZeros(createEmfRecorder());
+export const metrics = (): MetricsRecorder => suppressZeros(createEmfRecorder());
 export const lease = (): LeaseStore => new LeaseStore(table());
 export const records = (): Records => createRecords(table());
 const eventuallyConsistentTable = (): Table => ({ ...table(), mayLag: surveyMayLag });
@@ -134,9 +134,9 @@ export const workflow = (): Workflow =>
     stateMachine: readEnv('BATON_STATE_MACHINE'),
   }));
 export const executions = (): Workflow => workflow();
-export const answers = (): TaskAnswers =>
-  new TaskAnswers(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
-export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn());
+export const decisionSender = (): DecisionSender =>
+  new DecisionSender(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
+export const taskCanceller = (): TaskCanceller => new TaskCanceller(clients.sfn());
 export const notify = (): Notify =>
   new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC') });
 let cachedSlackParameter: SlackParameter | undefined;

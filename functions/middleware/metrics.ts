@@ -77,7 +77,7 @@ const maxConsecutiveZeros = 5;
  * value. Their alarms keep their state when data is missing, and WatchRounds and SurveyDone show
  * that monitoring still runs.
  */
-export const suppressZeros = (measure: MetricsRecorder): MetricsRecorder => {
+export const suppressZeros = (metrics: MetricsRecorder): MetricsRecorder => {
   const zeros = new Map<string, number>();
   const shouldEmit = (name: MetricName, dimension: string, value: number): boolean => {
     if (!('calm' in metricTable[name])) return true;
@@ -88,13 +88,13 @@ export const suppressZeros = (measure: MetricsRecorder): MetricsRecorder => {
   };
   return {
     add: (name, value) => {
-      if (shouldEmit(name, '', value)) measure.add(name, value);
+      if (shouldEmit(name, '', value)) metrics.add(name, value);
     },
     split: (name, dimension, value) => {
-      if (shouldEmit(name, dimension, value)) measure.split(name, dimension, value);
+      if (shouldEmit(name, dimension, value)) metrics.split(name, dimension, value);
     },
     flush: () => {
-      measure.flush();
+      metrics.flush();
     },
   };
 };

@@ -79,5 +79,5 @@ export const handler = createHandler({ name: 'Announce', ...contract }, announce
   slackThreads: make.slackThreads,
   stateMachine: make.stateMachine,
   workflow: make.workflow,
-  measure: make.measure,
+  metrics: make.metrics,
 });

@@ -9,7 +9,7 @@ import { recordDecision } from './record-decision.ts';
 /** Records the decision of an approver whom API Gateway identified by the request's signature. */
 export const answer: Task<
   typeof contract,
-  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+  'clock' | 'records' | 'chains' | 'approvals' | 'decisionSender' | 'metrics' | 'notify'
 > = (input, deps, signal) => recordDecision(input, deps, signal);
 
 const factories = {
@@ -17,8 +17,8 @@ const factories = {
   records: make.records,
   chains: make.chains,
   approvals: make.approvals,
-  answers: make.answers,
-  measure: make.measure,
+  decisionSender: make.decisionSender,
+  metrics: make.metrics,
   notify: make.notify,
 };
 

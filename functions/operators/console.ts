@@ -68,7 +68,7 @@ export const consolePage =
 
 export const handler = createWidgetHandler({ name: 'Console', ...contract }, consolePage, {
   clock: make.clock,
-  measure: make.measure,
+  metrics: make.metrics,
   settings: make.settings,
   records: make.records,
   lease: make.lease,

@@ -24,7 +24,7 @@ import { requireStopped } from './require-stopped.ts';
 type DecisionResult = z.input<typeof answer.output>;
 type DecisionDeps = Pick<
   Deps,
-  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+  'clock' | 'records' | 'chains' | 'approvals' | 'decisionSender' | 'metrics' | 'notify'
 >;
 
 /** Short, because the approver is waiting for the response. */
@@ -110,13 +110,13 @@ const findPendingDuplicate = (
 };
 
 const resumeExecution = async (
-  { answers }: DecisionDeps,
+  { decisionSender }: DecisionDeps,
   record: ApprovalRecord,
   signal: AbortSignal,
 ): Promise<void> => {
   const approved = record.state === 'approved';
   const approvers = record.decisions.map(({ by }) => by);
-  await answers.sendAnswer(
+  await decisionSender.sendAnswer(
     record.token,
     {
       answer: approved ? 'approved' : 'denied',
@@ -228,7 +228,7 @@ export const recordDecision = async (
   if (isClosed(stored)) {
     // Only a metric: the wall clocks of two machines may differ slightly.
     if (duplicate === null && stored.createdAtMs !== undefined) {
-      deps.measure.add('ApprovalWaitMs', Math.max(0, decision.atMs - stored.createdAtMs));
+      deps.metrics.add('ApprovalWaitMs', Math.max(0, decision.atMs - stored.createdAtMs));
     }
     // The decision stays recorded even if the execution cannot be reached.
     await resumeExecution(deps, stored, signal)

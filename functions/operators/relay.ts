@@ -12,7 +12,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 /** Time reserved for recording which destinations accepted the alert. */
 const recordReserveMs = 3_000;
 
-type RelayDeps = Pick<Deps, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'>;
+type RelayDeps = Pick<Deps, 'clock' | 'relay' | 'relayLog' | 'alertTests' | 'metrics'>;
 
 const recordTestResult = async (
   alert: Alert,
@@ -55,7 +55,7 @@ const forwardAlert = async (
         { ...deps.relay, clock: deps.clock },
         sendSignal,
       );
-      deps.measure.split(outcome.taken ? 'RelaySent' : 'RelayFailed', kind, 1);
+      deps.metrics.split(outcome.taken ? 'RelaySent' : 'RelayFailed', kind, 1);
       return outcome;
     }),
   );
@@ -79,7 +79,7 @@ const forwardAlert = async (
  */
 export const relay: Task<
   typeof contract,
-  'clock' | 'relay' | 'relayLog' | 'alertTests' | 'measure'
+  'clock' | 'relay' | 'relayLog' | 'alertTests' | 'metrics'
 > = async (input, deps, signal, remainingMs) => {
   const sendSignal = AbortSignal.any([
     signal,
@@ -109,5 +109,5 @@ export const handler = createHandler({ name: 'Relay', ...contract }, relay, {
   relay: make.relay,
   relayLog: make.relayLog,
   alertTests: make.alertTests,
-  measure: make.measure,
+  metrics: make.metrics,
 });

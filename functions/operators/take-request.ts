@@ -34,6 +34,6 @@ export const handler = createHttpHandler(
     workflow: make.workflow,
     alertTests: make.alertTests,
     notify: make.notify,
-    measure: make.measure,
+    metrics: make.metrics,
   },
 );

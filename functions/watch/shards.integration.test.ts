@@ -89,7 +89,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
     const own = {
       ...deps,
       chains,
-      measure: {
+      metrics: {
         ...measured,
         add: (name: string, value: number) => figures.push(`${options.shard} ${name} ${value}`),
       },

@@ -92,5 +92,5 @@ export const handler = createHandler({ name: 'StartOnAlarm', ...contract }, star
   workflow: make.workflow,
   notify: make.notify,
   alarmPrefix: make.alarmPrefix,
-  measure: make.measure,
+  metrics: make.metrics,
 });

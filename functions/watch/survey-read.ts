@@ -100,15 +100,15 @@ export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult 
 };
 
 export const emitValidatorMetrics = (
-  measure: Deps['measure'],
+  metrics: Deps['metrics'],
   { validator, lease, verdict, readErrors }: Reading,
 ): void => {
   if (!lease) return;
-  measure.split('LeaseTerm', validator, lease.term);
-  measure.split('LeasePhase', validator, phases.indexOf(lease.phase));
+  metrics.split('LeaseTerm', validator, lease.term);
+  metrics.split('LeasePhase', validator, phases.indexOf(lease.phase));
   // No stored verdict means healthy, but a failed read means unknown.
   if (readErrors.malformed === null && !readErrors.unreachable) {
-    measure.split('Verdict', validator, verdictStates.indexOf(verdict));
+    metrics.split('Verdict', validator, verdictStates.indexOf(verdict));
   }
 };
 

@@ -11,7 +11,7 @@ import { maxConcurrentValidators } from './survey-read.ts';
  * and the alarm fires on the missing data. Validators that are not enrolled have nothing to fence.
  */
 export const emitFenceMetrics = async (
-  deps: Pick<Deps, 'fenceTests' | 'measure' | 'clock'>,
+  deps: Pick<Deps, 'fenceTests' | 'metrics' | 'clock'>,
   readings: readonly Reading[],
   signal: AbortSignal,
 ): Promise<void> => {
@@ -30,8 +30,8 @@ export const emitFenceMetrics = async (
   );
   if (readFailed) return;
   const { failed, ageHours } = fenceTotals(records, deps.clock.epochMs());
-  deps.measure.add('FencesFailed', failed);
-  deps.measure.add('FenceTestAgeHours', ageHours);
+  deps.metrics.add('FencesFailed', failed);
+  deps.metrics.add('FenceTestAgeHours', ageHours);
 };
 
 const hourMs = 3_600_000;

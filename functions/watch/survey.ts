@@ -30,7 +30,7 @@ const lastReports = new LastReports();
 export const survey: Task<
   typeof contract,
   | SurveyDeps
-  | 'measure'
+  | 'metrics'
   | 'tableCheck'
   | 'alertTests'
   | 'fenceTests'
@@ -39,7 +39,7 @@ export const survey: Task<
   | 'notify'
   | 'watchShards'
 > = async (input, deps, signal, remainingMs) => {
-  const { clock, measure, records } = deps;
+  const { clock, metrics, records } = deps;
   const [fleet, alertTestAge] = await Promise.all([
     records.readFleet(signal),
     readAlertTestAge(deps, signal),
@@ -73,13 +73,13 @@ export const survey: Task<
     frozen: frozen?.sentence ?? null,
   };
   for (const [name, value] of Object.entries(computeTotals(evaluated, fleetStatus))) {
-    measure.add(name as keyof Totals, value as number);
+    metrics.add(name as keyof Totals, value as number);
   }
-  measure.add('AlertTestUnansweredHours', alertTestAge.unansweredHours);
+  metrics.add('AlertTestUnansweredHours', alertTestAge.unansweredHours);
   await emitFenceMetrics(deps, readings, signal);
   for (const reading of readings.slice(0, deps.validatorsMeasured))
-    emitValidatorMetrics(measure, reading);
-  measure.flush();
+    emitValidatorMetrics(metrics, reading);
+  metrics.flush();
   await freezeOnTwoSigners(deps, evaluated, signal);
   return {
     validators: fleet.length,
@@ -100,5 +100,5 @@ export const handler = createHandler({ name: 'Survey', ...contract }, survey, {
   notify: make.notify,
   watchShards: make.watchShards,
   lastReports: () => lastReports,
-  measure: make.measure,
+  metrics: make.metrics,
 });

@@ -141,7 +141,7 @@ export type WatchDeps =
   | 'workflow'
   | 'notify'
   | 'chains'
-  | 'measure'
+  | 'metrics'
   | 'lastHeads';
 
 const isUnobservable = (samples: readonly Sample[]): boolean =>
@@ -284,7 +284,7 @@ const probeAndEvaluate = async (
   );
   // If another watcher has taken over meanwhile, the result is no longer ours to report.
   signal.throwIfAborted();
-  deps.measure.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.monotonicMs()));
+  deps.metrics.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.monotonicMs()));
   return { ...history, verdict: computeVerdict(history.samples, rule, before.state) };
 };
 
@@ -458,21 +458,21 @@ const fleetMetrics = {
  * counted, so that a silent watcher raises the alarm even though the others cover for it.
  */
 export const emitRoundMetrics = (
-  measure: Deps['measure'],
+  metrics: Deps['metrics'],
   watched: readonly WatchState[],
   allShardsAlive = true,
 ): void => {
-  if (allShardsAlive) measure.add('WatchRounds', 1);
+  if (allShardsAlive) metrics.add('WatchRounds', 1);
   // An operator already knows about a paused validator.
   const counted = watched.filter(({ paused }) => !paused);
   for (const state of verdictStates) {
-    measure.add(
+    metrics.add(
       fleetMetrics[state],
       counted.filter((entry) => (entry.probeFailed ? 'unobservable' : entry.state) === state)
         .length,
     );
   }
-  measure.flush();
+  metrics.flush();
 };
 
 /** Restores the previous watcher's state. Only unhealthy streaks are stored. */

@@ -285,19 +285,19 @@ describe('the handler middleware', () => {
   );
   test("a handler's metrics are flushed with those of the middleware", async () => {
     const made: FakeMetrics[] = [];
-    const measure = (): FakeMetrics => {
+    const metrics = (): FakeMetrics => {
       const one = createFakeMetrics();
       made.push(one);
       return one;
     };
     const { clock } = new FakeWorld().deps();
-    const act: Action<unknown, { sentence: string }, 'measure'> = async (_, deps) => {
-      deps.measure.add('ReleaseToSignatureMs', 7);
+    const act: Action<unknown, { sentence: string }, 'metrics'> = async (_, deps) => {
+      deps.metrics.add('ReleaseToSignatureMs', 7);
       return { sentence: 'Seen.' };
     };
     await createHandler({ name: 'Settle', ...contract.settle }, act, {
       clock: () => clock,
-      measure,
+      metrics,
     })(driven, context);
     expect(made.map(({ figures }) => figures)).toEqual([
       ['ReleaseToSignatureMs 7', 'Done/Settle 1', 'StepMs/Settle 0'],
@@ -328,7 +328,7 @@ test.each([
     await world.clock.run(
       watch(
         { canaries },
-        { ...deps, measure: { ...deps.measure, add: added } },
+        { ...deps, metrics: { ...deps.metrics, add: added } },
         never,
         () => 60_000 - world.clock.monotonicMs(),
       ),

@@ -120,7 +120,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
       const round = async (): Promise<void> => {
         await watcher.round(assigned, leftMs());
         // Counting the canary watcher's rounds would hide that the fleet's watcher is silent.
-        if (!canaries) emitRoundMetrics(deps.measure, watcher.getStates(), sharding.allAlive());
+        if (!canaries) emitRoundMetrics(deps.metrics, watcher.getStates(), sharding.allAlive());
         await notifyHeldChains(deps, watcher.getStates(), signal);
       };
       // Polling for wake-up signals costs reads, so only the home watcher does it.
@@ -142,6 +142,6 @@ export const handler = createHandler({ name: 'Watch', ...contract }, watch, {
   workflow: make.workflow,
   notify: make.notify,
   chains: make.chains,
-  measure: make.measure,
+  metrics: make.metrics,
   lastHeads: () => lastHeads,
 });

@@ -9,7 +9,7 @@ import { recordDecision } from '../../functions/operators/record-decision.ts';
 /** An in-process approvals endpoint: runs the Answer function's logic for the given caller. */
 type DecisionDeps = Pick<
   Deps,
-  'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
+  'clock' | 'records' | 'chains' | 'approvals' | 'decisionSender' | 'metrics' | 'notify'
 >;
 
 export const createDecisionClient = (

@@ -247,10 +247,10 @@ export class FakeWorld {
       randomHex: (bytes) => (this.randoms += 1).toString(16).padStart(2 * bytes, '0'),
       settings: this.settings,
       runbooks: '',
-      questions: { sendReplaced: async (token) => void this.replaced.push(token) },
+      taskCanceller: { sendReplaced: async (token) => void this.replaced.push(token) },
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
-      measure: this.measured,
+      metrics: this.measured,
       records: records as Records,
       limits: this.limits.make(mustBeUp),
       approvals: createFakeApprovals(this.approvals, mustBeUp, this.baselines),
@@ -331,7 +331,7 @@ export class FakeWorld {
         find: async () => this.#give('executions', this.execution),
         history: async () => this.events,
       },
-      answers: {
+      decisionSender: {
         sendAnswer: async (token, answer) => {
           const failure = this.sendErrors.shift();
           if (failure) throw failure;

@@ -100,7 +100,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
     return {
       clock: systemClock,
       randomHex,
-      measure: noMetrics,
+      metrics: noMetrics,
       records: createRecords(table),
       lease: new LeaseStore(table),
       inspectCommand: new Command({

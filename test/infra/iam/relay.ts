@@ -53,7 +53,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
     return {
       clock: systemClock,
       randomHex,
-      measure: noMetrics,
+      metrics: noMetrics,
       alertTests: new AlertTests(table),
       relayLog: new RelayLog(table),
       notify: new Notify({ client: clients.sns, topic }),

@@ -5,7 +5,7 @@ import { createRecords } from '../../../adapters/aws/records.ts';
 import { Slack } from '../../../adapters/aws/slack.ts';
 import { SlackParameter } from '../../../adapters/aws/slack-settings.ts';
 import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
-import { TaskAnswers, TaskQuestions } from '../../../adapters/aws/task-tokens.ts';
+import { DecisionSender, TaskCanceller } from '../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import { chains } from '../../../chains/index.ts';
 import { hashJson } from '../../../core/canonical.ts';
@@ -74,11 +74,11 @@ const buildDependencies = (
   return {
     clock: systemClock,
     chains,
-    measure: noMetrics,
+    metrics: noMetrics,
     approvals: new Approvals(table),
     records: createRecords(table),
-    answers: new TaskAnswers(clients.sfn),
-    questions: new TaskQuestions(clients.sfn),
+    decisionSender: new DecisionSender(clients.sfn),
+    taskCanceller: new TaskCanceller(clients.sfn),
     lease: new LeaseStore(table),
     notify: new Notify({ client: clients.sns, topic }),
     slackSettings,

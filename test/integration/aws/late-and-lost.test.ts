@@ -1,7 +1,7 @@
 import type { SFNClient } from '@aws-sdk/client-sfn';
 import { expect, test } from 'vitest';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
-import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
+import { DecisionSender } from '../../../adapters/aws/task-tokens.ts';
 import { parseSlackRequest } from '../../../core/slack/request.ts';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
 import {
@@ -71,7 +71,7 @@ test('a decision counts even if its first try already closed the task', async ()
       name: 'TaskTimedOut',
       $metadata: { attempts },
     });
-    return new TaskAnswers({
+    return new DecisionSender({
       send: () => Promise.reject(error),
     } as unknown as SFNClient).sendAnswer('t', {});
   };

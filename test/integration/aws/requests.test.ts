@@ -19,7 +19,7 @@ const start = vi.fn();
 const send = vi.fn();
 const handler = createHttpHandler({ name: 'TakeRequest', ...contract }, parseEvent, takeRequest, {
   clock: () => clock,
-  measure: () => noMetrics,
+  metrics: () => noMetrics,
   workflow: () => ({ start }),
   notify: () => ({ send }),
   records: () => ({ readBreaker: async () => ({}) }),

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
+import { DecisionSender } from '../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { loadDefinition } from '../../../local/asl/definition.ts';
@@ -49,7 +49,7 @@ let server: AwsServer;
 let pool: LambdaPool;
 let service: LocalStates;
 let workflow: Workflow;
-let tasks: TaskAnswers;
+let tasks: DecisionSender;
 const given: string[] = [];
 const ends: unknown[] = [];
 
@@ -103,7 +103,7 @@ beforeAll(async () => {
     maxAttempts: 1,
   });
   workflow = new Workflow({ client, stateMachine: arn });
-  tasks = new TaskAnswers(client);
+  tasks = new DecisionSender(client);
 });
 afterAll(async () => {
   await service.stopAll();

@@ -13,7 +13,7 @@ import { Power } from '../../../adapters/aws/power.ts';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
-import { TaskAnswers, TaskQuestions } from '../../../adapters/aws/task-tokens.ts';
+import { DecisionSender, TaskCanceller } from '../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import { answer } from '../../../functions/operators/answer.ts';
 import { assess } from '../../../functions/failover/assess.ts';
@@ -151,11 +151,11 @@ export class Lambda {
       clock: proc.clock,
       randomHex: (bytes) => random.hex(bytes),
       runbooks: '',
-      questions: new TaskQuestions(clients.sfn),
+      taskCanceller: new TaskCanceller(clients.sfn),
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       settings: { dryRun: false, approvalRequired: false },
-      measure: noMetrics,
+      metrics: noMetrics,
       lease: new LeaseStore(read),
       records: createRecords(read),
       limits: new Limits(read, 5),
@@ -169,7 +169,7 @@ export class Lambda {
       fenceTests: new FenceTests(table),
       workflow: new Workflow({ client: clients.sfn, stateMachine }),
       executions: new Workflow({ client: clients.sfn, stateMachine }),
-      answers: new TaskAnswers(clients.sfn),
+      decisionSender: new DecisionSender(clients.sfn),
       notify: new Notify({ client: clients.sns, topic }),
       slack: {
         post: async () => null,

@@ -65,7 +65,7 @@ const runDay = async (options: { seed: number; forMs: number; guardAnswers: bool
   const deps = {
     ...world.deps(),
     chains,
-    measure: { add: () => 0, split: () => 0, flush: () => 0 },
+    metrics: { add: () => 0, split: () => 0, flush: () => 0 },
   };
   let respondedAtMs: number[] = [];
   let responses = 0;

@@ -15,7 +15,7 @@ import { ArbiterStore } from '../../../../adapters/aws/arbiter.ts';
 import { LeaseStore } from '../../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../../adapters/aws/members.ts';
 import { LimitRecords } from '../../../../adapters/aws/hourly-limit.ts';
-import { TaskAnswers } from '../../../../adapters/aws/task-tokens.ts';
+import { DecisionSender } from '../../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
 import { chains } from '../../../../chains/index.ts';
 import { unobservable } from '../../../../chains/probe.ts';
@@ -200,8 +200,8 @@ const createContext = ({
         clock,
         records: createRecords(at),
         chains: seen,
-        measure: noMetrics,
-        answers: new TaskAnswers(workflow as never),
+        metrics: noMetrics,
+        decisionSender: new DecisionSender(workflow as never),
         notify: { send: async () => true },
       },
       whoAmI,
