@@ -8,7 +8,7 @@ import { chainRoot, keyFile, publicKeys, makeVoteRequest } from '../test/support
 import { block, createMemberSigner, dir, seed, useFolder, vote } from '../test/support/privval.ts';
 import { FakeArbiter } from '../test/support/fake-arbiter.ts';
 import { ArbiterVersions } from './arbiter-versions.ts';
-import { MemberSigner } from './cometbft/privval/member-signer.ts';
+import type { MemberSigner } from './cometbft/privval/member-signer.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
 import { buildLanes } from './ethereum/lanes.ts';
 import { EthereumMemberDriver } from './ethereum/member-driver.ts';

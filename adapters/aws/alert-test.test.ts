@@ -19,6 +19,7 @@ const testsWith = (answer: FakeResponse) => {
   const { sent: requests, table } = tableWith(answer);
   return { requests, tests: new AlertTests(table) };
 };
+const withChat = (of: object) => ({ ...sent, relays: { chat: { ...relays.chat, ...of } } });
 
 describe('the stored test', () => {
   test.each<[string, AlertTest]>([
@@ -58,26 +59,10 @@ describe('the stored test', () => {
     ['a short name', { ...sent, id: id.slice(1) }, 'id'],
     ['a long name', { ...sent, id: `${id}0` }, 'id'],
     ['a name in capitals', { ...sent, id: id.toUpperCase() }, 'id'],
-    [
-      'a destination of no kind',
-      { ...sent, relays: { chat: { ...relays.chat, kind: '' } } },
-      'relays.chat.kind',
-    ],
-    [
-      'a kind without end',
-      { ...sent, relays: { chat: { ...relays.chat, kind: 'k'.repeat(41) } } },
-      'relays.chat.kind',
-    ],
-    [
-      'a destination without a word',
-      { ...sent, relays: { chat: { ...relays.chat, how: '' } } },
-      'relays.chat.how',
-    ],
-    [
-      'words without end',
-      { ...sent, relays: { chat: { ...relays.chat, how: 'x'.repeat(201) } } },
-      'relays.chat.how',
-    ],
+    ['a destination of no kind', withChat({ kind: '' }), 'relays.chat.kind'],
+    ['a kind without end', withChat({ kind: 'k'.repeat(41) }), 'relays.chat.kind'],
+    ['a destination without a word', withChat({ how: '' }), 'relays.chat.how'],
+    ['words without end', withChat({ how: 'x'.repeat(201) }), 'relays.chat.how'],
     [
       'a destination of a long name',
       { ...sent, relays: { ['n'.repeat(41)]: relays.chat } },

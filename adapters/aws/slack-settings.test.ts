@@ -1,13 +1,12 @@
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { botToken, channel, signingSecret, team } from '../../test/support/slack.ts';
+import { slackSettings as settings, botToken, signingSecret } from '../../test/support/slack.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/support/wire.ts';
 import { SlackParameter } from './slack-settings.ts';
 
 const name = '/baton/slack';
-const settings = { signingSecrets: [signingSecret], botToken, team, channel };
 const holding = (value: unknown): FakeResponse => ({
   Parameter: { Name: name, Value: typeof value === 'string' ? value : JSON.stringify(value) },
 });

@@ -35,9 +35,14 @@ const validate = (fields: Fields): unknown => {
     return error instanceof BatonError ? error.toJSON() : error;
   }
 };
+const refusal = (field: string, message: string, fix: string): Fields => ({
+  field: `hub-1.${field}`,
+  message: `hub-1: ${message}`,
+  fix,
+});
 
 describe('is refused', () => {
-  test.each<[string, Fields, { code?: string; field: string; message: string; fix: string }]>([
+  test.each<[string, Fields, Fields]>([
     [
       'a holder that is not one of the nodes',
       { holder: 'zebra' },
@@ -67,21 +72,15 @@ describe('is refused', () => {
         ],
         'arn:aws:iam::123456789012:role/x',
       ] as const,
-    ].map(
-      ([what, nodes, shared]): [
-        string,
-        Fields,
-        { field: string; message: string; fix: string },
-      ] => [
-        `two nodes of one ${what}`,
-        { nodes },
-        {
-          field: 'hub-1.nodes',
-          message: `hub-1: two nodes share "${shared}"`,
-          fix: 'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
-        },
-      ],
-    ),
+    ].map(([what, nodes, shared]): [string, Fields, Fields] => [
+      `two nodes of one ${what}`,
+      { nodes },
+      refusal(
+        'nodes',
+        `two nodes share "${shared}"`,
+        'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
+      ),
+    ]),
     [
       'EC2 power for a machine outside EC2',
       {
@@ -90,105 +89,93 @@ describe('is refused', () => {
           node('birch', 'mi-0123456789abcdef0', { power: true }),
         ],
       },
-      {
-        field: 'hub-1.nodes',
-        message: 'hub-1: power is true for an mi-… node: EC2 cannot power it off',
-        fix: 'Set power to false there.',
-      },
+      refusal(
+        'nodes',
+        'power is true for an mi-… node: EC2 cannot power it off',
+        'Set power to false there.',
+      ),
     ],
     [
       'two vantages of one name',
       { vantages: [vantage('east', 1), vantage('east', 2)] },
-      {
-        field: 'hub-1.vantages',
-        message: 'hub-1: two vantages share "east"',
-        fix: 'Give each vantage its own name and url.',
-      },
+      refusal('vantages', 'two vantages share "east"', 'Give each vantage its own name and url.'),
     ],
     [
       'two vantages of one url',
       { vantages: [vantage('east', 1), vantage('west', 1)] },
-      {
-        field: 'hub-1.vantages',
-        message: 'hub-1: two vantages share "http://127.0.0.1:1"',
-        fix: 'Give each vantage its own name and url.',
-      },
+      refusal(
+        'vantages',
+        'two vantages share "http://127.0.0.1:1"',
+        'Give each vantage its own name and url.',
+      ),
     ],
     [
       'a verdict of one vantage',
       { policy: policyWithVerdict({ vantages: 1 }) },
-      {
-        field: 'hub-1.policy.verdict.vantages',
-        message: 'hub-1: policy.verdict.vantages is 1: expected at least 2',
-        fix: 'Set it to 2 or more: a single vantage cannot tell its own failure from the validator’s.',
-      },
+      refusal(
+        'policy.verdict.vantages',
+        'policy.verdict.vantages is 1: expected at least 2',
+        'Set it to 2 or more: a single vantage cannot tell its own failure from the validator’s.',
+      ),
     ],
     [
       'fewer vantages than must agree',
       { policy: policyWithVerdict({ vantages: 3 }) },
-      {
-        field: 'hub-1.vantages',
-        message: 'hub-1: 2 vantages, but 3 must agree',
-        fix: 'Add a vantage, or lower policy.verdict.vantages.',
-      },
+      refusal(
+        'vantages',
+        '2 vantages, but 3 must agree',
+        'Add a vantage, or lower policy.verdict.vantages.',
+      ),
     ],
     [
       'a verdict that can never be reached',
       { policy: policyWithVerdict({ failing: 5 }) },
-      {
-        field: 'hub-1.policy.verdict',
-        message: 'hub-1: failing 5 of window 4 can never be reached',
-        fix: 'Lower failing or raise window.',
-      },
+      refusal(
+        'policy.verdict',
+        'failing 5 of window 4 can never be reached',
+        'Lower failing or raise window.',
+      ),
     ],
-    ...['lapsed', 'attested'].map(
-      (kind): [string, Fields, { field: string; message: string; fix: string }] => [
-        `${kind} without its assumption`,
-        { policy: policyWithEvidence(kind, { assumptions: {} }) },
-        {
-          field: `hub-1.policy.assumptions.${kind}`,
-          message: `hub-1: evidence ${kind} is accepted, but its assumption is not stated`,
-          fix: `Write in policy.assumptions.${kind} what you assume (20 characters or more).`,
-        },
-      ],
-    ),
+    ...['lapsed', 'attested'].map((kind): [string, Fields, Fields] => [
+      `${kind} without its assumption`,
+      { policy: policyWithEvidence(kind, { assumptions: {} }) },
+      refusal(
+        `policy.assumptions.${kind}`,
+        `evidence ${kind} is accepted, but its assumption is not stated`,
+        `Write in policy.assumptions.${kind} what you assume (20 characters or more).`,
+      ),
+    ]),
     [
       'a quorum that the approvers cannot make',
       { policy: { approvers: ['role/approver'], quorum: 2 } },
-      {
-        field: 'hub-1.policy.approvers',
-        message: 'hub-1: 1 approvers for a quorum of 2',
-        fix: 'Add approvers (for example role/validator-approver), or set mode to watch.',
-      },
+      refusal(
+        'policy.approvers',
+        '1 approvers for a quorum of 2',
+        'Add approvers (for example role/validator-approver), or set mode to watch.',
+      ),
     ],
     [
       'attested without approvers',
       { policy: policyWithEvidence('attested', { mode: 'auto', approvers: [] }) },
-      {
-        field: 'hub-1.policy.approvers',
-        message: 'hub-1: attested is accepted, but nobody may attest',
-        fix: 'Add approvers.',
-      },
+      refusal('policy.approvers', 'attested is accepted, but nobody may attest', 'Add approvers.'),
     ],
     [
       'lapsed for a daemon that signs on its own',
       { chain: systemdChain, policy: policyWithEvidence('lapsed') },
-      {
-        field: 'hub-1.policy.evidence',
-        message:
-          'hub-1: lapsed cannot be accepted on systemd: a client that signs by itself may wake from a freeze and sign before its guard stops it',
-        fix: 'Take lapsed out of policy.evidence; use powered-off or attested instead.',
-      },
+      refusal(
+        'policy.evidence',
+        'lapsed cannot be accepted on systemd: a client that signs by itself may wake from a freeze and sign before its guard stops it',
+        'Take lapsed out of policy.evidence; use powered-off or attested instead.',
+      ),
     ],
     [
       'policy ask for a daemon that signs on its own',
       { chain: systemdChain, policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
-      {
-        field: 'hub-1.policy.onControlPlaneLoss',
-        message:
-          'hub-1: ask is for chains where the guard is the signer: on other chains a lapse proves nothing, so hold does the same job',
-        fix: 'Set it to stop or hold.',
-      },
+      refusal(
+        'policy.onControlPlaneLoss',
+        'ask is for chains where the guard is the signer: on other chains a lapse proves nothing, so hold does the same job',
+        'Set it to stop or hold.',
+      ),
     ],
     [
       'policy ask without peers',
@@ -196,30 +183,30 @@ describe('is refused', () => {
         nodes: [node('amber', amber)],
         policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' },
       },
-      {
-        field: 'hub-1.policy.onControlPlaneLoss',
-        message: 'hub-1: ask needs another node that can be asked',
-        fix: 'Add a node, or set it to stop.',
-      },
+      refusal(
+        'policy.onControlPlaneLoss',
+        'ask needs another node that can be asked',
+        'Add a node, or set it to stop.',
+      ),
     ],
     [
       'lapsed under policy hold',
       { policy: policyWithEvidence('lapsed', { onControlPlaneLoss: 'hold' }) },
-      {
-        field: 'hub-1.policy.onControlPlaneLoss',
-        message: 'hub-1: hold rules out lapsed as evidence',
-        fix: 'Set onControlPlaneLoss to stop, or take lapsed out of evidence.',
-      },
+      refusal(
+        'policy.onControlPlaneLoss',
+        'hold rules out lapsed as evidence',
+        'Set onControlPlaneLoss to stop, or take lapsed out of evidence.',
+      ),
     ],
     ...['slack/T0A/U0A', 'slack/U0A/T0A/robin', 'slack/robin', 'Slack/T0A/U0A/robin'].map(
-      (entry): [string, Fields, { field: string; message: string; fix: string }] => [
+      (entry): [string, Fields, Fields] => [
         `the approver ${entry}`,
         { policy: { approvers: ['role/approver', entry] } },
-        {
-          field: 'hub-1.policy.approvers.1',
-          message: `hub-1: policy.approvers.1 is "${entry}": expected slack/TEAM/USER/NAME`,
-          fix: 'Write it like slack/T0123ABCD/U0456EFGH/robin: the ids from Slack, then the session name that this person has in IAM.',
-        },
+        refusal(
+          'policy.approvers.1',
+          `policy.approvers.1 is "${entry}": expected slack/TEAM/USER/NAME`,
+          'Write it like slack/T0123ABCD/U0456EFGH/robin: the ids from Slack, then the session name that this person has in IAM.',
+        ),
       ],
     ),
     [
@@ -242,11 +229,11 @@ describe('is refused', () => {
     [
       'a Slack user listed as two approvers',
       { policy: { approvers: ['slack/T0A/U0A/robin', 'slack/T0A/U0B/sam', 'slack/T0A/U0A/alex'] } },
-      {
-        field: 'hub-1.policy.approvers',
-        message: 'hub-1: two approvers are the Slack user T0A/U0A',
-        fix: 'Keep one entry for each Slack user.',
-      },
+      refusal(
+        'policy.approvers',
+        'two approvers are the Slack user T0A/U0A',
+        'Keep one entry for each Slack user.',
+      ),
     ],
     [
       'unsafe timing',
@@ -263,11 +250,11 @@ describe('is refused', () => {
     [
       'drills of a validator that is only watched',
       { policy: { mode: 'watch', drill: drillIn('03:00', '05:00') } },
-      {
-        field: 'hub-1.policy.drill',
-        message: 'hub-1: policy.drill is set, but mode watch moves nothing automatically',
-        fix: 'Take policy.drill out, or set mode to approve.',
-      },
+      refusal(
+        'policy.drill',
+        'policy.drill is set, but mode watch moves nothing automatically',
+        'Take policy.drill out, or set mode to approve.',
+      ),
     ],
     [
       'drills with nowhere to go',
@@ -275,23 +262,22 @@ describe('is refused', () => {
         nodes: [node('amber', amber)],
         policy: { approvers: ['role/a'], drill: drillIn('03:00', '05:00') },
       },
-      {
-        field: 'hub-1.policy.drill',
-        message: 'hub-1: policy.drill is set, but there is only one node',
-        fix: 'Add a node, or take policy.drill out.',
-      },
+      refusal(
+        'policy.drill',
+        'policy.drill is set, but there is only one node',
+        'Add a node, or take policy.drill out.',
+      ),
     ],
     [
       'a window too short for an approval',
       {
         policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:29') },
       },
-      {
-        field: 'hub-1.policy.drill.window',
-        message:
-          'hub-1: the window is open for 89 min; 90 are needed: policy.approvalMs and half an hour',
-        fix: 'Widen the window, or lower policy.approvalMs.',
-      },
+      refusal(
+        'policy.drill.window',
+        'the window is open for 89 min; 90 are needed: policy.approvalMs and half an hour',
+        'Widen the window, or lower policy.approvalMs.',
+      ),
     ],
   ])('%s', (_, fields, expected) => {
     expect(validate(fields)).toStrictEqual({ code: 'ConfigInvalid', ...expected });

@@ -1,22 +1,13 @@
 import { expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
-import { amber, makeConfig, fencing, run, t, v } from '../../test/support/core.ts';
+import { makeConfig, fencing, run, t } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
-import { call } from '../../test/support/failover.ts';
+import { call, fenceInput } from '../../test/support/failover.ts';
 import { fence } from './fence.ts';
 
 /** How a whole Fence pass treats a machine that is reported as powered off. */
 
-const input = {
-  validator: v,
-  term: t(2),
-  claim: run('one'),
-  holder: amber,
-  planHash: 'f'.repeat(64),
-  pass: 4,
-  waitedMs: 20_000,
-  approvalId: null,
-};
+const input = { ...fenceInput, pass: 4, waitedMs: 20_000 };
 
 const createWorld = (): FakeWorld => {
   const world = new FakeWorld();

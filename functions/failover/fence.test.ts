@@ -5,7 +5,6 @@ import {
   alex,
   amber,
   birch,
-  driven,
   fencing,
   makeApproval,
   makeConfig,
@@ -16,20 +15,13 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
-import { call, remaining } from '../../test/support/failover.ts';
+import { call, fenceInput, remaining } from '../../test/support/failover.ts';
 import { fence } from './fence.ts';
 
 const fencedBy = (kind: string) => ({ state: 'fenced', kind });
 
 describe('fence', () => {
-  const input = {
-    ...driven,
-    holder: amber,
-    planHash: 'f'.repeat(64),
-    pass: 1,
-    waitedMs: 0,
-    approvalId: null,
-  };
+  const input = fenceInput;
   const createWorld = (
     policy: Record<string, unknown> = { approvers: ['role/approver'] },
   ): FakeWorld => {
@@ -283,14 +275,7 @@ describe('fence', () => {
 });
 
 describe('a power switch outside EC2', () => {
-  const input = {
-    ...driven,
-    holder: amber,
-    planHash: 'f'.repeat(64),
-    pass: 1,
-    waitedMs: 20_000,
-    approvalId: null,
-  };
+  const input = { ...fenceInput, waitedMs: 20_000 };
   const remote = (evidence: string[] = ['relinquished', 'powered-off']): FakeWorld => {
     const world = new FakeWorld();
     world.lease = fencing();

@@ -18,7 +18,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
-import { makePlan } from '../../test/support/failover.ts';
+import { fenceInput, makePlan } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { fence } from './fence.ts';
 import { reinstate } from './reinstate.ts';
@@ -208,14 +208,7 @@ test('Fence does not accept a lapse from a guard that is not known to read this 
   const world = restoredWorld(amber);
   world.lease = fencing();
   world.config = { ...world.config, policy: { ...world.config.policy, evidence: ['lapsed'] } };
-  const input = {
-    ...driven,
-    holder: amber,
-    planHash: 'f'.repeat(64),
-    pass: 1,
-    waitedMs: 100_000,
-    approvalId: null,
-  };
+  const input = { ...fenceInput, waitedMs: 100_000 };
   const found = await world.clock.run(fence(input, world.deps(), never, () => 20_000));
   expect(found).toMatchObject({ state: 'pending' });
   expect(found.sentence).toContain('lapsed: its guard is not known to read this table');

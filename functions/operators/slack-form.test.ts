@@ -1,16 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, makeApproval, robin, sam, t } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
-  botToken,
+  slackSettings as settings,
   channel,
   makeSlackEvent,
   toFormBody,
   makeClickPayload,
-  signingSecret,
   makeSubmission,
   team,
   view as asSlackTakesIt,
@@ -28,7 +26,6 @@ const id = 'a'.repeat(32);
 const plan = 'f'.repeat(64);
 const secret = 'task-token-7f3a';
 const nowMs = 1_700_000_000_000;
-const settings: SlackSettings = { signingSecrets: [signingSecret], botToken, team, channel };
 const alexInSlack = 'slack/T0BATON/U0ALEX/alex';
 const samInSlack = 'slack/T0BATON/U0SAM/sam';
 const lambda = { getRemainingTimeInMillis: () => 10_000 };

@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest';
-import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import { alex, makeApproval, robin, sam, t } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
+  slackSettings as settings,
   botToken,
   channel,
   makeSlackEvent,
@@ -22,7 +22,6 @@ const id = 'a'.repeat(32);
 const plan = 'f'.repeat(64);
 const secret = 'task-token-7f3a';
 const nowMs = 1_700_000_000_000;
-const settings: SlackSettings = { signingSecrets: [signingSecret], botToken, team, channel };
 const alexInSlack = 'slack/T0BATON/U0ALEX/alex';
 const samInSlack = 'slack/T0BATON/U0SAM/sam';
 const robinInSlack = 'slack/T0BATON/U0ROBIN/robin';

@@ -3,7 +3,7 @@ import type { Plan } from '../../core/failover/plan.ts';
 import type { Action } from '../../functions/middleware/handler.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { watch } from '../../functions/watch/watch.ts';
-import { amber, birch, fencing, proof, run, t, v } from './core.ts';
+import { amber, birch, driven, fencing, proof, run, t, v } from './core.ts';
 import { FakeWorld, never } from './deps.ts';
 
 /** Set-up for the tests of a failover's steps. */
@@ -55,3 +55,13 @@ export const makePlan = (world: FakeWorld, options: Partial<Plan> = {}): Plan =>
   config: hashJson(world.config),
   ...options,
 });
+
+/** Fence's input for its first pass at amber. */
+export const fenceInput = {
+  ...driven,
+  holder: amber,
+  planHash: 'f'.repeat(64),
+  pass: 1,
+  waitedMs: 0,
+  approvalId: null,
+};

@@ -18,6 +18,7 @@ export type { View };
 export const signingSecret = '8f742231b10e8888abcd99yyyzzz85a5';
 export const botToken = 'xoxb-1234567890-abcdefghij';
 export const channel = 'C0BATON';
+export const slackSettings = { signingSecrets: [signingSecret], botToken, team, channel };
 
 interface Scripted {
   readonly status: number;

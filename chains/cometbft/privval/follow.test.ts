@@ -9,7 +9,7 @@ import type { MemberKey } from '../../member-driver.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
 import { createMemberSigner, dir, seed, useFolder } from '../../../test/support/privval.ts';
-import { MemberSigner } from './member-signer.ts';
+import type { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 
 /** A signer that lost the last race waits briefly, and adopts what the others have claimed. */

@@ -21,7 +21,7 @@ import {
 } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { FakeArbiter } from '../../../test/support/fake-arbiter.ts';
-import { MemberSigner, type MemberSignerOptions } from './member-signer.ts';
+import type { MemberSigner, MemberSignerOptions } from './member-signer.ts';
 import type { Proposal, Vote } from './read.ts';
 import type { SignOutcome } from './signer.ts';
 import { extensionBytes, signBytes } from './write.ts';

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import type { NodeDeps } from '../../../chains/node.ts';
+import type { Activation, Driver } from '../../../chains/driver.ts';
 import { NodeUnits } from './fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { SwitchFacts } from './facts.ts';
@@ -43,6 +44,14 @@ export abstract class ChainHarness {
       run: runCommand,
       clearWatermark: () => undefined,
     };
+  }
+
+  /** Activates a driver, by default with the validator's key and a watermark that is long past. */
+  activate(driver: Driver, of: Partial<Activation> = {}): Promise<void> {
+    return driver.activate(
+      { key: this.key(), floor: { kind: 'slot', slot: 0 }, ...of },
+      this.never,
+    );
   }
 
   floor(margin: number): { kind: 'slot'; slot: number } {

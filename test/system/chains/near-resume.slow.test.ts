@@ -16,7 +16,7 @@ const floor = { kind: 'slot', slot: 0 } as const;
 test('signs no height that it may have signed before', async () => {
   const { driver } = await harness.side('amber');
   const head = harness.chain.height;
-  await driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+  await harness.activate(driver, { floor, isResumed: true });
   await harness.more('amber', 1);
   expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(head + 30);
 });

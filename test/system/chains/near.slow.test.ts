@@ -33,7 +33,7 @@ describe('activation', () => {
     const { driver, keyDir, units } = await harness.side('amber');
     const asDriver: Driver = driver;
     asDriver.prepare(low);
-    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(driver);
     expect(statSync(join(keyDir, 'validator_key.json')).mode & 0o777).toBe(0o400);
     expect(await driver.health(true, harness.never)).toMatchObject({
       synced: true,
@@ -48,13 +48,13 @@ describe('activation', () => {
   test('a neard that misses SIGHUP is restarted', { timeout: 60_000 }, async () => {
     const { driver, stand, units } = await harness.side('amber');
     stand.deaf = true;
-    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(driver);
     expect([stand.signer?.account_id, units.starts]).toEqual([harness.chain.account, 1]);
   });
   test('nothing is signed up to the starting watermark', async () => {
     const { driver } = await harness.side('birch');
     const floor = harness.floor(60);
-    await driver.activate({ key: harness.key(), floor }, harness.never);
+    await harness.activate(driver, { floor });
     await harness.more('birch', 1);
     expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
   });
@@ -91,9 +91,7 @@ describe('activation', () => {
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
   ])('a key %s is not written', async (_, bad, message) => {
     const { driver, keyDir } = await harness.side('amber');
-    await expect(driver.activate({ key: bad(), floor: low }, harness.never)).rejects.toThrow(
-      message,
-    );
+    await expect(harness.activate(driver, { key: bad() })).rejects.toThrow(message);
     expect(readdirSync(keyDir)).toEqual([]);
   });
   test.each<[string, () => Buffer]>([
@@ -105,23 +103,23 @@ describe('activation', () => {
     ['in UTF-16', () => Buffer.from(`\uFEFF${harness.key().toString()}\r\n`, 'utf16le')],
   ])('a key file that was sealed unparsed signs: %s', async (_, sealed) => {
     const { driver } = await harness.side('amber');
-    await driver.activate({ key: sealed(), floor: low }, harness.never);
+    await harness.activate(driver, { key: sealed() });
     await harness.more('amber', 1);
     expect(await driver.health(true, harness.never)).toMatchObject({ distress: null });
   });
   test('a node that is syncing, or is closed while it waits, gets no key', async () => {
     const { driver, stand, keyDir } = await harness.side('amber');
     stand.syncing = true;
-    const activating = driver.activate({ key: harness.key(), floor: low }, harness.never);
+    const activating = harness.activate(driver);
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
     expect(existsSync(join(keyDir, 'validator_key.json'))).toBe(false);
   });
   test('a neard configured with another key file is refused', async () => {
     const { driver, keyDir } = await harness.side('amber', { keyFile: 'validator_key.json' });
-    await expect(
-      driver.activate({ key: harness.key(), floor: low }, harness.never),
-    ).rejects.toThrow('GuardRefused: validator_key_file in config.json');
+    await expect(harness.activate(driver)).rejects.toThrow(
+      'GuardRefused: validator_key_file in config.json',
+    );
     expect(readdirSync(keyDir)).toEqual([]);
   });
 });
@@ -129,7 +127,7 @@ describe('activation', () => {
 describe('demotion', () => {
   test('removes the key and leaves neard running', async () => {
     const { driver, stand, units, keyDir } = await harness.side('amber');
-    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(driver);
     await driver.demote(harness.never);
     expect([stand.up, stand.signer, units.starts, readdirSync(keyDir)]).toEqual([
       true,
@@ -143,7 +141,7 @@ describe('demotion', () => {
     'a neard that stays a validator (%s) is restarted without its key: nearcore#11995',
     async (how) => {
       const { driver, stand, units } = await harness.side('amber', { stopMs: 1_500 });
-      await driver.activate({ key: harness.key(), floor: low }, harness.never);
+      await harness.activate(driver);
       await harness.more('amber', 2);
       stand[how] = true;
       await driver.demote(harness.never);
@@ -162,14 +160,14 @@ describe('demotion', () => {
   });
   test('fails if nothing can be verified', async () => {
     const { driver, stand, units } = await harness.side('amber', { stopMs: 600 });
-    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(driver);
     Object.assign(stand, { deaf: true });
     units.silent = true;
     await expect(driver.demote(harness.never)).rejects.toThrow('neard.service does not stop');
   });
   test('a unit that is down is not a validator, and one that lost its key is reported', async () => {
     const { driver, stand } = await harness.side('amber');
-    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(driver);
     stand.signer = null;
     expect(await driver.health(true, harness.never)).toMatchObject({
       stalled: true,
@@ -190,7 +188,7 @@ test('neard is restarted on holder and standby, but not while closing, and not w
   expect(units.starts).toBe(0);
   await driver.demote(harness.never);
   await harness.until(() => stand.up);
-  await driver.activate({ key: harness.key(), floor: low }, harness.never);
+  await harness.activate(driver);
   await stand.stop();
   await harness.until(() => stand.up);
   expect(stand.signer?.account_id).toBe(harness.chain.account);
@@ -207,7 +205,7 @@ describe('planned work', () => {
     const { driver, stand, units } = await harness.side('amber');
     const ending = new AbortController();
     const running = driver.run(ending.signal);
-    await driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(driver);
     const { height } = harness.chain;
     harness.chain.windows = [
       [height - 500, height + 5],

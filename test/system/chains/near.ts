@@ -9,7 +9,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
-import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
+import { runScenarios, type NodePair } from './scenarios.ts';
 
 /** Two neards of one pool on a fake protocol server, each under its own driver. */
 
@@ -92,7 +92,7 @@ const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePai
   lostDuties: 10,
   movePlanned: async () => {
     await amber.driver.demote(harness.never);
-    await birch.driver.activate({ key: harness.key(), floor: harness.floor(2) }, harness.never);
+    await harness.activate(birch.driver, { floor: harness.floor(2) });
   },
   copyHome: () => {
     const { height } = harness.chain;
@@ -108,26 +108,16 @@ const toPair = (harness: NearHarness, amber: NearSide, birch: NearSide): NodePai
   },
 });
 
-const withPair: WithPair = async (scenario) => {
-  const harness = new NearHarness();
-  try {
-    const amber = await harness.side('amber');
-    const birch = await harness.side('birch');
-    harness.chain.run(systemClock, blockMs);
-    await amber.driver.activate(
-      { key: harness.key(), floor: { kind: 'slot', slot: 0 } },
-      harness.never,
-    );
-    await harness.more('amber', 5);
-    return await scenario(toPair(harness, amber, birch));
-  } finally {
-    await harness.close();
-  }
+const createPair = async (harness: NearHarness): Promise<NodePair> => {
+  const amber = await harness.side('amber');
+  const birch = await harness.side('birch');
+  harness.chain.run(systemClock, blockMs);
+  return toPair(harness, amber, birch);
 };
 
 /** Takes about ten seconds. */
 export const nearFacts = async (): Promise<ChainFacts> => ({
   chain: 'near',
   against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
-  ...(await runScenarios(withPair)),
+  ...(await runScenarios(() => new NearHarness(), createPair)),
 });

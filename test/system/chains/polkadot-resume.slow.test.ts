@@ -121,20 +121,20 @@ describe('a node that voted in this term before a power cut', () => {
     const after = boot('insert-key', { stand });
     await after.units.start('polkadot.service');
     const head = harness.chain.height;
-    await after.driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+    await harness.activate(after.driver, { floor, isResumed: true });
     await harness.more('amber', 1);
     expect(harness.chain.authored.at(0)?.height).toBeGreaterThan(head + 10);
   });
   test('with insert-key, continues immediately if only its guard restarted', async () => {
     const { driver, stand, units } = boot('insert-key');
     await units.start('polkadot.service');
-    await driver.activate({ key: harness.key(), floor, isResumed: false }, harness.never);
+    await harness.activate(driver, { floor, isResumed: false });
     const after = boot('insert-key', { stand, clock: fast });
     await after.units.start('polkadot.service');
     Object.assign(after.units, { isDown: async () => !stand.up });
     await after.driver.demote(harness.never);
     await freeze(stand.url);
-    await after.driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+    await harness.activate(after.driver, { floor, isResumed: true });
     expect(stand.keys.size).toBe(2);
   });
   test('never votes while finality is stalled, however often it is activated', async () => {
@@ -143,37 +143,35 @@ describe('a node that voted in this term before a power cut', () => {
     await freeze(stand.url);
     for (const tries of [1, 2, 3]) {
       await expect(
-        driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never),
+        harness.activate(driver, { floor, isResumed: true }),
         String(tries),
       ).rejects.toThrow('finality has not passed');
     }
     expect(stand.keys.size).toBe(0);
     // A new term has only the lease's starting watermark.
     frozen = null;
-    await driver.activate({ key: harness.key(), floor, isResumed: false }, harness.never);
+    await harness.activate(driver, { floor, isResumed: false });
   });
   test('with distinct keys, stays down until another node shows that finality has passed', async () => {
     const url = await witness();
     const { driver, stand, units } = boot('distinct-keys', { clock: fast, witness: url });
     await driver.demote(harness.never);
     await freeze(url);
-    await expect(
-      driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never),
-    ).rejects.toThrow('finality has not passed');
+    await expect(harness.activate(driver, { floor, isResumed: true })).rejects.toThrow(
+      'finality has not passed',
+    );
     expect([stand.up, units.starts]).toEqual([false, 0]);
     frozen = null;
-    await driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+    await harness.activate(driver, { floor, isResumed: true });
     expect(stand.up).toBe(true);
   });
   test('without a witness, waits two minutes', async () => {
     const { driver, stand, units } = boot('distinct-keys', { clock: fast });
     await driver.demote(harness.never);
-    await expect(
-      driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never),
-    ).rejects.toThrow('rests for');
+    await expect(harness.activate(driver, { floor, isResumed: true })).rejects.toThrow('rests for');
     expect([stand.up, units.starts]).toEqual([false, 0]);
     await systemClock.sleep(durationMs(1_200));
-    await driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+    await harness.activate(driver, { floor, isResumed: true });
     expect(stand.up).toBe(true);
   });
 });
@@ -185,7 +183,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     const { driver } = boot('distinct-keys', { witness: await witness() });
     await driver.demote(harness.never);
     const floor = harness.floor(20);
-    await driver.activate({ key: harness.key(), floor, isResumed: false }, harness.never);
+    await harness.activate(driver, { floor, isResumed: false });
     await harness.more('amber', 1);
     expect(firstDuty()).toBeGreaterThan(floor.slot);
   });
@@ -193,10 +191,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     const { driver, units } = boot('distinct-keys', { clock: fast, witness: 'http://127.0.0.1:9' });
     await driver.demote(harness.never);
     await expect(
-      driver.activate(
-        { key: harness.key(), floor: harness.floor(1), isResumed: false },
-        harness.never,
-      ),
+      harness.activate(driver, { floor: harness.floor(1), isResumed: false }),
     ).rejects.toThrow('finality has not passed');
     expect(units.starts).toBe(0);
   });
@@ -217,7 +212,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     const { driver, stand, units } = boot('distinct-keys', { clock: fast });
     await driver.demote(harness.never);
     const activate = (): Promise<void> =>
-      driver.activate({ key: harness.key(), floor: { kind: 'slot', slot: 1e6 } }, harness.never);
+      harness.activate(driver, { floor: { kind: 'slot', slot: 1e6 } });
     await expect(activate()).rejects.toThrow('rests for');
     await systemClock.sleep(durationMs(1_200));
     await expect(activate()).rejects.toThrow('the chain has not passed 1000000');
@@ -232,10 +227,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     await driver.demote(harness.never);
     await units.start('polkadot.service');
     await expect(
-      driver.activate(
-        { key: harness.key(), floor: harness.floor(1e6), isResumed: false },
-        harness.never,
-      ),
+      harness.activate(driver, { floor: harness.floor(1e6), isResumed: false }),
     ).rejects.toThrow('finality has not passed');
     expect(stand.up).toBe(false);
   });
@@ -246,7 +238,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     await harness.until(() => harness.chain.height > floor.slot + 2);
     await driver.demote(harness.never);
     expect(stand.up).toBe(false);
-    await driver.activate({ key: harness.key(), floor, isResumed: true }, harness.never);
+    await harness.activate(driver, { floor, isResumed: true });
     expect(stand.up).toBe(true);
   });
 });
@@ -275,9 +267,9 @@ describe('a node with registered keys that is started while the gate is closed',
 test('insert-key does not start a node whose keystore is on disk', async () => {
   const { driver, units } = boot('insert-key', { execStart: 'polkadot --validator' });
   await driver.demote(harness.never);
-  await expect(
-    driver.activate({ key: harness.key(), floor: harness.floor(20) }, harness.never),
-  ).rejects.toThrow('--keystore-path');
+  await expect(harness.activate(driver, { floor: harness.floor(20) })).rejects.toThrow(
+    '--keystore-path',
+  );
   expect(units.starts).toBe(0);
 });
 

@@ -36,11 +36,11 @@ test(
 describe('distinct keys', () => {
   test('a node with unregistered keys reports the call that an operator must sign, and signs nothing', async () => {
     const { driver, keys } = await harness.side('birch');
-    await expect(driver.activate({ key: nothing, floor: low }, harness.never)).rejects.toThrow(
+    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow(
       `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${keys.all}, proof: as author_rotateKeysWithOwner gave it) on the Hub with the stash`,
     );
     harness.chain.setKeys(keys);
-    await driver.activate({ key: nothing, floor: low }, harness.never);
+    await harness.activate(driver, { key: nothing });
     expect(await driver.health(true, harness.never)).toMatchObject({
       synced: true,
       distress: null,
@@ -80,9 +80,7 @@ describe('distinct keys', () => {
       synced: false,
       distress: { code: 'SessionKeysMissing' },
     });
-    await expect(driver.activate({ key: nothing, floor: low }, harness.never)).rejects.toThrow(
-      'SessionKeysMissing',
-    );
+    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow('SessionKeysMissing');
   });
   test.each([
     ['that syncs', { syncing: true }, 'the node is syncing'],
@@ -90,9 +88,7 @@ describe('distinct keys', () => {
   ])('a node %s is not activated', async (_, change, message) => {
     const { driver, stand } = await harness.side('amber');
     Object.assign(stand, change);
-    await expect(driver.activate({ key: nothing, floor: low }, harness.never)).rejects.toThrow(
-      message,
-    );
+    await expect(harness.activate(driver, { key: nothing })).rejects.toThrow(message);
   });
   test('a node with registered keys is stopped, and one without stays up', async () => {
     const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
@@ -138,7 +134,7 @@ describe('a node that runs on both holder and standby', () => {
     await amber.driver.demote(harness.never);
     await systemClock.sleep(durationMs(1_500));
     expect([amber.stand.up, amber.units.starts, birch.units.starts]).toEqual([false, 0, 1]);
-    await amber.driver.activate({ key: nothing, floor: low }, harness.never);
+    await harness.activate(amber.driver, { key: nothing });
     expect(amber.stand.up).toBe(true);
     await amber.stand.stop();
     await harness.until(() => amber.stand.up);
@@ -152,7 +148,7 @@ describe('insert-key', () => {
   test('inserts the keys into the in-memory keystore after the starting watermark, and removes them with the process', async () => {
     const { driver, keyDir, stand, units } = await harness.side('amber', { mode });
     const floor = harness.floor(20);
-    await driver.activate({ key: harness.key(), floor }, harness.never);
+    await harness.activate(driver, { floor });
     await harness.more('amber', 1);
     expect(harness.chain.authored.at(0)?.height).toBeGreaterThan(floor.slot);
     expect(readdirSync(keyDir)).toHaveLength(2);
@@ -194,51 +190,42 @@ describe('insert-key', () => {
     ],
   ])('a key %s is not inserted', async (_, bad, message) => {
     const { driver, keyDir } = await harness.side('amber', { mode });
-    await expect(driver.activate({ key: bad(), floor: low }, harness.never)).rejects.toThrow(
-      message,
-    );
+    await expect(harness.activate(driver, { key: bad() })).rejects.toThrow(message);
     expect(readdirSync(keyDir)).toEqual([]);
   });
   test("keys of another stash are not inserted, although the guard's file names them", async () => {
     const [other] = harness.chain.others;
     if (!other) throw new Error('the chain has no other validator');
     const { driver, keyDir } = await harness.side('amber', { mode, keys: other.keys });
-    await expect(
-      driver.activate({ key: harness.key(other.keys), floor: low }, harness.never),
-    ).rejects.toThrow(`KeyInvalid: the sealed keys belong to the stash ${other.stash}`);
+    await expect(harness.activate(driver, { key: harness.key(other.keys) })).rejects.toThrow(
+      `KeyInvalid: the sealed keys belong to the stash ${other.stash}`,
+    );
     expect(readdirSync(keyDir)).toEqual([]);
   });
   test('the holder reactivates with its old keys after the stash has set new ones', async () => {
     const side = await harness.side('amber', { mode });
-    await side.driver.activate({ key: harness.key(), floor: low }, harness.never);
+    await harness.activate(side.driver);
     harness.chain.setKeys(createSessionKeys('next'));
     const restarted = side.boot();
     await restarted.demote(harness.never);
-    await restarted.activate({ key: harness.key(), floor: low, isResumed: true }, harness.never);
+    await harness.activate(restarted, { isResumed: true });
     expect(side.stand.keys.size).toBe(2);
   });
   test('a node is refused if its keystore is elsewhere, or if it writes the keys elsewhere', async () => {
     const amber = await harness.side('amber', { mode, execStart: 'polkadot --validator' });
-    await expect(
-      amber.driver.activate({ key: harness.key(), floor: low }, harness.never),
-    ).rejects.toThrow('GuardRefused: polkadot.service must start the node with');
+    await expect(harness.activate(amber.driver)).rejects.toThrow(
+      'GuardRefused: polkadot.service must start the node with',
+    );
     const birch = await harness.side('birch', { mode, keystore: join(harness.root, 'elsewhere') });
-    await expect(
-      birch.driver.activate({ key: harness.key(), floor: low }, harness.never),
-    ).rejects.toThrow('the keys did not go to');
+    await expect(harness.activate(birch.driver)).rejects.toThrow('the keys did not go to');
     await birch.driver.demote(harness.never);
     expect([birch.stand.up, birch.units.starts]).toEqual([false, 0]);
   });
   test('activation fails if the node stores nothing, or is closed while it waits', async () => {
     const { driver, stand } = await harness.side('amber', { mode });
     stand.deaf = true;
-    await expect(
-      driver.activate({ key: harness.key(), floor: low }, harness.never),
-    ).rejects.toThrow('the keys did not go to');
-    const activating = driver.activate(
-      { key: harness.key(), floor: harness.floor(1_000_000) },
-      harness.never,
-    );
+    await expect(harness.activate(driver)).rejects.toThrow('the keys did not go to');
+    const activating = harness.activate(driver, { floor: harness.floor(1_000_000) });
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
   });
@@ -246,9 +233,7 @@ describe('insert-key', () => {
     const { driver, stand } = await harness.side('amber', { mode });
     stand.keep('gran', harness.keys.grandpa);
     stand.keep('babe', harness.keys.babe);
-    await expect(
-      driver.activate({ key: harness.key(), floor: low }, harness.never),
-    ).rejects.toThrow('nobody gave it them');
+    await expect(harness.activate(driver)).rejects.toThrow('nobody gave it them');
     await driver.demote(harness.never);
     stand.keep('gran', harness.keys.grandpa);
     stand.keep('babe', harness.keys.babe);

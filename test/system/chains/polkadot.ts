@@ -13,7 +13,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
-import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
+import { runScenarios, type NodePair } from './scenarios.ts';
 
 /** Two nodes of one stash on a fake protocol server, each under its own driver, in both modes. */
 
@@ -124,7 +124,7 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
     harness.chain.setKeys(birch.keys);
     await harness.more('birch', 1);
     await amber.driver.demote(harness.never);
-    await birch.driver.activate({ key: Buffer.from('{}'), floor: harness.floor(2) }, harness.never);
+    await harness.activate(birch.driver, { key: Buffer.from('{}'), floor: harness.floor(2) });
   },
   copyHome: () => {
     // Its last finality votes are not on the disk yet.
@@ -143,27 +143,17 @@ const toPair = (harness: PolkadotHarness, amber: PolkadotSide, birch: PolkadotSi
 });
 
 /** The planned move uses distinct keys and the other scenarios move one key, to cover both modes. */
-const withPair: WithPair = async (scenario, isPlanned) => {
-  const harness = new PolkadotHarness();
+const createPair = async (harness: PolkadotHarness, isPlanned: boolean): Promise<NodePair> => {
   const mode = isPlanned ? 'distinct-keys' : 'insert-key';
-  try {
-    const amber = await harness.side('amber', { mode });
-    const birch = await harness.side('birch', { mode });
-    harness.chain.run(systemClock, blockMs);
-    await amber.driver.activate(
-      { key: harness.key(), floor: { kind: 'slot', slot: 0 } },
-      harness.never,
-    );
-    await harness.more('amber', 5);
-    return await scenario(toPair(harness, amber, birch));
-  } finally {
-    await harness.close();
-  }
+  const amber = await harness.side('amber', { mode });
+  const birch = await harness.side('birch', { mode });
+  harness.chain.run(systemClock, blockMs);
+  return toPair(harness, amber, birch);
 };
 
 /** Takes about ten seconds. */
 export const polkadotFacts = async (): Promise<ChainFacts> => ({
   chain: 'polkadot',
   against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
-  ...(await runScenarios(withPair)),
+  ...(await runScenarios(() => new PolkadotHarness(), createPair)),
 });

@@ -33,12 +33,6 @@ export interface NodePair {
   startWithKey(): Promise<void>;
 }
 
-/** Creates a pair, runs a scenario on it, and closes it. */
-export type WithPair = <T>(
-  scenario: (pair: NodePair) => Promise<T>,
-  isPlanned?: boolean,
-) => Promise<T>;
-
 /** Injects a fault, waits for five duties of `signer`, and counts. */
 const breakUntilSigned = async (
   { bench: harness }: NodePair,
@@ -58,10 +52,7 @@ const breakUntilSigned = async (
 };
 
 const activateBirch = ({ bench: harness, birch }: NodePair, slot: number): Promise<unknown> =>
-  birch.driver.activate(
-    { key: harness.key(), floor: { kind: 'slot', slot }, term: t(2) },
-    harness.never,
-  );
+  harness.activate(birch.driver, { floor: { kind: 'slot', slot }, term: t(2) });
 
 const planned = (pair: NodePair): Promise<SwitchFacts> =>
   breakUntilSigned(pair, 'birch', () => pair.movePlanned());
@@ -120,7 +111,7 @@ const returnGuarded = async (pair: NodePair, outage: Outage): Promise<void> => {
   await driver.demote(harness.never);
   await amber.units.start(pair.unit);
   driver.prepare(floor, term);
-  await driver.activate({ key: harness.key(), floor, term, isResumed: lease.again }, harness.never);
+  await harness.activate(driver, { floor, term, isResumed: lease.again });
 };
 
 const returnUnguarded = async (pair: NodePair, outage: Outage): Promise<void> => {
@@ -128,9 +119,25 @@ const returnUnguarded = async (pair: NodePair, outage: Outage): Promise<void> =>
   await pair.startWithKey();
 };
 
-export const runScenarios = async (
-  withPair: WithPair,
+/** Runs each scenario on a new harness. `createPair` starts its nodes and its chain. */
+export const runScenarios = async <Harness extends ChainHarness>(
+  createHarness: () => Harness,
+  createPair: (harness: Harness, isPlanned: boolean) => Promise<NodePair>,
 ): Promise<Omit<ChainFacts, 'chain' | 'against'>> => {
+  const withPair = async <T>(
+    scenario: (pair: NodePair) => Promise<T>,
+    isPlanned = false,
+  ): Promise<T> => {
+    const harness = createHarness();
+    try {
+      const pair = await createPair(harness, isPlanned);
+      await harness.activate(pair.amber.driver, { term: t(1) });
+      await harness.more('amber', 5);
+      return await scenario(pair);
+    } finally {
+      await harness.close();
+    }
+  };
   const countReturn = async (outage: Outage, restart: typeof returnGuarded): Promise<number> =>
     (await withPair((pair) => breakUntilSigned(pair, 'amber', () => restart(pair, outage))))
       .conflicts;

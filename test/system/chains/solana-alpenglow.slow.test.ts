@@ -17,7 +17,7 @@ const open = (
   term: number,
   floor: ReturnType<SolanaHarness['floor']>,
   more = {},
-) => side.driver.activate({ key: harness.key(), floor, term: t(term), ...more }, harness.never);
+) => harness.activate(side.driver, { floor, term: t(term), ...more });
 const firstOfBirch = async () => {
   await harness.more('birch', 2);
   return harness.cluster.votes.find(({ node }) => node === 'birch')?.slot;

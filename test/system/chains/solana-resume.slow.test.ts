@@ -41,10 +41,7 @@ describe('in the same term', () => {
     async (_, putBack) => {
       const side = await harness.side('amber');
       side.driver.prepare(floor, term);
-      await side.driver.activate(
-        { key: harness.key(), floor, term, isResumed: false },
-        harness.never,
-      );
+      await harness.activate(side.driver, { floor, term, isResumed: false });
       await harness.more('amber', 3);
       const copy = join(harness.root, 'tower');
       cpSync(votesFile(side.node.ledger, side.node.identity, 'tower'), copy);
@@ -55,7 +52,7 @@ describe('in the same term', () => {
       const { slot } = harness.cluster;
       const before = harness.cluster.votes.length;
       after.prepare(floor, term);
-      await after.activate({ key: harness.key(), floor, term, isResumed: true }, harness.never);
+      await harness.activate(after, { floor, term, isResumed: true });
       await harness.more('amber', 3);
       expect(harness.cluster.votes.at(before)?.slot).toBeGreaterThan(slot + 200);
       expect(harness.cluster.doubles).toBe(0);
@@ -67,7 +64,7 @@ test('after a power cut the tower is not handed over, so the next term waits for
   const side = await harness.side('amber');
   const tower = votesFile(side.node.ledger, side.node.identity, 'tower');
   const copy = join(harness.root, 'tower');
-  await side.driver.activate({ key: harness.key(), floor, term }, harness.never);
+  await harness.activate(side.driver, { floor, term });
   await harness.more('amber', 3);
   cpSync(tower, copy);
   await harness.more('amber', 5);
@@ -89,7 +86,7 @@ test('after a power cut the tower is not handed over, so the next term waits for
 
 test('a restarted guard hands over the tower of a validator that it saw voting', async () => {
   const side = await harness.side('amber');
-  await side.driver.activate({ key: harness.key(), floor, term }, harness.never);
+  await harness.activate(side.driver, { floor, term });
   await harness.more('amber', 3);
   const after = side.boot();
   await after.demote(harness.never);
@@ -99,14 +96,14 @@ test('a restarted guard hands over the tower of a validator that it saw voting',
 test('a guard that was only restarted continues immediately, with its validator’s final tower', async () => {
   const side = await harness.side('amber');
   side.driver.prepare(floor, term);
-  await side.driver.activate({ key: harness.key(), floor, term, isResumed: false }, harness.never);
+  await harness.activate(side.driver, { floor, term, isResumed: false });
   await harness.more('amber', 5);
   const after = side.boot();
   await after.demote(harness.never);
   const { slot } = harness.cluster;
   const before = harness.cluster.votes.length;
   after.prepare(floor, term);
-  await after.activate({ key: harness.key(), floor, term, isResumed: true }, harness.never);
+  await harness.activate(after, { floor, term, isResumed: true });
   await harness.more('amber', 3);
   expect(harness.cluster.votes.at(before)?.slot).toBeLessThan(slot + 190);
   expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);

@@ -43,7 +43,7 @@ describe('activation', () => {
     const { driver, node, stand } = await harness.side('amber', { asProcess: true });
     const asDriver: Driver = driver;
     asDriver.prepare(low, t(1));
-    await driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(driver, { term: t(1) });
     expect(stand.identity.address).toBe(harness.cluster.identity.address);
     expect(stand.voters).toHaveLength(1);
     await harness.more('amber', 3);
@@ -61,36 +61,33 @@ describe('activation', () => {
   test('a keypair file that was sealed unparsed in UTF-16 votes', async () => {
     const { driver, stand } = await harness.side('amber');
     const key = Buffer.from(`\uFEFF${harness.key().toString()}\r\n`, 'utf16le');
-    await driver.activate({ key, floor: low, term: t(1) }, harness.never);
+    await harness.activate(driver, { key, term: t(1) });
     await harness.more('amber', 1);
     expect(stand.identity.address).toBe(harness.cluster.identity.address);
   });
   test('with the previous holder’s tower it votes immediately, regardless of the starting watermark', async () => {
     const [amber, birch] = [await harness.side('amber'), await harness.side('birch')];
-    await amber.driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(amber.driver, { term: t(1) });
     await harness.more('amber', 3);
     await amber.driver.demote(harness.never);
     const tower = await amber.driver.handover();
     expect([tower?.term, tower?.bytes.length]).toEqual([1, 116]);
-    await birch.driver.activate(
-      {
-        key: harness.key(),
-        floor: harness.floor(1_000_000),
-        handover: tower?.bytes ?? null,
-        term: t(2),
-      },
-      harness.never,
-    );
+    await harness.activate(birch.driver, {
+      floor: harness.floor(1_000_000),
+      handover: tower?.bytes ?? null,
+      term: t(2),
+    });
     await harness.more('birch', 3);
     expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);
   });
   test('an invalid tower is ignored, and the starting watermark counts', async () => {
     const { driver, node } = await harness.side('birch');
     const floor = harness.floor(50);
-    await driver.activate(
-      { key: harness.key(), floor, handover: buildTower(randomPair(), 1_000_000), term: t(2) },
-      harness.never,
-    );
+    await harness.activate(driver, {
+      floor,
+      handover: buildTower(randomPair(), 1_000_000),
+      term: t(2),
+    });
     await harness.more('birch', 1);
     expect(harness.cluster.votes.at(0)?.slot).toBeGreaterThan(floor.slot);
     expect(readVotes(node.ledger, node.identity, 'tower')).not.toBe(null);
@@ -100,14 +97,14 @@ describe('activation', () => {
     const old = buildTower(harness.cluster.identity, 7);
     writeFileSync(votesFile(node.ledger, node.identity, 'tower'), old);
     const floor = harness.floor(40);
-    await driver.activate({ key: harness.key(), floor, term: t(3) }, harness.never);
+    await harness.activate(driver, { floor, term: t(3) });
     expect(readFileSync(`${votesFile(node.ledger, node.identity, 'tower')}.old`)).toEqual(old);
     await harness.more('amber', 1);
     expect(harness.cluster.votes.at(0)?.slot).toBeGreaterThan(floor.slot);
   });
   test('in the same term this node’s tower is the record, and nothing is signed without it', async () => {
     const { driver, node, stand } = await harness.side('amber');
-    await driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(driver, { term: t(1) });
     await harness.more('amber', 3);
     expect(driver.lostWatermark()).toBe(false);
     await stand.stop();
@@ -118,19 +115,16 @@ describe('activation', () => {
       distress: { code: 'IdentityLost' },
     });
     await driver.demote(harness.never);
-    await driver.activate(
-      { key: harness.key(), floor: harness.floor(1_000_000), term: t(1) },
-      harness.never,
-    );
+    await harness.activate(driver, { floor: harness.floor(1_000_000), term: t(1) });
     await harness.more('amber', 3);
     await stand.stop();
     await stand.start();
     (node as { rpc: string }).rpc = stand.url;
     await runCommand(['rm', votesFile(node.ledger, node.identity, 'tower')], { timeoutMs: 5_000 });
     expect(driver.lostWatermark()).toBe(true);
-    await expect(
-      driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never),
-    ).rejects.toThrow('GuardRefused: the tower of term 1 is gone');
+    await expect(harness.activate(driver, { term: t(1) })).rejects.toThrow(
+      'GuardRefused: the tower of term 1 is gone',
+    );
     expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);
   });
   test.each<[string, (side: Awaited<ReturnType<SolanaHarness['side']>>) => Buffer, string]>([
@@ -170,17 +164,14 @@ describe('activation', () => {
   ])('%s does not vote', async (name, change, message) => {
     const side = await harness.side('amber');
     const key = change(side);
-    const activating = side.driver.activate({ key, floor: low, term: t(1) }, harness.never);
+    const activating = harness.activate(side.driver, { key, term: t(1) });
     if (name.endsWith('nothing')) setTimeout(() => side.driver.closeGate(), 1_500);
     await expect(activating).rejects.toThrow(message);
     expect(harness.cluster.votes).toEqual([]);
   });
   test('closing ends the wait for the starting watermark', async () => {
     const { driver } = await harness.side('amber');
-    const activating = driver.activate(
-      { key: harness.key(), floor: harness.floor(1_000_000), term: t(1) },
-      harness.never,
-    );
+    const activating = harness.activate(driver, { floor: harness.floor(1_000_000), term: t(1) });
     setTimeout(() => driver.closeGate(), 300);
     await expect(activating).rejects.toThrow('closed before it was started');
   });
@@ -189,7 +180,7 @@ describe('activation', () => {
 describe('demotion', () => {
   test('leaves the validator running under its spare identity, without a voter', async () => {
     const { driver, stand, units } = await harness.side('amber');
-    await driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(driver, { term: t(1) });
     await harness.more('amber', 2);
     await driver.demote(harness.never);
     expect([stand.up, stand.identity.address, stand.voters, units.kills]).toEqual([
@@ -202,7 +193,7 @@ describe('demotion', () => {
   });
   test.each(['wedged', 'deaf'] as const)('a validator that is %s is stopped', async (fault) => {
     const { driver, stand } = await harness.side('amber', { stopMs: 3_000 });
-    await driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(driver, { term: t(1) });
     await harness.more('amber', 2);
     stand[fault] = true;
     await driver.demote(harness.never);
@@ -211,7 +202,7 @@ describe('demotion', () => {
   });
   test('a validator that does not stop is killed, and demotion fails if nothing can be verified', async () => {
     const { driver, stand, units } = await harness.side('amber', { stopMs: 1_000 });
-    await driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(driver, { term: t(1) });
     Object.assign(stand, { wedged: true });
     units.hangs = true;
     await driver.demote(harness.never);
@@ -265,11 +256,11 @@ describe('the tower of this node', () => {
     // Released in term 3 but never activated, so the tower predates the votes of others.
     amber.driver.prepare(low, t(3));
     await expect(
-      amber.driver.activate({ key: Buffer.from('-'), floor: low, term: t(3) }, harness.never),
+      harness.activate(amber.driver, { key: Buffer.from('-'), term: t(3) }),
     ).rejects.toThrow('KeyInvalid');
     await amber.driver.demote(harness.never);
     expect(await amber.driver.handover()).toBe(null);
-    await amber.driver.activate({ key: harness.key(), floor: low, term: t(3) }, harness.never);
+    await harness.activate(amber.driver, { term: t(3) });
     await harness.more('amber', 1);
     expect(await amber.driver.handover()).toBe(null);
     await amber.driver.demote(harness.never);
@@ -278,7 +269,7 @@ describe('the tower of this node', () => {
   test('is not the record of a term after the disk was restored from a snapshot', async () => {
     const amber = await harness.side('amber');
     amber.driver.prepare(low, t(1));
-    await amber.driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(amber.driver, { term: t(1) });
     await harness.more('amber', 1);
     expect(amber.driver.lostWatermark()).toBe(false);
     invalidateTermRecord(join(amber.node.ledger, 'state'));
@@ -288,17 +279,14 @@ describe('the tower of this node', () => {
   });
   test('nothing is activated without a term, and a declared term that was never activated is not lost', async () => {
     const amber = await harness.side('amber');
-    await expect(
-      amber.driver.activate({ key: harness.key(), floor: low }, harness.never),
-    ).rejects.toThrow('GuardRefused: votes are recorded by term');
+    await expect(harness.activate(amber.driver)).rejects.toThrow(
+      'GuardRefused: votes are recorded by term',
+    );
     expect(amber.driver.lostWatermark()).toBe(true);
     amber.driver.prepare(low, t(4));
     expect(amber.driver.lostWatermark()).toBe(false);
     amber.stand.deaf = true;
-    const activating = amber.driver.activate(
-      { key: harness.key(), floor: low, term: t(4) },
-      harness.never,
-    );
+    const activating = harness.activate(amber.driver, { term: t(4) });
     setTimeout(() => amber.driver.closeGate(), 1_000);
     await expect(activating).rejects.toThrow('closed while');
     expect(amber.driver.lostWatermark()).toBe(true);
@@ -313,20 +301,16 @@ describe('firedancer', () => {
     ];
     for (const { stand } of [amber, birch]) stand.voters = [harness.cluster.voter];
     amber.stand.locked = true;
-    await amber.driver.activate({ key: harness.key(), floor: low, term: t(1) }, harness.never);
+    await harness.activate(amber.driver, { term: t(1) });
     await harness.more('amber', 3);
     amber.stand.locked = true;
     await amber.driver.demote(harness.never);
     expect(amber.stand.identity.address).toBe(amber.stand.spare.address);
-    await birch.driver.activate(
-      {
-        key: harness.key(),
-        floor: harness.floor(1_000_000),
-        handover: (await amber.driver.handover())?.bytes ?? null,
-        term: t(2),
-      },
-      harness.never,
-    );
+    await harness.activate(birch.driver, {
+      floor: harness.floor(1_000_000),
+      handover: (await amber.driver.handover())?.bytes ?? null,
+      term: t(2),
+    });
     await harness.more('birch', 3);
     expect(harness.cluster.doubles + harness.cluster.forgotten).toBe(0);
   });

@@ -20,7 +20,7 @@ import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
 import { ChainHarness, createUnits, type Done } from './harness.ts';
 import type { ChainFacts } from './facts.ts';
-import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
+import { runScenarios, type NodePair } from './scenarios.ts';
 
 /**
  * Two validators of one vote account on a fake protocol server, each under its own driver with its
@@ -138,10 +138,7 @@ const toPair = (harness: SolanaHarness, amber: SolanaSide, birch: SolanaSide): N
   movePlanned: async () => {
     await amber.driver.demote(harness.never);
     const handover = (await amber.driver.handover())?.bytes ?? null;
-    await birch.driver.activate(
-      { key: harness.key(), floor: harness.floor(100_000), handover, term: t(2) },
-      harness.never,
-    );
+    await harness.activate(birch.driver, { floor: harness.floor(100_000), handover, term: t(2) });
   },
   copyHome: () => {
     const { slot, consensus } = harness.cluster;
@@ -161,29 +158,23 @@ const toPair = (harness: SolanaHarness, amber: SolanaSide, birch: SolanaSide): N
   },
 });
 
-const withPair =
-  (consensus: SolanaConsensus): WithPair =>
-  async (scenario) => {
-    const harness = new SolanaHarness();
-    harness.cluster.consensus = consensus;
-    try {
-      const amber = await harness.side('amber');
-      const birch = await harness.side('birch');
-      harness.cluster.run(systemClock, slotMs);
-      await amber.driver.activate(
-        { key: harness.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
-        harness.never,
-      );
-      await harness.more('amber', 5);
-      return await scenario(toPair(harness, amber, birch));
-    } finally {
-      await harness.close();
-    }
-  };
+const createPair = async (
+  harness: SolanaHarness,
+  consensus: SolanaConsensus,
+): Promise<NodePair> => {
+  harness.cluster.consensus = consensus;
+  const amber = await harness.side('amber');
+  const birch = await harness.side('birch');
+  harness.cluster.run(systemClock, slotMs);
+  return toPair(harness, amber, birch);
+};
 
 /** Takes about twenty seconds. */
 export const solanaFacts = async (consensus: SolanaConsensus = 'tower'): Promise<ChainFacts> => ({
   chain: `solana, ${consensus}`,
   against: `stand-in for ${fakedClient.client} ${fakedClient.version}`,
-  ...(await runScenarios(withPair(consensus))),
+  ...(await runScenarios(
+    () => new SolanaHarness(),
+    (harness) => createPair(harness, consensus),
+  )),
 });
