@@ -4,7 +4,7 @@ import type { NodeId } from '../core/safety/ids.ts';
 import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, monotonicMs } from '../core/safety/time.ts';
-import { rawPublicKeyOf } from '../adapters/os/ed25519.ts';
+import { getRawPublicKey } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import type { GuardView } from './peers/peers.ts';
@@ -15,7 +15,7 @@ import type { GuardView } from './peers/peers.ts';
  */
 
 const rawKey = (): string =>
-  rawPublicKeyOf(generateKeyPairSync('ed25519').publicKey).toString('base64');
+  getRawPublicKey(generateKeyPairSync('ed25519').publicKey).toString('base64');
 const config = {
   onControlPlaneLoss: 'ask',
   peers: {

@@ -79,8 +79,8 @@ describe('the stored test', () => {
     const withMaxLengthName = {
       ['n'.repeat(40)]: { ...relays.chat, kind: 'k'.repeat(40), how: 'x'.repeat(200), atMs: 0 },
     };
-    const source = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: withMaxLengthName };
-    expect(await testsWith({ Item: stored(source) }).tests.read()).toEqual(source);
+    const input = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: withMaxLengthName };
+    expect(await testsWith({ Item: stored(input) }).tests.read()).toEqual(input);
   });
 });
 

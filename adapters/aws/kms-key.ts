@@ -12,7 +12,7 @@ import {
   type KmsKeyInfo,
 } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
-import { toPublicKey, rawPublicKeyOf } from '../os/ed25519.ts';
+import { toPublicKey, getRawPublicKey } from '../os/ed25519.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -40,7 +40,7 @@ const invalidKey = (message: string): BatonError =>
 const toRawPublicKey = (der: Uint8Array | undefined): string | null => {
   try {
     const key = createPublicKey({ key: Buffer.from(der ?? []), format: 'der', type: 'spki' });
-    return key.asymmetricKeyType === 'ed25519' ? rawPublicKeyOf(key).toString('base64') : null;
+    return key.asymmetricKeyType === 'ed25519' ? getRawPublicKey(key).toString('base64') : null;
   } catch {
     return null;
   }

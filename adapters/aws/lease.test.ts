@@ -133,13 +133,14 @@ describe('the outcome of a write', () => {
     { validator: v, term: t(2), claim: run('one') },
     { attempt: attempt('one/Settle/2') },
   );
-  const stored = (of: Partial<Lease> = {}) => toItem({ pk: 'lease#hub-1', ...fencing(of) });
+  const stored = (options: Partial<Lease> = {}) =>
+    toItem({ pk: 'lease#hub-1', ...fencing(options) });
   const storeWith = (answer: FakeResponse) => {
     const { sent, table } = tableWith(answer);
     return { sent, store: new LeaseStore(table) };
   };
-  const refusal = (of?: Partial<Lease>): FakeResponse =>
-    new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
+  const refusal = (options?: Partial<Lease>): FakeResponse =>
+    new Refusal('ConditionalCheckFailedException', options ? { Item: stored(options) } : {});
 
   test('is done when the table returns the new item, and the request is abortable', async () => {
     const { sent, store } = storeWith({ Attributes: stored({ phase: 'HELD' }) });

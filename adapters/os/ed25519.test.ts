@@ -1,6 +1,6 @@
 import { createPublicKey, sign, verify } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { toPrivateKey, toPublicKey, rawPublicKeyOf } from './ed25519.ts';
+import { toPrivateKey, toPublicKey, getRawPublicKey } from './ed25519.ts';
 
 /** RFC 8032, section 7.1, the first test. */
 const seed = (): Buffer =>
@@ -9,8 +9,8 @@ const raw = 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a';
 
 test('derives the public key from a seed, and converts it back', () => {
   const key = toPrivateKey(seed());
-  expect(rawPublicKeyOf(key).toString('hex')).toBe(raw);
-  expect(rawPublicKeyOf(createPublicKey(key)).toString('hex')).toBe(raw);
+  expect(getRawPublicKey(key).toString('hex')).toBe(raw);
+  expect(getRawPublicKey(createPublicKey(key)).toString('hex')).toBe(raw);
   expect(
     verify(
       null,

@@ -27,7 +27,7 @@ export const toPublicKey = (raw: Buffer): KeyObject =>
   createPublicKey({ key: Buffer.concat([spkiPrefix, raw]), format: 'der', type: 'spki' });
 
 /** The 32 bytes of a public key, or of a private key's public half. */
-export const rawPublicKeyOf = (key: KeyObject): Buffer =>
+export const getRawPublicKey = (key: KeyObject): Buffer =>
   (key.type === 'private' ? createPublicKey(key) : key)
     .export({ format: 'der', type: 'spki' })
     .subarray(-32);

@@ -20,7 +20,7 @@ import {
 } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 
 /**
  * The signers as a guard runs them, each with its record on disk, and sample duties for each chain.
@@ -87,7 +87,7 @@ export const memberSigner = (options: {
       chainId,
       validator: validatorAt(options.index),
       node: options.node,
-      publicKey: rawPublicKeyOf(toPrivateKey(seed)),
+      publicKey: getRawPublicKey(toPrivateKey(seed)),
     },
     ...{
       state: new StateFile(join(options.folder, 'watermark.json')),

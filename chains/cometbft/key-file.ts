@@ -1,5 +1,5 @@
 import type { ChainConfig } from '../../core/config/config.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { parseNode } from './config.ts';
 
 /**
@@ -16,7 +16,7 @@ export const isForeignKey = (text: string, node: ChainConfig): boolean => {
     // Derive the public key, because the one stated in the file could be wrong.
     return (
       bytes.length === 64 &&
-      rawPublicKeyOf(toPrivateKey(bytes.subarray(0, 32))).toString('base64') !==
+      getRawPublicKey(toPrivateKey(bytes.subarray(0, 32))).toString('base64') !==
         parseNode(node).publicKey
     );
   } catch {
@@ -30,7 +30,7 @@ export const isForeignKey = (text: string, node: ChainConfig): boolean => {
  */
 export const requireOwnSeed = (seed: Buffer, publicKey: string): void => {
   if (seed.length !== 32) return;
-  const derived = rawPublicKeyOf(toPrivateKey(seed));
+  const derived = getRawPublicKey(toPrivateKey(seed));
   if (derived.equals(Buffer.from(publicKey, 'base64'))) return;
   throw new Error(
     `KeyInvalid: the sealed key is not that of ${publicKey} but of ${derived.toString('base64')}. ` +

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import {
   matchConfiguredKey,
@@ -19,7 +19,7 @@ const field = 'priv_key.value';
 /** @param bytes the seed, optionally followed by its public key. */
 const parseKeyBytes = (bytes: Buffer): ParsedKey => {
   const seed = bytes.subarray(0, 32);
-  const publicKey = rawPublicKeyOf(toPrivateKey(seed));
+  const publicKey = getRawPublicKey(toPrivateKey(seed));
   if (bytes.length > 32 && !publicKey.equals(bytes.subarray(32))) {
     throw invalidKey('the public half of priv_key does not belong to its private half', field);
   }

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { base58, fromBase58 } from '../base58.ts';
 import type { NearNode } from './config.ts';
@@ -21,7 +21,7 @@ export const findKeyFault = (
   if (pair.length !== 64) {
     return { field: 'secret_key', message: 'secret_key is no Ed25519 key of 64 bytes' };
   }
-  const derived = rawPublicKeyOf(toPrivateKey(pair.subarray(0, 32)));
+  const derived = getRawPublicKey(toPrivateKey(pair.subarray(0, 32)));
   const matches =
     derived.equals(pair.subarray(32)) && file.public_key === `ed25519:${base58(derived)}`;
   pair.fill(0);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { base58 } from '../base58.ts';
 
 /**
@@ -39,7 +39,7 @@ export interface SolanaKeys {
 const derivePublicKey = (bytes: readonly number[]): string => {
   const seed = Buffer.from(bytes.slice(0, 32));
   try {
-    const derived = rawPublicKeyOf(toPrivateKey(seed));
+    const derived = getRawPublicKey(toPrivateKey(seed));
     if (!derived.equals(Buffer.from(bytes.slice(32)))) {
       throw new KeypairError('the public half of the keypair is of another key');
     }

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { programFile } from '../../adapters/os/installation.ts';
 import { Ledger } from '../../local/ticker/ledger.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
@@ -56,7 +56,7 @@ export const createTickerView = async (clock: Clock): Promise<TickerView> => {
   const view: ChainView = {
     config: {
       kind: 'systemd',
-      progressPath: `/progress/${rawPublicKeyOf(toPrivateKey(seed)).toString('hex')}`,
+      progressPath: `/progress/${getRawPublicKey(toPrivateKey(seed)).toString('hex')}`,
       progressPointer: '/lastSigned',
       headPath: '/head',
       headPointer: '/height',
@@ -80,7 +80,7 @@ export const createTickerView = async (clock: Clock): Promise<TickerView> => {
     },
     findings: async (range) => collectFindings(ledger, range),
     makeValidatorEssential: async () => {
-      ledger.needs(rawPublicKeyOf(toPrivateKey(seed)).toString('base64'));
+      ledger.needs(getRawPublicKey(toPrivateKey(seed)).toString('base64'));
       return 'This validator is the only one left: the next height begins when it has signed the last.';
     },
     close: () => ledger.close(),

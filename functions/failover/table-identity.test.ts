@@ -145,7 +145,7 @@ test('Assess refuses before any node is fenced, and names the command to run', a
 });
 
 describe('a holder that has relinquished its term', () => {
-  const runAssess = async (source: (world: FakeWorld) => void, to?: typeof amber) => {
+  const runAssess = async (arrange: (world: FakeWorld) => void, to?: typeof amber) => {
     const world = restoredWorld(cedar);
     world.silent.clear();
     world.reports.set(
@@ -156,7 +156,7 @@ describe('a holder that has relinquished its term', () => {
         rest: { table: copy.id, term: 4 },
       }),
     );
-    source(world);
+    arrange(world);
     const cause = { kind: 'operator' as const, by: 'robin', reason: 'The table was restored.' };
     const request = { validator: v, kind: 'failover' as const, to, cause, execution: run('one') };
     return world.clock.run(assess(request, world.deps(), never, () => 40_000));

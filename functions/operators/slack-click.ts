@@ -57,8 +57,8 @@ const recordClick = async (
 };
 
 /**
- * Applies the checks for recording an attestation before the user types a statement. @throws
- * BatonError
+ * Applies the checks for recording an attestation before the user types a statement.
+ * @throws BatonError
  */
 const requireMayAttest = (
   record: ApprovalRecord,

@@ -90,13 +90,13 @@ const click = (
   );
 const submit = (
   world: FakeWorld,
-  source: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
+  overrides: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
 ) =>
   send(
     world,
     makeSubmission({
-      ...source,
-      more: { user: { id: source.user ?? 'U0ALEX', team_id: team }, ...source.more },
+      ...overrides,
+      more: { user: { id: overrides.user ?? 'U0ALEX', team_id: team }, ...overrides.more },
     }),
   );
 const counted = (world: FakeWorld) =>
@@ -276,16 +276,16 @@ describe('a submitted dialog', () => {
       { statement: 'Not counted: it has more than 1000 letters.' },
     ],
     ['neither', { statement: null, node: '' }, about],
-  ])('with %s shows the error at its field', async (_, source, errors) => {
+  ])('with %s shows the error at its field', async (_, change, errors) => {
     const world = withOpenRequest();
-    expect(await submit(world, source)).toEqual({
+    expect(await submit(world, change)).toEqual({
       status: 200,
       body: { response_action: 'errors', errors },
     });
     expect([counted(world), world.sentDecisions, world.slack.updated]).toEqual([[], [], []]);
   });
-  const metadata = (approval: string, source: string): { view: Record<string, unknown> } => ({
-    view: { private_metadata: `${approval}.${source} C0BATON 1700000000.000100` },
+  const metadata = (approval: string, plan: string): { view: Record<string, unknown> } => ({
+    view: { private_metadata: `${approval}.${plan} C0BATON 1700000000.000100` },
   });
   test.each<[string, Partial<ApprovalRecord>, Parameters<typeof submit>[1], string]>([
     ['a stranger', {}, { user: 'U0EVE' }, 'T0BATON/U0EVE is not among the approvers'],

@@ -22,7 +22,8 @@ export const requireConfig = async (
 };
 
 /**
- * Returns the lease if this execution owns its term. @throws BatonError StaleTerm or LeaseMissing.
+ * Returns the lease if this execution owns its term.
+ * @throws BatonError StaleTerm or LeaseMissing.
  */
 export const requireOwnedLease = async (
   deps: Pick<Sources, 'lease'>,

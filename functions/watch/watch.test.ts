@@ -69,11 +69,11 @@ describe('watch', () => {
       await second;
     };
     await world.clock.run(both());
-    const times = owners.map((one) => Number(one.split('/')[0]));
+    const times = owners.map((owner) => Number(owner.split('/')[0]));
     for (let index = 1; index < times.length; index += 1) {
       expect((times[index] ?? 0) - (times[index - 1] ?? 0)).toBeLessThanOrEqual(5_000);
     }
-    const names = owners.map((one) => one.split('/')[1]);
+    const names = owners.map((owner) => owner.split('/')[1]);
     expect(new Set(names).size).toBe(2);
     expect(names.toSorted((a, b) => names.indexOf(a) - names.indexOf(b))).toEqual(names);
   });
@@ -188,7 +188,7 @@ describe('the metrics of a round', () => {
     const world = new FakeWorld();
     change(world);
     await watchUntil(world, 12_000);
-    return [...new Set(world.measured.figures.filter((one) => /^Fleet.* 1$/.test(one)))];
+    return [...new Set(world.measured.figures.filter((figure) => /^Fleet.* 1$/.test(figure)))];
   };
   test('a validator is counted by its verdict', async () => {
     expect(await collectMetrics(() => undefined)).toEqual(['FleetHealthy 1']);
@@ -286,9 +286,9 @@ describe('the handler middleware', () => {
   test("a handler's metrics are flushed with those of the middleware", async () => {
     const made: FakeMetrics[] = [];
     const metrics = (): FakeMetrics => {
-      const one = createFakeMetrics();
-      made.push(one);
-      return one;
+      const metrics = createFakeMetrics();
+      made.push(metrics);
+      return metrics;
     };
     const { clock } = new FakeWorld().deps();
     const act: Action<unknown, { sentence: string }, 'metrics'> = async (_, deps) => {

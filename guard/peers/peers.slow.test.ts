@@ -13,7 +13,7 @@ import { durationMs, monotonicMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { toPublicKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPublicKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import {
   amber,
   birch,
@@ -40,7 +40,7 @@ const signal = (): AbortSignal => {
   controllers.push(controller);
   return controller.signal;
 };
-const encodePublicKey = (key: KeyObject): string => rawPublicKeyOf(key).toString('base64');
+const encodePublicKey = (key: KeyObject): string => getRawPublicKey(key).toString('base64');
 const [amberKey, birchKey, strangerKey] = [
   generateKeyPairSync('ed25519'),
   generateKeyPairSync('ed25519'),

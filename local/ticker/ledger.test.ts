@@ -1,14 +1,14 @@
 import { sign } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { dutyMessage, Ledger } from './ledger.ts';
 
 /** The default drill's detector must really detect double signing. */
 
 const seed = Buffer.alloc(32, 8);
 const key = toPrivateKey(seed);
-const publicKey = rawPublicKeyOf(key).toString('base64');
+const publicKey = getRawPublicKey(key).toString('base64');
 let ledger: Ledger;
 let url = '';
 const duty = async (

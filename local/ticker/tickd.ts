@@ -19,7 +19,7 @@ import {
 } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { dutyMessage } from './ledger.ts';
 
 /**
@@ -51,7 +51,7 @@ if (existsSync(join(settings.TICK_DIR, 'broken'))) {
 
 const seed = Buffer.from(readFileSync(join(settings.TICK_KEY_DIR, 'key'), 'utf8').trim(), 'base64');
 const key = toPrivateKey(seed);
-const publicKey = rawPublicKeyOf(key).toString('base64');
+const publicKey = getRawPublicKey(key).toString('base64');
 const floorFile = join(settings.TICK_KEY_DIR, 'watermark.json');
 const floor = existsSync(floorFile)
   ? z.object({ slot: z.number() }).parse(JSON.parse(readFileSync(floorFile, 'utf8'))).slot

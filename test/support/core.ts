@@ -8,7 +8,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { PromiseRequest } from '../../core/safety/peer-promises.ts';
 import type { ReportWithTable } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
@@ -18,7 +18,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 
 /** A CometBFT test key, with its priv_validator_key.json. */
 export const makeKeyFromSeed = (seed: Buffer) => {
-  const open = rawPublicKeyOf(toPrivateKey(seed));
+  const open = getRawPublicKey(toPrivateKey(seed));
   const value = Buffer.concat([seed, open]).toString('base64');
   const file = JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }, null, 2);
   return { seed, publicKey: open.toString('base64'), file };

@@ -7,7 +7,7 @@ import type { BlockId, Proposal, Vote } from '../../chains/cometbft/privval/read
 import { Signer, type SignOutcome } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, t, v } from './core.ts';
@@ -50,7 +50,7 @@ export const proposal = (options: Partial<Proposal> = {}): Proposal => ({
 });
 
 export const seed = Buffer.alloc(32, 3);
-export const publicKey = rawPublicKeyOf(toPrivateKey(seed));
+export const publicKey = getRawPublicKey(toPrivateKey(seed));
 export let dir = '';
 /** Gives each test a fresh folder. Call it once at the top of a test file. */
 export const useFolder = (): void => {

@@ -20,7 +20,7 @@ import {
 } from '../../../cli/drill/enrol.ts';
 import { untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
-import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { cloudAddress } from '../../../test/system/rig/net.ts';
 import type { RigNode } from '../../../test/system/rig/node.ts';
 import { installGuard } from '../../../test/system/rig/world.ts';
@@ -55,7 +55,7 @@ interface Variant {
 
 const generateKey = (): { publicKey: string; keyFile: string } => {
   const pair = generateKeyPairSync('ed25519');
-  const publicKey = rawPublicKeyOf(pair.publicKey);
+  const publicKey = getRawPublicKey(pair.publicKey);
   const seed = Buffer.from(pair.privateKey.export({ format: 'jwk' }).d ?? '', 'base64url');
   const value = Buffer.concat([seed, publicKey]).toString('base64');
   return {

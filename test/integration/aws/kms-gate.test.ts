@@ -24,7 +24,7 @@ import { LocalSigning } from '../../../local/aws/kms-signing.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, cedar, v } from '../../support/core.ts';
 import { block, dir, useFolder, vote } from '../../support/privval.ts';
 
@@ -79,7 +79,7 @@ const createKey = async (
   const key = createPublicKey({ key: Buffer.from(PublicKey ?? []), format: 'der', type: 'spki' });
   return {
     arn: kmsKeyArn.parse(KeyMetadata?.Arn),
-    publicKey: spec === 'ECC_NIST_P256' ? '' : rawPublicKeyOf(key).toString('base64'),
+    publicKey: spec === 'ECC_NIST_P256' ? '' : getRawPublicKey(key).toString('base64'),
   };
 };
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import {
   baton,
   dir,
@@ -186,9 +186,9 @@ describe('seal', () => {
       },
     });
   test('takes the seed out of a CometBFT key file', () => {
-    const found = keyMaterial(Buffer.from(cometbft(rawPublicKeyOf(toPrivateKey(seed)))));
+    const found = keyMaterial(Buffer.from(cometbft(getRawPublicKey(toPrivateKey(seed)))));
     expect(found.plaintext.equals(seed)).toBe(true);
-    expect(found.publicKey).toBe(rawPublicKeyOf(toPrivateKey(seed)).toString('base64'));
+    expect(found.publicKey).toBe(getRawPublicKey(toPrivateKey(seed)).toString('base64'));
   });
   test('a key file that contradicts itself is refused, and the key is not in the message', () => {
     expect(() => keyMaterial(Buffer.from(cometbft(Buffer.alloc(32))))).toThrow(

@@ -8,7 +8,7 @@ import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../chains/cometbft/privval/write.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
 import { compareWatermarks, formatDuty, type Watermark } from '../../../core/safety/watermark.ts';
-import { toPrivateKey, toPublicKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, toPublicKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../support/privval.ts';
 import { createClients, type Services } from './clients.ts';
 import { familyKinds, Faults, parsePlannedFault } from './faults.ts';
@@ -69,7 +69,7 @@ const settledMs = 20_000;
 const firstHeight = 4;
 const steps = [1, 2] as const;
 const seedOfKey = Buffer.alloc(32, 11);
-const publicKey = rawPublicKeyOf(toPrivateKey(seedOfKey));
+const publicKey = getRawPublicKey(toPrivateKey(seedOfKey));
 const verifier = toPublicKey(publicKey);
 
 class ActiveActiveWorld {

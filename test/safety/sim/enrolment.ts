@@ -9,13 +9,13 @@ import type { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn } from '../../../local/aws/server.ts';
 import { amber, proof, t } from '../../support/core.ts';
 import type { Table } from './table.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 
 /** A validator as `baton seal` and `baton apply` leave it, with a well-known test key. */
 
 export const validator = validatorId.parse('hub-1');
 export const seed = Buffer.alloc(32, 3);
-export const publicKey = rawPublicKeyOf(toPrivateKey(seed)).toString('base64');
+export const publicKey = getRawPublicKey(toPrivateKey(seed)).toString('base64');
 const dataKey = Buffer.alloc(32, 7);
 
 const box = ((): string => {

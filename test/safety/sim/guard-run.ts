@@ -5,7 +5,7 @@ import { parseNode as parseDaemonNode } from '../../../chains/systemd/config.ts'
 import { SystemdDriver } from '../../../chains/systemd/driver.ts';
 import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
 import { inspectLaunch, watchClient } from '../../../guard/client-watch.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
@@ -133,7 +133,7 @@ const getGuardConfig = (machine: GuardHost): GuardConfig => {
 };
 
 export const derivePublicKey = (seed: Buffer): string =>
-  rawPublicKeyOf(toPrivateKey(seed)).toString('base64');
+  getRawPublicKey(toPrivateKey(seed)).toString('base64');
 
 const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
 /**

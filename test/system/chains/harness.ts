@@ -65,9 +65,9 @@ export abstract class ChainHarness {
 
   /** Waits for `count` new duties of a node. */
   async more(name: string, count: number): Promise<void> {
-    const source = (): number => this.done().filter(({ node }) => node === name).length;
-    const before = source();
-    await this.until(() => source() >= before + count);
+    const countDone = (): number => this.done().filter(({ node }) => node === name).length;
+    const before = countDone();
+    await this.until(() => countDone() >= before + count);
   }
 
   facts(from: string, to: string): SwitchFacts {

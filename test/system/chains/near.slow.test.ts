@@ -5,7 +5,7 @@ import { base58, fromBase58 } from '../../../chains/base58.ts';
 import type { Driver } from '../../../chains/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { NearHarness, nearFacts } from './near.ts';
 import { expectSafeSwitches } from './expect-facts.ts';
 
@@ -59,9 +59,9 @@ describe('activation', () => {
     expect(harness.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
   });
   const otherSeed = Buffer.alloc(32, 7);
-  const otherPublic = rawPublicKeyOf(toPrivateKey(otherSeed));
-  const key = (source: object): Buffer =>
-    Buffer.from(JSON.stringify({ ...harness.chain.key, ...source }));
+  const otherPublic = getRawPublicKey(toPrivateKey(otherSeed));
+  const key = (overrides: object): Buffer =>
+    Buffer.from(JSON.stringify({ ...harness.chain.key, ...overrides }));
   test.each<[string, () => Buffer, string]>([
     [
       'of another account',

@@ -249,7 +249,7 @@ describe('insert-key', () => {
 });
 
 describe('the configuration', () => {
-  const check = (mode: string, source: object): unknown => {
+  const check = (mode: string, overrides: object): unknown => {
     const { policy } = makeConfig();
     const chain = {
       kind: 'polkadot',
@@ -259,7 +259,7 @@ describe('the configuration', () => {
     };
     return rules.check?.({
       chain,
-      policy: { ...policy, evidence: ['stopped', 'powered-off'], ...source },
+      policy: { ...policy, evidence: ['stopped', 'powered-off'], ...overrides },
     });
   };
   test.each([
@@ -276,8 +276,8 @@ describe('the configuration', () => {
     ],
     ['insert-key', { mode: 'auto' }, 'policy.mode is auto'],
     ['distinct-keys', { mode: 'auto', evidence: ['relinquished'] }, null],
-  ])('%s with %j', (mode, source, message) => {
-    const found = check(mode, source);
+  ])('%s with %j', (mode, overrides, message) => {
+    const found = check(mode, overrides);
     if (message === null) expect(found).toBe(null);
     else expect(found).toMatchObject({ message: expect.stringContaining(message) as unknown });
   });

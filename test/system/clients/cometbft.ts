@@ -8,7 +8,7 @@ import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { buildGoPrograms } from '../../support/go-programs.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { root } from '../../../adapters/os/installation.ts';
 
 /** Builds CometBFT's node and its own privval client, and runs that client against the signer. */
@@ -67,7 +67,7 @@ export const privvalChecks = async (program: string): Promise<string[]> => {
     isOpen: () => true,
   });
   signer.load(seed, { kind: 'consensus', height: 4, round: 0, step: 3 });
-  const publicKey = rawPublicKeyOf(toPrivateKey(seed));
+  const publicKey = getRawPublicKey(toPrivateKey(seed));
   const serving = new Connection({
     path,
     publicKey,

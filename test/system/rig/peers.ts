@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { ids } from '../../../cli/drill/enrol.ts';
-import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import { nodeAddress } from './net.ts';
 import type { RigNode } from './node.ts';
 
@@ -25,7 +25,7 @@ export const installPeerKey = (node: RigNode): Record<string, unknown> => {
       {
         node: ids[other],
         address: `${nodeAddress[other]}:${port}`,
-        publicKey: rawPublicKeyOf(keys[other].publicKey).toString('base64'),
+        publicKey: getRawPublicKey(keys[other].publicKey).toString('base64'),
       },
     ],
   };

@@ -10,7 +10,7 @@ import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
 import { ensure, target, type Target } from '../target.ts';
 import { supportsPeerPromises, isTiming, isSafeTiming } from './validators-file.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../../adapters/os/ed25519.ts';
 import { cometbftKey } from '../../../../chains/cometbft/key-format.ts';
 
 /** Fuzzes files and program output on a node, and the files given to `baton seal`. */
@@ -294,7 +294,7 @@ const signState = target<Input>({
 const pairs = [1, 2, 3].map((fill) =>
   Buffer.concat([
     Buffer.alloc(32, fill),
-    rawPublicKeyOf(toPrivateKey(Buffer.alloc(32, fill))),
+    getRawPublicKey(toPrivateKey(Buffer.alloc(32, fill))),
   ]).toString('base64'),
 );
 const randomKeyFile = (random: Random): { file: Plain } => {

@@ -1,7 +1,7 @@
 import { createHash, type KeyObject } from 'node:crypto';
 import { base58 } from '../../../../../chains/base58.ts';
 import { randomHex } from '../../../../../adapters/os/clock.ts';
-import { toPrivateKey, rawPublicKeyOf } from '../../../../../adapters/os/ed25519.ts';
+import { toPrivateKey, getRawPublicKey } from '../../../../../adapters/os/ed25519.ts';
 
 /** Keypairs as `solana-keygen` writes them. */
 
@@ -14,7 +14,7 @@ export interface Pair {
 
 const pairFromSeed = (seed: Buffer): Pair => {
   const privateKey = toPrivateKey(seed);
-  const raw = rawPublicKeyOf(privateKey);
+  const raw = getRawPublicKey(privateKey);
   return { address: base58(raw), privateKey, text: JSON.stringify([...seed, ...raw]) };
 };
 
