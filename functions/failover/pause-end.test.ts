@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../core/failover/plan.ts';
 import { alex, makeConfig, makeApproval, robin } from '../../test/support/core.ts';
-import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
+import { never, verdictRequest as request, type FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import { call, failingWorld, remaining, watchUntil } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
