@@ -264,7 +264,9 @@ describe('a response', () => {
 /**
  * amber is the holder and cannot read the lease. birch is a standby. Each keeps its own promises.
  */
-const pair = async (options: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) => {
+const pair = async (
+  options: { birchIdle?: boolean; asks?: (typeof amber)[]; reportedTerm?: number } = {},
+) => {
   const ports = [await freePort(), await freePort()];
   const all = [
     { node: amber, key: amberKey, address: `127.0.0.1:${ports[0] ?? 0}` },
@@ -275,7 +277,11 @@ const pair = async (options: { birchIdle?: boolean; asks?: (typeof amber)[] } = 
   const run = signal();
   const promised = all.map(({ node, key, address }, index) => {
     const now = systemClock.monotonicMs();
-    const lastReport: NodeReport = makeReport({ node, asks: options.asks ?? [birch] });
+    const lastReport: NodeReport = makeReport({
+      node,
+      asks: options.asks ?? [birch],
+      floor: node === birch ? (options.reportedTerm ?? 1) : 1,
+    });
     const state: { promises: Promises } = { promises: { untilMs: now } };
     const held: HoldState = {
       ...createHoldState(node, { relinquished: 0, highestTermSeen: 1 }),
@@ -335,6 +341,11 @@ describe('two guards', () => {
     const { rounds, logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
     expect(logs).toContain(`Not all others promise: ${birch} refuses: this guard is not idle.`);
+  });
+  test('a guard whose last report names a later term than it has read promises nothing', async () => {
+    const { rounds, logs } = await pair({ reportedTerm: 2 });
+    expect(rounds).toEqual([]);
+    expect(logs).toContainEqual(expect.stringContaining(`${birch} refuses`));
   });
   test('a declared peer that cannot be reached fails the round', async () => {
     const { rounds, logs } = await pair({ asks: [birch, cedar] });

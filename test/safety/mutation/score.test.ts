@@ -63,7 +63,7 @@ describe('an exception', () => {
 });
 
 test('a target is known by its name', () => {
-  expect(targetNamed('core').least).toBe(100);
+  expect(targetNamed('core').minScore).toBe(100);
   expect(() => targetNamed('cores')).toThrow('--only cores: expected one of core');
 });
 
