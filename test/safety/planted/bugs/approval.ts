@@ -240,7 +240,7 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/announce-thread.ts',
-        "if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'before';",
+        "if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'duplicate';",
         '',
       ),
     ],
