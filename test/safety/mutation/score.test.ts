@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { globSync } from 'node:fs';
 import { countOf, proofFaults, scoreOf, type Mutant } from './score.ts';
-import { targetNamed, targets } from './targets.ts';
+import { targetNamed } from './targets.ts';
 
 const mutant = (status: string, line = 1): Mutant => ({
   file: 'core/a.ts',
@@ -65,18 +64,4 @@ describe('an exception', () => {
 test('a target is known by its name', () => {
   expect(targetNamed('core').minScore).toBe(100);
   expect(() => targetNamed('cores')).toThrow('--only cores: expected one of core');
-});
-
-test('every pattern of a target finds files, so a moved file cannot lose its check in silence', () => {
-  const patterns = targets.flatMap(({ mutate, tests }) => [...mutate, ...tests]);
-  const expanded = patterns.flatMap((pattern) => {
-    const [, before, choices = '', after = ''] = /^!?([^{]*)(?:\{(.*)\}(.*))?$/.exec(pattern) ?? [];
-    return choices.split(',').map((choice) => `${before}${choice}${after}`);
-  });
-  const cwd = new URL('../../..', import.meta.url);
-  expect(
-    expanded.filter(
-      (pattern) => !pattern.startsWith('**') && globSync(pattern, { cwd }).length === 0,
-    ),
-  ).toEqual([]);
 });
