@@ -12,9 +12,10 @@ export const el = (name, attributes = {}, ...children) => {
 };
 
 const dayMs = 86_400_000;
-const dayOf = (date) => new Date(date.getFullYear(), date.getMonth(), date.getDate()).getTime();
+const startOfDay = (date) =>
+  new Date(date.getFullYear(), date.getMonth(), date.getDate()).getTime();
 const near = (date) => {
-  const days = Math.round((dayOf(date) - dayOf(new Date())) / dayMs);
+  const days = Math.round((startOfDay(date) - startOfDay(new Date())) / dayMs);
   return { '-1': 'yesterday', 0: 'today', 1: 'tomorrow' }[days];
 };
 const inWords = (options) => (date) => date.toLocaleDateString('en-US', options);
@@ -38,7 +39,7 @@ const tokens = {
 };
 
 /** Formats a date in the viewer's time zone. Falls back to the given text for an unknown format. */
-const momentOf = ({ seconds, format, text }) => {
+const formatMoment = ({ seconds, format, text }) => {
   const date = new Date(seconds * 1_000);
   let known = !Number.isNaN(date.getTime());
   const shown = format.replaceAll(/\{([^{}]*)\}/g, (_, token) => {
@@ -51,9 +52,9 @@ const momentOf = ({ seconds, format, text }) => {
 
 const styled = { bold: 'strong', italic: 'em', strike: 's', code: 'code', block: 'pre' };
 
-const spanOf = (span) => {
+const renderSpan = (span) => {
   let made = span.text;
-  if (span.kind === 'date') made = momentOf(span);
+  if (span.kind === 'date') made = formatMoment(span);
   if (span.kind === 'mention') made = el('span', { class: 'mention' }, span.text);
   if (span.kind === 'link' && /^https?:\/\//.test(span.url))
     made = el('a', { href: span.url, target: '_blank', rel: 'noreferrer noopener' }, span.text);
@@ -63,7 +64,7 @@ const spanOf = (span) => {
 };
 
 /** @param press called with the block and the button. */
-const buttonsOf = (block, press) =>
+const renderButtons = (block, press) =>
   block.elements.map((button) => {
     if (button.url && /^https?:\/\//.test(button.url))
       return el(
@@ -89,7 +90,7 @@ const buttonsOf = (block, press) =>
     );
   });
 
-const inputOf = (block, { values, errors }) => {
+const renderInput = (block, { values, errors }) => {
   const [id, error] = [`in-${block.id}`, errors[block.id]];
   const described = [block.hint ? `${id}-hint` : null, error ? `${id}-error` : null]
     .filter(Boolean)
@@ -121,23 +122,26 @@ const makers = {
   header: (block, { level }) => el(`h${level}`, {}, block.text),
   divider: () => el('hr'),
   section: (block, { press }) => {
-    const fields = (block.fields ?? []).map((field) => el('p', {}, ...field.map(spanOf)));
-    const [text, beside] = [el('p', {}, ...block.spans.map(spanOf)), buttonsOf(block, press)];
+    const fields = (block.fields ?? []).map((field) => el('p', {}, ...field.map(renderSpan)));
+    const [text, beside] = [
+      el('p', {}, ...block.spans.map(renderSpan)),
+      renderButtons(block, press),
+    ];
     return el('div', { class: 'section' }, text, ...fields, ...beside);
   },
   context: (block) =>
-    el('p', { class: 'context' }, ...block.parts.flatMap((part) => part.map(spanOf))),
+    el('p', { class: 'context' }, ...block.parts.flatMap((part) => part.map(renderSpan))),
   actions: (block, { press }) =>
     el(
       'p',
       { class: 'buttons', role: 'group', 'aria-label': 'Actions' },
-      ...buttonsOf(block, press),
+      ...renderButtons(block, press),
     ),
-  input: (block, of) => inputOf(block, of),
+  input: (block, options) => renderInput(block, options),
 };
 
-/** @param of `level` is the heading level. `values` and `errors` are keyed by block. */
-export const blocksOf = (blocks, of) =>
+/** @param options `level` is the heading level. `values` and `errors` are keyed by block. */
+export const renderBlocks = (blocks, options) =>
   blocks
     .filter(({ type }) => Object.hasOwn(makers, type))
-    .map((block) => makers[block.type](block, { values: {}, errors: {}, ...of }));
+    .map((block) => makers[block.type](block, { values: {}, errors: {}, ...options }));

@@ -1,4 +1,4 @@
-import { blocksOf, el } from './draw.js';
+import { renderBlocks, el } from './draw.js';
 
 /** The channel as one user sees it, and that user's actions. */
 
@@ -45,7 +45,7 @@ const confirmed = (of) =>
     byId('confirm-no').focus();
   });
 
-const pressIn = (place, key) => async (block, button, element) => {
+const onPress = (place, key) => async (block, button, element) => {
   if (button.confirm && !(await confirmed(button.confirm))) return;
   element.setAttribute('aria-busy', 'true');
   element.disabled = true;
@@ -57,31 +57,35 @@ const pressIn = (place, key) => async (block, button, element) => {
   draw();
 };
 
-const timeOf = (ts) =>
+const formatTime = (ts) =>
   new Date(Number(ts.split('.')[0]) * 1_000).toLocaleTimeString('en-US', {
     hour: 'numeric',
     minute: '2-digit',
   });
 
-const messageOf = (one, { inThread, replies }) => {
-  const warning = warnings.get(one.ts);
+const renderMessage = (message, { inThread, replies }) => {
+  const warning = warnings.get(message.ts);
   const level = inThread ? 3 : 2;
   return el(
     'li',
-    { class: one.whisper ? 'message whisper' : 'message', 'data-ts': one.ts, tabindex: '-1' },
+    {
+      class: message.whisper ? 'message whisper' : 'message',
+      'data-ts': message.ts,
+      tabindex: '-1',
+    },
     el(
       'p',
       { class: 'from' },
-      el('strong', {}, one.from),
+      el('strong', {}, message.from),
       ' ',
-      el('span', { class: 'dim' }, `app, ${timeOf(one.ts)}`),
-      one.edited ? el('span', { class: 'dim' }, ' (edited)') : null,
+      el('span', { class: 'dim' }, `app, ${formatTime(message.ts)}`),
+      message.edited ? el('span', { class: 'dim' }, ' (edited)') : null,
     ),
-    one.whisper ? el('p', { class: 'dim' }, 'Only visible to you') : null,
-    !inThread && one.threadTs !== undefined
+    message.whisper ? el('p', { class: 'dim' }, 'Only visible to you') : null,
+    !inThread && message.threadTs !== undefined
       ? el('p', { class: 'dim' }, 'also sent from a thread')
       : null,
-    ...blocksOf(one.blocks, { level, press: pressIn({ ts: one.ts }, one.ts) }),
+    ...renderBlocks(message.blocks, { level, press: onPress({ ts: message.ts }, message.ts) }),
     warning ? el('p', { class: 'error', role: 'alert' }, `⚠ ${warning}`) : null,
     replies.length > 0
       ? el(
@@ -91,7 +95,7 @@ const messageOf = (one, { inThread, replies }) => {
           el(
             'ol',
             { class: 'thread', 'aria-label': 'Thread' },
-            ...replies.map((reply) => messageOf(reply, { inThread: true, replies: [] })),
+            ...replies.map((reply) => renderMessage(reply, { inThread: true, replies: [] })),
           ),
         )
       : null,
@@ -101,23 +105,32 @@ const messageOf = (one, { inThread, replies }) => {
 /** A message is redrawn only when it changes, so that it keeps the focus. */
 const drawn = new Map();
 const drawMessages = () => {
-  const all = [...state.messages, ...state.whispers.map((one) => ({ ...one, whisper: true }))];
+  const all = [
+    ...state.messages,
+    ...state.whispers.map((message) => ({ ...message, whisper: true })),
+  ];
   const top = all
-    .filter((one) => one.threadTs === undefined || one.broadcast)
+    .filter((message) => message.threadTs === undefined || message.broadcast)
     .sort((a, b) => (a.ts < b.ts ? -1 : 1));
   const keys = new Set();
-  const items = top.map((one) => {
+  const items = top.map((message) => {
     const replies =
-      one.threadTs === undefined
-        ? all.filter(({ threadTs }) => threadTs === one.ts).sort((a, b) => (a.ts < b.ts ? -1 : 1))
+      message.threadTs === undefined
+        ? all
+            .filter(({ threadTs }) => threadTs === message.ts)
+            .sort((a, b) => (a.ts < b.ts ? -1 : 1))
         : [];
-    const now = JSON.stringify([one, replies, [one, ...replies].map(({ ts }) => warnings.get(ts))]);
-    keys.add(one.ts);
-    const before = drawn.get(one.ts);
+    const now = JSON.stringify([
+      message,
+      replies,
+      [message, ...replies].map(({ ts }) => warnings.get(ts)),
+    ]);
+    keys.add(message.ts);
+    const before = drawn.get(message.ts);
     if (before?.now === now) return before.item;
-    const item = messageOf(one, { inThread: false, replies });
+    const item = renderMessage(message, { inThread: false, replies });
     const hadFocus = before?.item.contains(document.activeElement);
-    drawn.set(one.ts, { now, item });
+    drawn.set(message.ts, { now, item });
     before?.item.replaceWith(item);
     if (hadFocus) item.focus();
     return item;
@@ -129,13 +142,13 @@ const drawMessages = () => {
   byId('empty').hidden = items.length > 0;
 };
 
-const valuesIn = () =>
+const readValues = () =>
   Object.fromEntries(
     [...dialog.querySelectorAll('[data-block]')].map((field) => [field.dataset.block, field.value]),
   );
 
 const submit = async (view) => {
-  const values = valuesIn();
+  const values = readValues();
   for (const button of dialog.querySelectorAll('button')) button.disabled = true;
   const outcome = await post('/page/submit', { view: view.id, values });
   if (outcome.errors || outcome.warning)
@@ -154,7 +167,7 @@ const drawView = (view, of = { values: {}, errors: {} }) => {
     'form',
     { method: 'dialog', novalidate: true },
     el('h2', { id: 'view-title' }, view.title),
-    ...blocksOf(view.blocks, { level: 3, ...of, press: pressIn({ view: view.id }, view.id) }),
+    ...renderBlocks(view.blocks, { level: 3, ...of, press: onPress({ view: view.id }, view.id) }),
     of.warning ? el('p', { class: 'error', role: 'alert' }, of.warning) : null,
     el(
       'p',

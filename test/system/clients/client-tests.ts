@@ -99,7 +99,7 @@ const fakeClientTest = (
   real: 'nothing: only a stand-in, written from its sources',
   recorded: 'nothing',
   standIn: true,
-  run: () => runAsCheck('chains/run.ts', '--only', chain),
+  run: () => runAsCheck('system/chains/run.ts', '--only', chain),
 });
 
 const [, prysmVersion = '', executionClient = ''] =
@@ -116,7 +116,7 @@ export const clientTests: readonly ClientTest[] = [
     build: ({ say }) => installEthereum(say),
     run: ({ record, slotSeconds }) =>
       runAsCheck(
-        'chain/ethereum/run.ts',
+        'system/ethereum/run.ts',
         `--slot-seconds=${slotSeconds}`,
         ...(record ? ['--record'] : []),
       ),
