@@ -19,7 +19,7 @@ const testsWith = (answer: FakeResponse) => {
   const { sent: requests, table } = tableWith(answer);
   return { requests, tests: new AlertTests(table) };
 };
-const withChat = (of: object) => ({ ...sent, relays: { chat: { ...relays.chat, ...of } } });
+const withChat = (input: object) => ({ ...sent, relays: { chat: { ...relays.chat, ...input } } });
 
 describe('the stored test', () => {
   test.each<[string, AlertTest]>([

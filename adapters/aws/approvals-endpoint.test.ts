@@ -362,7 +362,7 @@ describe('a refusal', () => {
 });
 
 describe('the response size is limited', () => {
-  const streamOf = (...chunks: number[]): Response => {
+  const toStream = (...chunks: number[]): Response => {
     const text = JSON.stringify(reply);
     let at = 0;
     return new Response(
@@ -382,11 +382,11 @@ describe('the response size is limited', () => {
     );
   };
   test('32 KB in chunks are read', async () => {
-    respondWith(() => streamOf(30_000, 2_768));
+    respondWith(() => toStream(30_000, 2_768));
     expect(await submit()).toEqual(reply);
   });
   test('one byte more counts as no response', async () => {
-    respondWith(() => streamOf(30_000, 2_769));
+    respondWith(() => toStream(30_000, 2_769));
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message:

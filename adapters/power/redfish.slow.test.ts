@@ -342,7 +342,7 @@ describe('the state is unknown', () => {
     expect(await state()).toEqual(
       unknownState('Redfish: the controller refuses the login (status 401)'),
     );
-    [secret, bmc.mostSessions] = [{}, 0];
+    [secret, bmc.maxSessions] = [{}, 0];
     expect(await state()).toEqual(
       unknownState('Redfish: the controller answers the login with status 503'),
     );

@@ -68,10 +68,10 @@ const getOverlapMs = (streaks: readonly Streak[], others: readonly Streak[]): nu
   );
 
 /** The longest gap between two consecutive lines of any nodes that ends after the fault. */
-const getLongestGapMs = (lines: readonly Line[], faultMs: number): number =>
-  lines.reduce((longest, { atMs }, index) => {
+const getMaxGapMs = (lines: readonly Line[], faultMs: number): number =>
+  lines.reduce((maxGap, { atMs }, index) => {
     const before = lines[index - 1];
-    return before === undefined || atMs < faultMs ? longest : Math.max(longest, atMs - before.atMs);
+    return before === undefined || atMs < faultMs ? maxGap : Math.max(maxGap, atMs - before.atMs);
   }, 0);
 
 /**
@@ -93,7 +93,7 @@ export const evaluateLines = (
       : 0;
   const last = lines.findLast(({ atMs }) => atMs >= run.faultMs);
   const silentMs = run.endMs - (lines.at(-1)?.atMs ?? run.faultMs);
-  const longestMs = getLongestGapMs(lines, run.faultMs);
+  const longestMs = getMaxGapMs(lines, run.faultMs);
   return {
     downtimeMs: silentMs > Math.max(longestMs, streakMs) ? null : longestMs,
     overlapMs: getOverlapMs(findStreaks(activeLines), findStreaks(otherLines)),

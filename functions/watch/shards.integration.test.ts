@@ -37,7 +37,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
     string,
     { owner: string; plan?: string | undefined; generation: number; round: number }
   >();
-  const looks: ProbeRecord[] = [];
+  const probes: ProbeRecord[] = [];
   const figures: string[] = [];
   const failing = new Set(fleet.filter((_, index) => index % 100 === 0));
   const configs = new Map(fleet.map((id) => [id, { ...makeConfig(), id }]));
@@ -75,7 +75,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
       ...deps.chains,
       probe: async (config, vantage) => {
         if (vantage === config.vantages[0]?.name) {
-          looks.push({ validator: config.id, by: options.shard, atMs: world.clock.monotonicMs() });
+          probes.push({ validator: config.id, by: options.shard, atMs: world.clock.monotonicMs() });
         }
         const observation = failing.has(config.id) ? 'failing' : 'signing';
         const seen = { head: 1, lastSigned: 1 };
@@ -98,50 +98,50 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
     return watch(options, own, never, () => fromMs + lastMs - world.clock.monotonicMs());
   };
   /** The longest time that any validator went unprobed between these two moments. */
-  const longestGapMs = (fromMs: number, toMs: number): number => {
+  const maxGapMs = (fromMs: number, toMs: number): number => {
     const last = new Map(fleet.map((id) => [id, fromMs]));
     let maxGap = 0;
     const note = (validator: ValidatorId, atMs: number): void => {
       maxGap = Math.max(maxGap, atMs - (last.get(validator) ?? 0));
       last.set(validator, atMs);
     };
-    for (const { validator, atMs } of looks) {
+    for (const { validator, atMs } of probes) {
       if (last.has(validator) && atMs >= fromMs && atMs <= toMs) note(validator, atMs);
     }
     for (const validator of fleet) note(validator, toMs);
     return maxGap;
   };
-  return { world, looks, figures, start, longestGapMs, failing };
+  return { world, looks: probes, figures, start, longestGapMs: maxGapMs, failing };
 };
 
-const counts = (looks: readonly ProbeRecord[]): Map<string, number> => {
+const counts = (probes: readonly ProbeRecord[]): Map<string, number> => {
   const found = new Map<string, number>();
-  for (const { validator } of looks) found.set(validator, (found.get(validator) ?? 0) + 1);
+  for (const { validator } of probes) found.set(validator, (found.get(validator) ?? 0) + 1);
   return found;
 };
 
 describe('ten watchers', () => {
   test('probe each of 10,000 validators once per round, always from the same watcher, and find all failures', async () => {
     const fleet = buildFleet(10_000);
-    const { world, looks, start, failing } = createHarness(fleet);
+    const { world, looks: probes, start, failing } = createHarness(fleet);
     world.limits.maxPerHour = failing.size;
     const ten = Array.from({ length: 10 }, (_, shard) => start({ shard, shards: 10 }, 41_000));
     const results = await world.clock.run(Promise.all(ten));
     // They start together after 10 s, and know of each other from their second round.
     for (const atMs of [15_000, 20_000, 25_000, 30_000]) {
-      const round = looks.filter((probe) => probe.atMs === atMs);
+      const round = probes.filter((probe) => probe.atMs === atMs);
       // A failing validator also gets fast probes.
       const healthy = round.filter(({ validator }) => !failing.has(validator));
       expect(healthy.length).toBe(10_000 - failing.size);
       expect(new Set(round.map(({ validator }) => validator)).size).toBe(10_000);
     }
     const by = new Map(
-      looks
+      probes
         .filter(({ atMs }) => atMs === 15_000)
         .map(({ validator, by: item }) => [validator, item]),
     );
     expect(
-      looks.filter(({ validator, by: item, atMs }) => atMs > 15_000 && by.get(validator) !== item),
+      probes.filter(({ validator, by: item, atMs }) => atMs > 15_000 && by.get(validator) !== item),
     ).toEqual([]);
     const started = results.flatMap((result) => result.started);
     expect(started.length).toBe(100);
@@ -151,11 +151,11 @@ describe('ten watchers', () => {
 
 test('probe all validators of one chain from the same watcher', async () => {
   const fleet = buildFleet(300);
-  const { world, looks, start } = createHarness(fleet);
+  const { world, looks: probes, start } = createHarness(fleet);
   await world.clock.run(
     Promise.all(Array.from({ length: 5 }, (_, shard) => start({ shard, shards: 5 }, 41_000))),
   );
-  const late = looks.filter(({ atMs }) => atMs === 30_000);
+  const late = probes.filter(({ atMs }) => atMs === 30_000);
   expect(new Set(late.map(({ validator, by }) => `${tenEach(validator)} by ${by}`)).size).toBe(30);
   expect([0, 1, 2, 3, 4].map((shard) => late.filter(({ by }) => by === shard).length)).toEqual([
     60, 60, 60, 60, 60,
@@ -174,19 +174,24 @@ describe('watchers that have read different fleets', () => {
   test.each(others)(
     '%s: no validator known to all of them is skipped in any round',
     async (_, read) => {
-      const { world, looks, start, longestGapMs } = createHarness(read.fleet ?? fleet);
+      const {
+        world,
+        looks: probes,
+        start,
+        longestGapMs: maxGapMs,
+      } = createHarness(read.fleet ?? fleet);
       await world.clock.run(
         Promise.all(
           three.map((options) => start(options, 61_000, options.shard === 1 ? read : { fleet })),
         ),
       );
-      expect(longestGapMs(10_000, 45_000)).toBe(5_000);
+      expect(maxGapMs(10_000, 45_000)).toBe(5_000);
       // Some are probed more than once, which is harmless.
-      expect(looks.filter(({ atMs }) => atMs === 30_000).length).toBeGreaterThan(300);
+      expect(probes.filter(({ atMs }) => atMs === 30_000).length).toBeGreaterThan(300);
     },
   );
   test('each validator is probed once when they agree again', async () => {
-    const { world, looks, start, longestGapMs } = createHarness(fleet);
+    const { world, looks: probes, start, longestGapMs: maxGapMs } = createHarness(fleet);
     const both = async (minute: number, read: FleetAsRead): Promise<void> => {
       await world.clock.sleep(durationMs(minute * 60_000));
       await Promise.all(
@@ -194,16 +199,16 @@ describe('watchers that have read different fleets', () => {
       );
     };
     await world.clock.run(Promise.all([both(0, { chainOf: () => null }), both(1, {})]));
-    expect(longestGapMs(10_000, 150_000)).toBeLessThanOrEqual(10_000);
-    expect(counts(looks.filter(({ atMs }) => atMs === 90_000))).toEqual(
+    expect(maxGapMs(10_000, 150_000)).toBeLessThanOrEqual(10_000);
+    expect(counts(probes.filter(({ atMs }) => atMs === 90_000))).toEqual(
       new Map(fleet.map((id) => [id, 1])),
     );
   });
   test('a validator whose configuration is unreadable is probed once', async () => {
-    const { world, looks, start } = createHarness(fleet);
+    const { world, looks: probes, start } = createHarness(fleet);
     const read: FleetAsRead = { chainOf: (id) => (id === 'v-7' ? null : tenEach(id)) };
     await world.clock.run(Promise.all(three.map((options) => start(options, 61_000, read))));
-    expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(
+    expect(counts(probes.filter(({ atMs }) => atMs === 30_000))).toEqual(
       new Map(fleet.map((id) => [id, 1])),
     );
   });
@@ -212,14 +217,14 @@ describe('watchers that have read different fleets', () => {
 describe('watchers that start and stop', () => {
   const fleet = buildFleet(300);
   test('a missing watcher is covered by the others, whose rounds are not counted meanwhile', async () => {
-    const { world, looks, figures, start, longestGapMs } = createHarness(fleet);
+    const { world, looks: probes, figures, start, longestGapMs: maxGapMs } = createHarness(fleet);
     await world.clock.run(
       Promise.all([0, 1, 3].map((shard) => start({ shard, shards: 4 }, 61_000))),
     );
-    expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(
+    expect(counts(probes.filter(({ atMs }) => atMs === 30_000))).toEqual(
       new Map(fleet.map((id) => [id, 1])),
     );
-    expect(longestGapMs(10_000, 45_000)).toBe(5_000);
+    expect(maxGapMs(10_000, 45_000)).toBe(5_000);
     expect(figures.filter((figure) => figure.includes('WatchRounds'))).toEqual([]);
   });
   test('rounds are counted when all are alive', async () => {
@@ -233,7 +238,7 @@ describe('watchers that start and stop', () => {
     );
   });
   test('from one to two: no validator misses a round, and about half of them move', async () => {
-    const { world, looks, start, longestGapMs } = createHarness(fleet);
+    const { world, looks: probes, start, longestGapMs: maxGapMs } = createHarness(fleet);
     const grow = async (): Promise<void> => {
       const alone = start({ shard: 0, shards: 1 }, 120_000);
       await world.clock.sleep(durationMs(30_000));
@@ -241,23 +246,23 @@ describe('watchers that start and stop', () => {
       await Promise.all([alone, ...both]);
     };
     await world.clock.run(grow());
-    expect(longestGapMs(0, 75_000)).toBeLessThanOrEqual(10_000);
-    const late = looks.filter(({ atMs }) => atMs >= 60_000 && atMs < 65_000);
+    expect(maxGapMs(0, 75_000)).toBeLessThanOrEqual(10_000);
+    const late = probes.filter(({ atMs }) => atMs >= 60_000 && atMs < 65_000);
     expect(counts(late)).toEqual(new Map(fleet.map((id) => [id, 1])));
     expect(late.filter(({ by }) => by === 1).length).toBeGreaterThan(120);
   });
   test('from two to one: no validator misses a round', async () => {
-    const { world, start, longestGapMs } = createHarness(fleet);
+    const { world, start, longestGapMs: maxGapMs } = createHarness(fleet);
     const shrink = async (): Promise<void> => {
       const both = [0, 1].map((shard) => start({ shard, shards: 2 }, 90_000));
       await world.clock.sleep(durationMs(40_000));
       await Promise.all([...both, start({ shard: 0, shards: 1 }, 61_000)]);
     };
     await world.clock.run(shrink());
-    expect(longestGapMs(10_000, 85_000)).toBeLessThanOrEqual(10_000);
+    expect(maxGapMs(10_000, 85_000)).toBeLessThanOrEqual(10_000);
   });
   test('one that dies is covered as soon as its silence shows', async () => {
-    const { world, start, longestGapMs } = createHarness(fleet);
+    const { world, start, longestGapMs: maxGapMs } = createHarness(fleet);
     // The second watcher ends after 45 s, and no successor takes over.
     await world.clock.run(
       Promise.all([
@@ -265,17 +270,17 @@ describe('watchers that start and stop', () => {
         start({ shard: 1, shards: 2 }, 45_000),
       ]),
     );
-    expect(longestGapMs(10_000, 100_000)).toBeLessThanOrEqual(20_000);
-    expect(longestGapMs(60_000, 100_000)).toBe(5_000);
+    expect(maxGapMs(10_000, 100_000)).toBeLessThanOrEqual(20_000);
+    expect(maxGapMs(60_000, 100_000)).toBe(5_000);
   });
   test("a watcher's successor takes over without a gap", async () => {
-    const { world, start, longestGapMs } = createHarness(fleet);
+    const { world, start, longestGapMs: maxGapMs } = createHarness(fleet);
     const both = async (minute: number): Promise<void> => {
       await world.clock.sleep(durationMs(minute * 60_000));
       await Promise.all([0, 1].map((shard) => start({ shard, shards: 2 }, 120_000)));
     };
     await world.clock.run(Promise.all([both(0), both(1), both(2)]));
-    expect(longestGapMs(10_000, 180_000)).toBeLessThanOrEqual(10_000);
+    expect(maxGapMs(10_000, 180_000)).toBeLessThanOrEqual(10_000);
   });
 });
 

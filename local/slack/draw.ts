@@ -57,7 +57,7 @@ const renderBlock = (block: Block): Record<string, unknown> => {
       const {
         initial_value: value,
         multiline,
-        max_length: longest,
+        max_length: maxLength,
         placeholder,
         focus_on_load: focus,
       } = block.element;
@@ -69,7 +69,7 @@ const renderBlock = (block: Block): Record<string, unknown> => {
         optional: block.optional === true,
         value,
         multiline: multiline === true,
-        longest,
+        longest: maxLength,
         placeholder: plainText(placeholder),
         focus: focus === true,
       };

@@ -6,7 +6,7 @@ import { readBodyText } from '../../adapters/os/reply.ts';
 import { formatErrors, view, type Block, type Button } from './blocks.ts';
 import { toWireView } from './methods.ts';
 import { signRequest } from './signature.ts';
-import { app, type Message, type Person, type View, type Workspace } from './workspace.ts';
+import { app, type Message, type SlackUser, type View, type Workspace } from './workspace.ts';
 
 /**
  * Sends user actions to the app as Slack does: signed, once, and with a timeout of three seconds.
@@ -60,15 +60,15 @@ export class Interactions {
     this.#app = options;
   }
 
-  #common(type: string, person: Person): Record<string, unknown> {
+  #common(type: string, user: SlackUser): Record<string, unknown> {
     const { team } = this.#workspace.options;
     return {
       type,
       team: { id: team, domain: 'baton' },
-      user: { id: person.id, username: person.name, name: person.name, team_id: person.team },
+      user: { id: user.id, username: user.name, name: user.name, team_id: user.team },
       api_app_id: app.id,
       token: 'deprecated-verification-token',
-      trigger_id: this.#workspace.trigger(person.id),
+      trigger_id: this.#workspace.trigger(user.id),
       enterprise: null,
       is_enterprise_install: false,
     };
@@ -106,7 +106,7 @@ export class Interactions {
   }
 
   async #press(
-    person: Person,
+    user: SlackUser,
     button: Button,
     block: Block,
     context: Readonly<Record<string, unknown>>,
@@ -122,7 +122,7 @@ export class Interactions {
       action_ts: `${(this.#workspace.options.clock.epochMs() / 1_000).toFixed(6)}`,
     };
     const responseText = await this.#send({
-      ...this.#common('block_actions', person),
+      ...this.#common('block_actions', user),
       ...context,
       actions: [action],
     });
@@ -133,7 +133,7 @@ export class Interactions {
 
   /** @returns undefined if there is no such button. */
   async pressInMessage(
-    person: Person,
+    user: SlackUser,
     message: Message,
     target: { readonly block: string; readonly action: string },
   ): Promise<InteractionOutcome | undefined> {
@@ -142,7 +142,7 @@ export class Interactions {
     if (!block || !button) return undefined;
     const { channel, channelName } = this.#workspace.options;
     const thread = message.threadTs === undefined ? {} : { thread_ts: message.threadTs };
-    return this.#press(person, button, block, {
+    return this.#press(user, button, block, {
       container: {
         type: 'message',
         message_ts: message.ts,
@@ -162,20 +162,20 @@ export class Interactions {
         blocks: message.blocks,
       },
       state: { values: {} },
-      response_url: `${hooksOrigin}${this.#workspace.hook(person.id, message.ts)}`,
+      response_url: `${hooksOrigin}${this.#workspace.hook(user.id, message.ts)}`,
     });
   }
 
   /** @returns undefined if there is no such button. */
   async pressInView(
-    person: Person,
+    user: SlackUser,
     modal: View,
     target: { readonly block: string; readonly action: string },
   ): Promise<InteractionOutcome | undefined> {
     const block = modal.blocks.find(({ block_id: id }) => id === target.block);
     const button = block && listButtons(block).find(({ action_id: id }) => id === target.action);
     if (!block || !button) return undefined;
-    return this.#press(person, button, block, {
+    return this.#press(user, button, block, {
       container: { type: 'view', view_id: modal.id },
       view: toWireView(modal, this.#workspace.options.team),
     });
@@ -201,7 +201,7 @@ export class Interactions {
 
   /** @param values the entered texts, keyed by block. */
   async submit(
-    person: Person,
+    user: SlackUser,
     modal: View,
     values: Readonly<Record<string, string>>,
   ): Promise<InteractionOutcome> {
@@ -225,7 +225,7 @@ export class Interactions {
       ),
     );
     const text = await this.#send({
-      ...this.#common('view_submission', person),
+      ...this.#common('view_submission', user),
       view: toWireView(modal, this.#workspace.options.team, state),
       response_urls: [],
     });
@@ -266,10 +266,10 @@ export class Interactions {
   }
 
   /** The user closes a modal. The app is notified if the view requested that. */
-  async close(person: Person, modal: View): Promise<void> {
+  async close(user: SlackUser, modal: View): Promise<void> {
     this.#workspace.close(modal, modal.sent.clear_on_close === true);
     if (modal.sent.notify_on_close !== true) return;
-    const { trigger_id: _trigger, ...common } = this.#common('view_closed', person);
+    const { trigger_id: _trigger, ...common } = this.#common('view_closed', user);
     await this.#send({
       ...common,
       view: toWireView(modal, this.#workspace.options.team),

@@ -1,8 +1,8 @@
-import type { Person } from './workspace.ts';
+import type { SlackUser } from './workspace.ts';
 
 /** The workspace's users: three approvers, one non-approver, and a guest from another company. */
 export const team = 'T0BATON';
-export const people: readonly Person[] = [
+export const people: readonly SlackUser[] = [
   { id: 'U0ALEX', name: 'alex', team, about: 'approver' },
   { id: 'U0ROBIN', name: 'robin', team, about: 'approver, asks for failovers at the command line' },
   { id: 'U0SAM', name: 'sam', team, about: 'approver' },

@@ -9,7 +9,7 @@ import { renderPage } from './draw.ts';
 import { handleHook } from './hooks.ts';
 import { Interactions, type AppOptions, type InteractionOutcome } from './interactions.ts';
 import { WebApi, type MethodReply } from './methods.ts';
-import { Workspace, type Person, type WorkspaceOptions } from './workspace.ts';
+import { Workspace, type SlackUser, type WorkspaceOptions } from './workspace.ts';
 
 /** A local Slack workspace: the Web API and hooks for the app, and a page for users. */
 
@@ -126,11 +126,11 @@ class Page {
       };
     }
     if (served.method === 'GET' && served.path === '/page/state') {
-      const person = this.#workspace.person(
+      const user = this.#workspace.person(
         served.query.get('as') ?? this.#workspace.options.people[0]?.id ?? '',
       );
-      return person
-        ? json(200, renderPage(this.#workspace, person.id))
+      return user
+        ? json(200, renderPage(this.#workspace, user.id))
         : refused(404, 'no such person');
     }
     if (served.method !== 'POST' || !served.path.startsWith('/page/')) {
@@ -144,26 +144,26 @@ class Page {
   async #act(path: string, body: unknown): Promise<InteractionOutcome | undefined> {
     if (path === '/page/press') {
       const parsed = pressed.safeParse(body).data;
-      const person = parsed && this.#workspace.person(parsed.user);
-      if (!parsed || !person) return undefined;
+      const user = parsed && this.#workspace.person(parsed.user);
+      if (!parsed || !user) return undefined;
       const message = this.#workspace.messages.get(parsed.ts ?? '');
-      if (message) return this.#interactions.pressInMessage(person, message, parsed);
-      const modal = this.#findTopView(person, parsed.view);
-      return modal && this.#interactions.pressInView(person, modal, parsed);
+      if (message) return this.#interactions.pressInMessage(user, message, parsed);
+      const modal = this.#findTopView(user, parsed.view);
+      return modal && this.#interactions.pressInView(user, modal, parsed);
     }
     const sent = path === '/page/submit' ? submitted.safeParse(body).data : undefined;
     const parsed = sent ?? (path === '/page/close' ? closed.safeParse(body).data : undefined);
-    const person = parsed && this.#workspace.person(parsed.user);
-    const modal = person && this.#findTopView(person, parsed.view);
+    const user = parsed && this.#workspace.person(parsed.user);
+    const modal = user && this.#findTopView(user, parsed.view);
     if (!modal) return undefined;
-    if (sent) return this.#interactions.submit(person, modal, sent.values);
-    await this.#interactions.close(person, modal);
+    if (sent) return this.#interactions.submit(user, modal, sent.values);
+    await this.#interactions.close(user, modal);
     return {};
   }
 
   /** Only the top modal can be used. */
-  #findTopView(person: Person, id: string | undefined) {
-    const modal = this.#workspace.getTopView(person.id);
+  #findTopView(user: SlackUser, id: string | undefined) {
+    const modal = this.#workspace.getTopView(user.id);
     return modal?.id === id ? modal : undefined;
   }
 }

@@ -7,7 +7,7 @@ import type { Block, ViewSent } from './blocks.ts';
  * open modals.
  */
 
-export interface Person {
+export interface SlackUser {
   readonly id: string;
   readonly name: string;
   readonly team: string;
@@ -50,7 +50,7 @@ export interface WorkspaceOptions {
   readonly team: string;
   readonly channel: string;
   readonly channelName: string;
-  readonly people: readonly Person[];
+  readonly people: readonly SlackUser[];
 }
 
 interface Trigger {
@@ -94,7 +94,7 @@ export class Workspace {
     this.options = options;
   }
 
-  person(id: string): Person | undefined {
+  person(id: string): SlackUser | undefined {
     return this.options.people.find((user) => user.id === id);
   }
 

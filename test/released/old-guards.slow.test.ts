@@ -84,7 +84,7 @@ describe.each(releases)('guards of %s', (release) => {
       progress: () => undefined,
       onClose: () => undefined,
     });
-    const { chain, amber, birch, getContext: contextOf } = world;
+    const { chain, amber, birch, getContext } = world;
     const signsOn = async (): Promise<void> => {
       const head = await chain.head();
       await until(systemClock, 30_000, `a signature above ${head}`, () =>
@@ -92,7 +92,7 @@ describe.each(releases)('guards of %s', (release) => {
       );
     };
     try {
-      const context = contextOf('requester');
+      const context = getContext('requester');
       await signsOn();
       const from = await chain.head();
       await upgrade(context, birch);
@@ -107,7 +107,7 @@ describe.each(releases)('guards of %s', (release) => {
       const ended = await until(systemClock, 60_000, 'the end of the switchover', async () => {
         const waits = await context.approvals.waiting(id);
         if (waits?.state === 'pending') {
-          await submitDecision(contextOf('approver'), validator, {
+          await submitDecision(getContext('approver'), validator, {
             answer: 'approve',
             purpose: 'approval',
             plan: waits.planHash,

@@ -68,7 +68,7 @@ export class Bmc {
   /** Every request, in order. */
   readonly heard: string[] = [];
   readonly tokens = new Set<string>();
-  mostSessions = 4;
+  maxSessions = 4;
   basic = false;
   onSilence: () => void = () => undefined;
   readonly #server: TlsServer;
@@ -157,7 +157,7 @@ export class Bmc {
     if (UserName !== this.user || Password !== this.password) {
       return failure(401, 'ResourceAtUriUnauthorized');
     }
-    if (this.tokens.size >= this.mostSessions) return failure(503, 'SessionLimitExceeded');
+    if (this.tokens.size >= this.maxSessions) return failure(503, 'SessionLimitExceeded');
     this.#count += 1;
     const id = String(this.#count);
     const token = `token-${this.#count}`;

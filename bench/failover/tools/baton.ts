@@ -161,8 +161,8 @@ const createTool = (variant: Variant): Tool => ({
     const log = (line: string): void => {
       writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
     };
-    const contextFor = (person: keyof typeof operatorArns): Context =>
-      cloudContext(cloud, operatorArns[person], createSilentOutput(log));
+    const contextFor = (operator: keyof typeof operatorArns): Context =>
+      cloudContext(cloud, operatorArns[operator], createSilentOutput(log));
     const chain = {
       config: { kind: 'cometbft', chainId, publicKey: key.publicKey },
       vantages: urls.map((url, index) => ({ name: `vantage-${index + 1}`, url })),

@@ -26,7 +26,7 @@ const services: Readonly<Record<string, Call['service']>> = {
 /** The accounts and Regions other than the home stack's. */
 export interface Sites {
   readonly stacks: () => readonly Resolved[];
-  readonly recordOf: (node: string) => MachineRecord | undefined;
+  readonly getRecord: (node: string) => MachineRecord | undefined;
   /** Policies that were attached to a role outside CloudFormation. */
   readonly attached?: (role: string) => readonly string[];
 }
@@ -103,9 +103,9 @@ export class PolicyEnforcer {
 
   #who(arn: string): Identity {
     if (!this.#sites) return toIdentity(this.#deployment, arn);
-    const { stacks, recordOf, attached } = this.#sites;
+    const { stacks, getRecord, attached } = this.#sites;
     const [, role = '', session = ''] = arn.split('/');
-    const machine = recordOf(session);
+    const machine = getRecord(session);
     return buildSession(
       [this.#stack.resolved, ...stacks()],
       arn,
@@ -114,7 +114,7 @@ export class PolicyEnforcer {
     );
   }
 
-  #questionsOf({ caller, target, action, input }: LocalCall): AccessRequest[] {
+  #toAccessRequests({ caller, target, action, input }: LocalCall): AccessRequest[] {
     const identity = this.#who(caller.arn);
     const site = getCallSite(caller);
     if (action === 'AssumeRole') {
@@ -151,7 +151,7 @@ export class PolicyEnforcer {
       identity,
       call,
     ).map((question) => {
-      const machine = this.#sites?.recordOf(question.resource.split('instance/')[1] ?? '');
+      const machine = this.#sites?.getRecord(question.resource.split('instance/')[1] ?? '');
       const isUntagged = machine && machine.tag !== this.#stack.resolved.stack;
       return {
         ...question,
@@ -177,7 +177,7 @@ export class PolicyEnforcer {
       action === 'AssumeRole'
         ? combineStacks(this.#stack, this.#sites?.stacks() ?? [])
         : this.#stack;
-    for (const question of this.#questionsOf(call)) {
+    for (const question of this.#toAccessRequests(call)) {
       const shape = JSON.stringify([
         question,
         action === 'AssumeRole' && stack.resource[question.resource],

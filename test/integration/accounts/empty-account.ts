@@ -91,7 +91,7 @@ export const startEmptyAccount = async (
     artifacts.deployment,
     {
       stacks,
-      recordOf: getRecord,
+      getRecord,
       attached: (role) => inventory.attached.get(role) ?? [],
     },
   );

@@ -22,12 +22,7 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
     ...scenarios.switchover,
     timing: { ...scenarios.crash.timing, verifyDeadlineMs: 15_000 },
   };
-  const {
-    chain,
-    birch,
-    getContext: contextOf,
-    dir,
-  } = await startWorld({
+  const { chain, birch, getContext, dir } = await startWorld({
     clock,
     chain: 'ticker',
     scenario,
@@ -38,8 +33,8 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
     progress: () => undefined,
     onClose: onTestFinished,
   });
-  const requester = contextOf('requester');
-  const approver = contextOf('approver');
+  const requester = getContext('requester');
+  const approver = getContext('approver');
   await until(() => chain.firstSignedAbove(0));
   await until(async () => (await requester.records.readReport(drill, birch.id))?.synced);
   await chain.breakProcess(birch);

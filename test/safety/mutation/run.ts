@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import { Stryker } from '@stryker-mutator/core';
-import { countOf, proofFaults, scoreOf, type Count, type Mutant } from './score.ts';
+import { countMutants, proofFaults, computeScore, type Count, type Mutant } from './score.ts';
 import { targetNamed, targets, type Target } from './targets.ts';
 
 /**
@@ -14,7 +14,7 @@ import { targetNamed, targets, type Target } from './targets.ts';
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
-const { values: asked } = parseArgs({
+const { values: requested } = parseArgs({
   options: {
     only: { type: 'string' },
     mutate: { type: 'string', multiple: true },
@@ -23,19 +23,19 @@ const { values: asked } = parseArgs({
   },
 });
 
-const mutantsOf = async (target: Target): Promise<Mutant[]> => {
+const readMutants = async (target: Target): Promise<Mutant[]> => {
   process.env['MUTATION_TARGET'] = target.name;
   // Each mutant gets a new worker; without this each worker compiles zod and vitest anew.
   process.env['NODE_COMPILE_CACHE'] ??= join(root, '.cache', 'mutation', 'compiled');
   const stryker = new Stryker({
-    mutate: [...(asked.mutate ?? target.mutate)],
+    mutate: [...(requested.mutate ?? target.mutate)],
     testRunner: 'vitest',
     // The target's own list of tests is the choice, not what imports what.
     vitest: { configFile: 'test/safety/mutation/vitest.config.ts', related: false },
     plugins: ['@stryker-mutator/vitest-runner'],
     coverageAnalysis: 'perTest',
-    ignoreStatic: asked['without-static'],
-    concurrency: Number(asked.concurrency),
+    ignoreStatic: requested['without-static'],
+    concurrency: Number(requested.concurrency),
     // The sandbox runs what Node strips; types are another check's business.
     disableTypeChecks: false,
     ignorePatterns: ['.cache', 'dist'],
@@ -51,8 +51,10 @@ const mutantsOf = async (target: Target): Promise<Mutant[]> => {
     },
   });
   const found = await stryker.runMutationTest();
-  const judged = asked['without-static'] ? found.filter((mutant) => mutant.static !== true) : found;
-  return judged.map((mutant) => ({
+  const evaluated = requested['without-static']
+    ? found.filter((mutant) => mutant.static !== true)
+    : found;
+  return evaluated.map((mutant) => ({
     ...mutant,
     file: relative(root, mutant.fileName),
     line: mutant.location.start.line,
@@ -61,7 +63,7 @@ const mutantsOf = async (target: Target): Promise<Mutant[]> => {
 
 const oneLine = (text: string): string => text.replace(/\s+/g, ' ').slice(0, 120);
 
-const tell = (mutants: readonly Mutant[]): void => {
+const log = (mutants: readonly Mutant[]): void => {
   const files = [...new Set(mutants.map(({ file }) => file))].sort();
   for (const mutant of mutants.filter(({ status }) =>
     ['Survived', 'NoCoverage', 'RuntimeError', 'CompileError'].includes(status),
@@ -71,16 +73,16 @@ const tell = (mutants: readonly Mutant[]): void => {
     );
   }
   for (const file of files) {
-    const count = countOf(mutants.filter((mutant) => mutant.file === file));
+    const count = countMutants(mutants.filter((mutant) => mutant.file === file));
     console.log(
-      `${file.padEnd(40)} ${scoreOf(count).toFixed(2).padStart(6)}  ${count.killed + count.timeout} of ${count.mutants}`,
+      `${file.padEnd(40)} ${computeScore(count).toFixed(2).padStart(6)}  ${count.killed + count.timeout} of ${count.mutants}`,
     );
   }
 };
 
 const run = async (target: Target): Promise<{ count: Count; failed: boolean }> => {
-  const mutants = await mutantsOf(target);
-  tell(mutants);
+  const mutants = await readMutants(target);
+  log(mutants);
   const faults = [...new Set(mutants.map(({ file }) => file))].flatMap((file) =>
     proofFaults(
       file,
@@ -89,14 +91,14 @@ const run = async (target: Target): Promise<{ count: Count; failed: boolean }> =
     ),
   );
   for (const fault of faults) console.log(fault);
-  const count = countOf(mutants);
-  return { count, failed: scoreOf(count) < target.minScore || faults.length > 0 };
+  const count = countMutants(mutants);
+  return { count, failed: computeScore(count) < target.minScore || faults.length > 0 };
 };
 
-if (asked.mutate && asked.only === undefined) {
+if (requested.mutate && requested.only === undefined) {
   throw new Error('--mutate needs --only: which tests are to notice it?');
 }
-for (const pattern of asked.mutate ?? []) {
+for (const pattern of requested.mutate ?? []) {
   // Stryker only warns of it. What follows a colon is a range of lines.
   if (globSync(pattern.replace(/:.*/, ''), { cwd: root }).length === 0) {
     throw new Error(`--mutate ${pattern}: there is no such file`);
@@ -105,9 +107,12 @@ for (const pattern of asked.mutate ?? []) {
 const started = performance.now();
 const results = new Map<string, Count & { score: number }>();
 let failed = false;
-for (const target of asked.only === undefined ? targets : [targetNamed(asked.only)]) {
+for (const target of requested.only === undefined ? targets : [targetNamed(requested.only)]) {
   const result = await run(target);
-  results.set(target.name, { ...result.count, score: Number(scoreOf(result.count).toFixed(2)) });
+  results.set(target.name, {
+    ...result.count,
+    score: Number(computeScore(result.count).toFixed(2)),
+  });
   failed ||= result.failed;
 }
 const total = [...results.values()].reduce<Count>(
@@ -119,13 +124,13 @@ const total = [...results.values()].reduce<Count>(
     equivalent: sum.equivalent + result.equivalent,
     broken: sum.broken + result.broken,
   }),
-  countOf([]),
+  countMutants([]),
 );
 const seconds = Math.round((performance.now() - started) / 1_000);
 console.log(
   JSON.stringify({
     ...total,
-    score: Number(scoreOf(total).toFixed(2)),
+    score: Number(computeScore(total).toFixed(2)),
     seconds,
     targets: Object.fromEntries(results),
   }),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { countOf, proofFaults, scoreOf, type Mutant } from './score.ts';
+import { countMutants, proofFaults, computeScore, type Mutant } from './score.ts';
 import { targetNamed } from './targets.ts';
 
 const mutant = (status: string, line = 1): Mutant => ({
@@ -21,7 +21,7 @@ test('a mutant that no test covers has survived; one that loads nowhere and one 
     'RuntimeError',
     'CompileError',
   ];
-  const count = countOf(statuses.map((status) => mutant(status)));
+  const count = countMutants(statuses.map((status) => mutant(status)));
   expect(count).toStrictEqual({
     mutants: 8,
     killed: 2,
@@ -30,8 +30,8 @@ test('a mutant that no test covers has survived; one that loads nowhere and one 
     equivalent: 1,
     broken: 2,
   });
-  expect(scoreOf(count)).toBe(60);
-  expect(scoreOf(countOf([]))).toBe(100);
+  expect(computeScore(count)).toBe(60);
+  expect(computeScore(countMutants([]))).toBe(100);
 });
 
 describe('an exception', () => {

@@ -19,7 +19,7 @@ export interface Count {
   readonly broken: number;
 }
 
-export const countOf = (mutants: readonly Pick<Mutant, 'status'>[]): Count => {
+export const countMutants = (mutants: readonly Pick<Mutant, 'status'>[]): Count => {
   const countByStatus = (...statuses: string[]): number =>
     mutants.filter(({ status }) => statuses.includes(status)).length;
   return {
@@ -33,9 +33,9 @@ export const countOf = (mutants: readonly Pick<Mutant, 'status'>[]): Count => {
 };
 
 /** Percent of the mutants that were noticed, of those that could be. */
-export const scoreOf = ({ killed, timeout, survived }: Count): number => {
-  const judged = killed + timeout + survived;
-  return judged === 0 ? 100 : ((killed + timeout) / judged) * 100;
+export const computeScore = ({ killed, timeout, survived }: Count): number => {
+  const evaluated = killed + timeout + survived;
+  return evaluated === 0 ? 100 : ((killed + timeout) / evaluated) * 100;
 };
 
 const proof =

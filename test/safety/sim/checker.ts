@@ -51,7 +51,10 @@ export class InvariantChecker {
   #takenMs = 0;
   signatures = 0;
   readonly #options: CheckerOptions;
-  readonly #duties = new Map<string, { readonly signature: string; readonly said: string }>();
+  readonly #duties = new Map<
+    string,
+    { readonly signature: string; readonly description: string }
+  >();
   readonly #published = new Set<string>();
   readonly #watermarks = new Map<string, Watermark>();
   readonly #freeze = new Freeze();
@@ -138,9 +141,11 @@ export class InvariantChecker {
     const known = this.#duties.get(key);
     // Repeating an identical signature is harmless, on any node.
     if (known !== undefined && known.signature !== signature) {
-      this.violate(`${node.name} signed ${key} with ${content}; before it was ${known.said}`);
+      this.violate(
+        `${node.name} signed ${key} with ${content}; before it was ${known.description}`,
+      );
     }
-    this.#duties.set(key, { signature, said: `${node.name} ${content}` });
+    this.#duties.set(key, { signature, description: `${node.name} ${content}` });
     if (node.id !== this.#holder) {
       this.violate(
         `${node.name} signed ${key}, and ${this.#getName(this.#holder)} is the recorded active`,

@@ -47,9 +47,9 @@ export abstract class ChainHarness {
   }
 
   /** Activates a driver, by default with the validator's key and a watermark that is long past. */
-  activate(driver: Driver, of: Partial<Activation> = {}): Promise<void> {
+  activate(driver: Driver, countDone: Partial<Activation> = {}): Promise<void> {
     return driver.activate(
-      { key: this.key(), floor: { kind: 'slot', slot: 0 }, ...of },
+      { key: this.key(), floor: { kind: 'slot', slot: 0 }, ...countDone },
       this.never,
     );
   }

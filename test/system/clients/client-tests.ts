@@ -113,7 +113,7 @@ export const clientTests: readonly ClientTest[] = [
     version: prysmVersion,
     real: `Electra with ${executionClient}, signer and keymanager: ${moves}, probe`,
     recorded: 'probe, keymanager API',
-    build: ({ say }) => installEthereum(say),
+    build: ({ say: log }) => installEthereum(log),
     run: ({ record, slotSeconds }) =>
       runAsCheck(
         'system/ethereum/run.ts',
@@ -127,8 +127,8 @@ export const clientTests: readonly ClientTest[] = [
     version: lnd.version,
     real: `on etcd, with a channel and payments: ${moves}`,
     recorded: 'nothing',
-    build: ({ say }) => lightningPrograms(say),
-    run: ({ say }) => lightningChecks(say),
+    build: ({ say: log }) => lightningPrograms(log),
+    run: ({ say: log }) => lightningChecks(log),
   },
   {
     chain: 'solana',
@@ -138,8 +138,8 @@ export const clientTests: readonly ClientTest[] = [
     recorded: 'probe, readers, tower',
     isBuilt: () => existsSync(join(root, '.cache', 'clients', `agave-${agave.version}`, 'bin')),
     runsAlone: true,
-    build: ({ say }) => testValidator(say),
-    run: ({ say, record }) => solanaChecks(say, { record }),
+    build: ({ say: log }) => testValidator(log),
+    run: ({ say: log, record }) => solanaChecks(log, { record }),
   },
   fakeClientTest('solana', solana),
   fakeClientTest('near', near),

@@ -68,11 +68,12 @@ const must = async (
   typing?: Typing,
   expectedCode: number | null = 0,
 ): Promise<string> => {
-  const { code, said } = await type(line, typing);
-  expect(code, said.slice(-3_000)).toBe(expectedCode);
-  return said;
+  const { code, said: output } = await type(line, typing);
+  expect(code, output.slice(-3_000)).toBe(expectedCode);
+  return output;
 };
-const parseLastLine = (said: string): unknown => JSON.parse(said.trim().split('\n').at(-1) ?? '');
+const parseLastLine = (output: string): unknown =>
+  JSON.parse(output.trim().split('\n').at(-1) ?? '');
 const on = async (name: Name, script: string): Promise<string> =>
   ((await machines.get(ids[name])?.run(script, {}, 60_000))?.stdout ?? '').trim();
 const reader = () =>
@@ -371,12 +372,12 @@ test('an older client from a package reaches the standby, and nothing moves onto
     { cat p/DEBIAN/control; echo "Filename: ./t.deb\nSize: $(stat -c %s t.deb)\nSHA256: $(sha256sum t.deb | cut -c -64)"; } >Packages
     echo 'deb [trusted=yes] file:/repo ./' >/etc/apt/sources.list`,
   );
-  const said = await must(
+  const output = await must(
     'baton upgrade hub-1 --skip-stack --profiles other --client-path /usr/local/bin/tickd --client-package tickd=1.2.0 --yes',
     {},
     6,
   );
-  expect(said).toContain('birch has client 1.2.0, and the holder 1.10.0');
+  expect(output).toContain('birch has client 1.2.0, and the holder 1.10.0');
   expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.amber, term: 3 });
 });
 
@@ -466,10 +467,10 @@ test('a profile with a second factor asks for its code once', async () => {
     join(dir, 'config'),
     `[profile mfa]\nsource_profile=default\n${role}\nmfa_serial=arn:aws:iam::${homeSite.account}:mfa/robin\n`,
   );
-  const said = await must('baton status --profile mfa', {
+  const output = await must('baton status --profile mfa', {
     answer: (line) => (line.endsWith('mfa/robin: ') ? '123456' : undefined),
   });
-  expect(said.match(/Code of/g)).toHaveLength(1);
-  expect(said).toContain('No validator is configured.');
+  expect(output.match(/Code of/g)).toHaveLength(1);
+  expect(output).toContain('No validator is configured.');
   expect(await must('baton status --profile mfa', {}, 2)).toContain('MFA code');
 });

@@ -50,14 +50,14 @@ const respondToOpenRequest = async (
   progress: Progress,
   attestsFalsely: boolean,
 ): Promise<void> => {
-  const context = world.contextOf('approver');
+  const context = world.getContext('approver');
   const record = await context.approvals.waiting(id);
   if (!record || record.state !== 'pending' || progress.asked.has(record.id)) return;
   progress.asked.add(record.id);
   if (record.purpose === 'attestation') {
     if (!scenario.attests) return;
     if (!attestsFalsely) await world.amber.losePower();
-    await submitDecision(world.contextOf('second'), validator, {
+    await submitDecision(world.getContext('second'), validator, {
       answer: 'approve',
       purpose: 'attestation',
       statement,
@@ -75,7 +75,7 @@ const requestFailover = async (world: RigWorld, scenario: RigScenario): Promise<
     scenario.by === 'person'
       ? ({ kind: 'failover' } as const)
       : ({ kind: 'switchover', to: 'birch' } as const);
-  await failover(world.contextOf('requester'), validator, {
+  await failover(world.getContext('requester'), validator, {
     ...kind,
     reason: scenario.about,
     wait: false,
@@ -88,9 +88,9 @@ const poll = async (
   progress: Progress,
   attestsFalsely: boolean,
 ): Promise<void> => {
-  const { clock, view, birch, cloud, contextOf } = world;
+  const { clock, view, birch, cloud, getContext } = world;
   await respondToOpenRequest(world, scenario, progress, attestsFalsely);
-  const lease = await contextOf('requester').lease.read(id);
+  const lease = await getContext('requester').lease.read(id);
   // The evidence of enrolment names the first term.
   if (lease?.evidence && lease.evidence.term > 1 && progress.evidence === null) {
     progress.evidence = lease.evidence.kind;
@@ -109,7 +109,7 @@ const poll = async (
   }
   const newest = cloud.states.executions()[0];
   if (!newest) return;
-  const { status, error } = await contextOf('requester').workflow.describe(
+  const { status, error } = await getContext('requester').workflow.describe(
     executionName.parse(newest.name),
   );
   progress.end = status === 'RUNNING' ? null : (error ?? status);
@@ -120,7 +120,7 @@ const describeExecution = async (world: RigWorld): Promise<string> => {
   const newest = world.cloud.states.executions()[0];
   if (!newest) return 'no execution was started';
   const steps = buildSteps(
-    await world.contextOf('requester').workflow.history(executionName.parse(newest.name)),
+    await world.getContext('requester').workflow.history(executionName.parse(newest.name)),
   );
   return steps.map(({ state, sentence }) => `${state}: ${sentence}`).join(' | ');
 };
@@ -190,9 +190,9 @@ export const runScenario = async (
     untilSigning: async () => {
       await scenario.before?.(world);
       await untilSigned(clock, view);
-      await untilStandbyReady(world.contextOf('requester'));
+      await untilStandbyReady(world.getContext('requester'));
       await cloud.startSchedules();
-      await untilWatched(world.contextOf('requester'));
+      await untilWatched(world.getContext('requester'));
     },
     inject: async () => {
       await scenario.fault(world);

@@ -52,7 +52,7 @@ export interface RigWorld {
   /** False in the control where both nodes have the key and no guard. */
   readonly guarded: boolean;
   readonly guardUnit: string;
-  readonly contextOf: (person: keyof typeof operatorArns) => Context;
+  readonly getContext: (operator: keyof typeof operatorArns) => Context;
   close(): Promise<void>;
 }
 
@@ -332,9 +332,9 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
   const log = (line: string): void => {
     writeFileSync(join(dir, 'notes'), `${line}\n`, { flag: 'a' });
   };
-  const contextOf = (person: keyof typeof operatorArns): Context =>
-    cloudContext(cloud, operatorArns[person], createSilentOutput(log));
-  if (guarded) await enrol({ getContext: contextOf, chain: view, dir }, scenario, false);
+  const getContext = (operator: keyof typeof operatorArns): Context =>
+    cloudContext(cloud, operatorArns[operator], createSilentOutput(log));
+  if (guarded) await enrol({ getContext, chain: view, dir }, scenario, false);
   return {
     clock,
     dir,
@@ -343,7 +343,7 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
     ...nodes,
     guarded,
     guardUnit,
-    contextOf,
+    getContext,
     close: async () => {
       await Promise.all(names.map((name) => nodes[name].close()));
       await view.close();

@@ -239,7 +239,7 @@ export class FakePolkadot {
     }
     if (method === 'chain_getFinalizedHead') return this.#hash(Math.max(0, head - 1));
     if (method === 'chain_getHeader') {
-      return this.#header(first === undefined ? head : this.#heightOf(first));
+      return this.#header(first === undefined ? head : this.#getHeight(first));
     }
     if (method === 'state_getStorage') return this.#stored(first);
     throw new RpcError(-32601, 'Method not found');
@@ -249,7 +249,7 @@ export class FakePolkadot {
     return height === 0 ? this.genesisHash : `0x${height.toString(16).padStart(64, '0')}`;
   }
 
-  #heightOf(hash: unknown): number {
+  #getHeight(hash: unknown): number {
     return hash === this.genesisHash ? 0 : Number.parseInt(String(hash).slice(2), 16);
   }
 
