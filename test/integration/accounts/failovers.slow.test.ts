@@ -68,7 +68,7 @@ const startCloudWithNodes = async (dir: string, nodes: Node[]) => {
       { ...node, tag: 'baton', role: `baton-machine-${node.region}` },
     ]),
   );
-  const sites = { stacks: () => deployed, recordOf: (id: string) => records.get(id) };
+  const sites = { stacks: () => deployed, getRecord: (id: string) => records.get(id) };
   const court = new PolicyEnforcer(collectPolicies(deployment.resolved), deployment, sites);
   const sandboxes = new Map<string, NodeSandbox>();
   const cloud = await startCloud({
@@ -76,7 +76,7 @@ const startCloudWithNodes = async (dir: string, nodes: Node[]) => {
     clock,
     artifacts,
     stacks: sites.stacks,
-    machines: { get: (id) => sandboxes.get(id), getRecord: sites.recordOf },
+    machines: { get: (id) => sandboxes.get(id), getRecord: sites.getRecord },
     onCall: (call) => court.authorize(call),
   });
   cleanups.push(() => cloud.close());
