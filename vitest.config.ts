@@ -21,7 +21,7 @@ const long = [
 const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
 // Sharing the loaded modules between files halves the time, so no test may leave state in a module.
 const shared = { ...quiet, isolate: false };
-const slowTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 };
+const slow = { ...quiet, testTimeout: 300_000, hookTimeout: 300_000 };
 
 // CONTRIBUTING.md says which npm script runs which tests, and when to use it.
 export default defineConfig({
@@ -54,10 +54,10 @@ export default defineConfig({
           name: 'slow',
           include: ['test/**/*.slow.test.ts', `${sourceFolders}/**/*.slow.test.ts`],
           exclude: long,
-          ...slowTimeouts,
+          ...slow,
         },
       },
-      { test: { name: 'long', include: long, ...slowTimeouts } },
+      { test: { name: 'long', include: long, ...slow } },
       {
         test: {
           name: 'browser',

@@ -22,6 +22,13 @@ export class ServiceError extends Error {
   }
 }
 
+/** Any error but a ServiceError is a defect of the simulation, and the SDK hides its message. */
+const toErrorCode = (error: unknown): string => {
+  if (error instanceof ServiceError) return error.code;
+  logFailure('Serving a local AWS request', error);
+  return 'InternalFailure';
+};
+
 /** The response of a REST service. */
 export interface RestReply {
   readonly body: unknown;
@@ -162,7 +169,7 @@ export const startAwsServer = async (
         `<${action}Response><${action}Result>${inner}</${action}Result>${inner}<requestId>local</requestId></${action}Response>`,
       );
     } catch (error) {
-      const code = error instanceof ServiceError ? error.code : 'InternalFailure';
+      const code = toErrorCode(error);
       const errorXml = `<Code>${escapeXml(code)}</Code><Message>${escapeXml((error as Error).message)}</Message>`;
       sendXml(
         response,
@@ -193,7 +200,7 @@ export const startAwsServer = async (
         ),
       );
     } catch (error) {
-      const code = error instanceof ServiceError ? error.code : 'InternalFailure';
+      const code = toErrorCode(error);
       sendJson(response, error instanceof ServiceError ? 400 : 500, {
         __type: code,
         message: (error as Error).message,
@@ -222,7 +229,7 @@ export const startAwsServer = async (
         .writeHead(200, { 'content-type': 'application/json', ...reply.headers })
         .end(JSON.stringify(reply.body));
     } catch (error) {
-      const code = error instanceof ServiceError ? error.code : 'InternalFailure';
+      const code = toErrorCode(error);
       sendJson(response, error instanceof ServiceError ? 400 : 500, {
         __type: code,
         message: (error as Error).message,

@@ -37,7 +37,13 @@ export const stacksFor = (
     ['FenceRoleArn', 'RejoinRoleArn', 'FenceTestRoleArn'].map((name) => [name, output(name)]),
   );
   return nodes.flatMap((node) => [
-    deploy('reach', node, { ...common, ...roles, ExternalId: home.ref('CustodyKey') }),
+    deploy('reach', node, {
+      ...common,
+      ...roles,
+      ExternalId: home.ref('CustodyKey'),
+      SeparateDocuments: 'true',
+    }),
+    deploy('documents', node, { HomeStack: home.stack }),
     deploy('machines', node, common),
     deploy('node', home, {
       NodeId: node.id,
