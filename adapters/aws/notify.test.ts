@@ -67,7 +67,7 @@ test.each<[string, FakeResponse]>([
   expect(failures).toEqual([
     {
       action: 'Publishing a notice of kind test',
-      error: expect.stringMatching(/NotFound|socket hang up/),
+      error: expect.stringMatching(/NotFound|socket hang up/) as string,
     },
   ]);
 });

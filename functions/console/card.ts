@@ -14,7 +14,7 @@ export const renderFinding = (mode: Mode, { text, command: line, concern }: Find
 /** How long signatures have been missing, and a strip of Watch's latest checks. */
 export const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {
   const label = `The last ${checks.length} checks, oldest first: ${checks.filter((check) => check === 'signing').length} saw a signature`;
-  const milestones = checks.map((check) => html`<i class="${check}"></i>`);
+  const dots = checks.map((check) => html`<i class="${check}"></i>`);
   return html`${outage !== null && html`<p>${outage}</p>`}
-  ${checks.length > 0 && html`<p><span class="strip" aria-hidden="true">${milestones}</span><small>${label}</small></p>`}`;
+  ${checks.length > 0 && html`<p><span class="strip" aria-hidden="true">${dots}</span><small>${label}</small></p>`}`;
 };

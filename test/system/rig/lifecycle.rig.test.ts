@@ -429,7 +429,7 @@ test('a machine with its own role serves two validators: one already running, an
       `echo '[Service]\nExecStart=/bin/sleep 9999' >/usr/lib/systemd/system/${id}.service; systemctl start ${id}`,
     );
   }
-  const { bundleGuard } = (await import(join(releasedTree(), 'infra/build/bundle-guard.ts'))) as {
+  const { bundleGuard } = (await import(join(releasedTree(), 'local/lambda/bundle-guard.ts'))) as {
     bundleGuard: (options: object) => Promise<string>;
   };
   await bundleGuard({ outdir: join(dir, 'tick/old') });
