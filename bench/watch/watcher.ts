@@ -10,13 +10,12 @@ import type { Deps } from '../../functions/middleware/deps.ts';
 import * as make from '../../functions/middleware/make.ts';
 import { Shards } from '../../functions/watch/shards.ts';
 import { FleetWatcher } from '../../functions/watch/watch-fleet.ts';
+import { emitRoundMetrics, watchValidator } from '../../functions/watch/watch-round.ts';
 import {
-  emitRoundMetrics,
   initialWatchState,
-  watchValidator,
   type WatchState,
   type WatchDeps,
-} from '../../functions/watch/watch-round.ts';
+} from '../../functions/watch/watch-state.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
 /**

@@ -6,13 +6,13 @@ import { evaluateSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { runFastProbe } from './fast-probe.ts';
+import { watchValidator } from './watch-round.ts';
 import {
   loadWatchState,
   initialWatchState,
-  watchValidator,
   type WatchState,
   type WatchDeps,
-} from './watch-round.ts';
+} from './watch-state.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 
 const wakeUpPollMs = 250;

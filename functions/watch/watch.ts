@@ -11,7 +11,8 @@ import * as make from '../middleware/make.ts';
 import { notifyHeldBack } from './hourly-limit.ts';
 import { Shards } from './shards.ts';
 import { FleetWatcher } from './watch-fleet.ts';
-import { emitRoundMetrics, type WatchState, type WatchDeps } from './watch-round.ts';
+import { emitRoundMetrics } from './watch-round.ts';
+import type { WatchDeps, WatchState } from './watch-state.ts';
 
 /** Cached across invocations of one process. */
 const lastHeads = new LastHeads();

@@ -1,0 +1,98 @@
+import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import type { MonotonicMs } from '../../core/safety/time.ts';
+import { getOngoingOutage } from '../../core/watch/outage.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
+import type { Deps } from '../middleware/deps.ts';
+import type { HoldReason } from './hourly-limit.ts';
+import { emptyProbeHistory, type ProbeHistory } from './probe-history.ts';
+import type { TrackedOutage } from './record-outage.ts';
+import type { HolderStatus } from './standstill.ts';
+
+export type WatchDeps =
+  | 'clock'
+  | 'randomHex'
+  | 'records'
+  | 'lease'
+  | 'limits'
+  | 'workflow'
+  | 'notify'
+  | 'chains'
+  | 'metrics'
+  | 'lastHeads';
+
+/** A watcher's state for one validator between rounds. */
+export interface WatchState extends ProbeHistory {
+  readonly state: VerdictState;
+  /** Identifies the current streak of unhealthy rounds. Empty while healthy. */
+  readonly episode: string;
+  readonly paged: boolean;
+  /** Whether it was paused at the last probe. Read only while it is unhealthy. */
+  readonly paused: boolean;
+  /** The last probe failed entirely, so `state` is stale. */
+  readonly probeFailed: boolean;
+  /**
+   * The execution requested most recently. Requesting it again would only report that it exists.
+   */
+  readonly lastRequested: ExecutionName | null;
+  /** Why its failover was not started in the last round, or null. */
+  readonly held: HoldReason | null;
+  /**
+   * When its guards were last sent a wake-up signal, on this watcher's monotonic clock. Null while
+   * healthy.
+   */
+  readonly wokenMs: MonotonicMs | null;
+  /** The holder's last report while the chain is halted. Null while the chain advances. */
+  readonly holder: HolderStatus | null;
+  /** The serialized record that is in the table, or null if there is none. */
+  readonly stored: string | null;
+  /** The outage shown to operators for this streak. Null while healthy. */
+  readonly outage: TrackedOutage | null;
+  /** The configuration and when it was read, on this watcher's monotonic clock. */
+  readonly cachedConfig: { readonly config: ValidatorConfig; readonly atMs: MonotonicMs } | null;
+}
+
+export const initialWatchState: WatchState = {
+  ...emptyProbeHistory,
+  state: 'healthy',
+  episode: '',
+  paged: false,
+  paused: false,
+  probeFailed: false,
+  lastRequested: null,
+  held: null,
+  wokenMs: null,
+  holder: null,
+  stored: null,
+  outage: null,
+  cachedConfig: null,
+};
+
+export const serializeRecord = ({ samples, state, episode, paged }: WatchRecord): string =>
+  JSON.stringify([samples, state, episode, paged]);
+
+/** Restores the previous watcher's state. Only unhealthy streaks are stored. */
+export const loadWatchState = async (
+  deps: Pick<Deps, 'records'>,
+  validator: ValidatorId,
+  vantage: string,
+  signal: AbortSignal,
+): Promise<WatchState> => {
+  const stored = await deps.records.readWatch(validator, vantage, signal);
+  if (!stored) return initialWatchState;
+  const { samples, state, episode, paged } = stored;
+  const record = getOngoingOutage(
+    await deps.records.journal.readOutage(validator, vantage, signal),
+  );
+  const outage = record ? { record, stored: { state: record.state, atMs: 0 } } : null;
+  return {
+    ...initialWatchState,
+    samples,
+    state,
+    episode,
+    paged,
+    outage,
+    stored: serializeRecord(stored),
+  };
+};
