@@ -10,7 +10,7 @@ const otherKinds = '**/*.{slow,browser,rig,package}.test.ts';
 const failover = ['test/safety/sim/failover.test.ts'];
 
 /** These replace the logger or the clock for the whole process, so each needs its own. */
-const isolated = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/sim.test.ts'];
+const isolated = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/**/*.test.ts'];
 
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
 const long = [
@@ -48,7 +48,9 @@ export default defineConfig({
           ...shared,
         },
       },
-      { test: { name: 'isolated', include: isolated, ...quiet } },
+      {
+        test: { name: 'isolated', include: isolated, exclude: [otherKinds, ...failover], ...quiet },
+      },
       {
         test: {
           name: 'slow',

@@ -38,6 +38,8 @@ export interface ChainOptions {
   readonly maxViewLag: number;
   /** The chance that a node requests different content for a duty. */
   readonly forkChance: number;
+  /** The chance that a node requests a duty seconds late. The default is 0.03. */
+  readonly lateDutyChance?: number | undefined;
   /** The public key whose signatures a validator's probes count. Defaults to the enrolled key. */
   readonly watchedKey?: (config: ValidatorConfig) => string;
 }
@@ -216,11 +218,13 @@ export class Chain {
     atMs: number,
     duty: { kind: 'vote' | 'proposal'; type: number; height: number; round: number },
   ): void {
-    const { scheduler, random, forkChance } = this.#options;
+    const { scheduler, random, forkChance, lateDutyChance = 0.03 } = this.#options;
     for (const machine of this.#options.machines()) {
       const fill = random.chance(forkChance) ? 1 + random.int(250) : 1 + (duty.height % 250);
       // Sometimes a node is slow, and requests a duty of a past height.
-      const lateMs = random.chance(0.03) ? random.between(1_000, 4_000) : random.between(0, 150);
+      const lateMs = random.chance(lateDutyChance)
+        ? random.between(1_000, 4_000)
+        : random.between(0, 150);
       scheduler.after(atMs + lateMs, `${machine.name} duty`, () => {
         if (!machine.synced || machine.chainCut) return;
         machine.requestSignature(this.#duty(duty, fill));
@@ -275,6 +279,7 @@ export class Chain {
       signal: AbortSignal,
     ): Promise<View> =>
       this.#options.wire.call(caller, {
+        service: `vantage ${vantage}`,
         site: `Probe ${vantage}`,
         kind: 'staleRead',
         signal,

@@ -106,10 +106,11 @@ interface Command {
   readonly input: Input;
 }
 
-const createClient = (wire: Wire, caller: Caller, serve: Serve) => ({
+const createClient = (wire: Wire, caller: Caller, service: keyof Services, serve: Serve) => ({
   send: (command: Command, options: { abortSignal?: AbortSignal } = {}): Promise<unknown> => {
     const action = command.constructor.name.replace(/Command$/, '');
     return wire.call(caller, {
+      service,
       site: `${action}${describeItem(command.input)}`,
       kind: kinds[action] ?? 'write',
       signal: options.abortSignal,
@@ -122,7 +123,7 @@ export const createClients = (wire: Wire, services: Services, caller: Caller): C
   const clients = Object.fromEntries(
     Object.entries(services).map(([name, serve]) => [
       name,
-      createClient(wire, caller, serve as Serve),
+      createClient(wire, caller, name as keyof Services, serve as Serve),
     ]),
   );
   return clients as unknown as Clients;

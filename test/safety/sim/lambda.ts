@@ -46,6 +46,7 @@ import { functionArn } from './permissions.ts';
 import { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
+import type { OutageFault } from './service-outages.ts';
 import { connected, type Caller, type Wire } from './network.ts';
 import { conclude } from '../../../functions/failover/conclude.ts';
 
@@ -117,7 +118,7 @@ export interface LambdaOptions {
 
 const timeoutsMs: Readonly<Record<string, number>> = {
   Answer: 15_000,
-  Watch: 70_000,
+  Watch: 120_000,
   Rejoin: 100_000,
   Assess: 50_000,
   Survey: 50_000,
@@ -125,9 +126,17 @@ const timeoutsMs: Readonly<Record<string, number>> = {
 };
 const usualTimeoutMs = 28_000;
 const sdkTimeoutMs = 3_000;
+const outageFaults: Readonly<Record<OutageFault, string>> = {
+  drop: 'unsent',
+  refuse: 'unsent',
+  throttle: 'throttled',
+  lose: 'lose',
+};
 
 export class Lambda {
   readonly #options: LambdaOptions;
+  /** One function for each running invocation, which ends it. */
+  readonly #running = new Set<() => void>();
 
   constructor(options: LambdaOptions) {
     this.#options = options;
@@ -197,8 +206,15 @@ export class Lambda {
     };
   }
 
-  /** One invocation. `fault` is one of `taskFaults` in faults.ts. */
-  invoke(name: string, payload: unknown, fault: string | undefined): Promise<TaskReply> {
+  /** Ends every running invocation, as an outage of the service does. */
+  killAll(): void {
+    for (const kill of this.#running) kill();
+  }
+
+  /** One invocation. `planned` is one of `taskFaults` in faults.ts. */
+  invoke(name: string, payload: unknown, planned: string | undefined): Promise<TaskReply> {
+    const outage = this.#options.wire.outages.draw('lambda');
+    const fault = outage === undefined ? planned : outageFaults[outage];
     const failed = (error: string): TaskReply => ({
       ok: false,
       error,
@@ -233,7 +249,13 @@ export class Lambda {
         cause: JSON.stringify({ errorType: error, errorMessage: message }),
       });
     };
+    const kill = (): void => {
+      proc.kill();
+      failed('Lambda.Unknown', 'The process ended');
+    };
+    this.#running.add(kill);
     scheduler.after(startMs, name, () => {
+      if (proc.dead) return;
       const endsMs = scheduler.nowMs + timeoutMs;
       const handler = this.#handler(name, proc);
       const context = { getRemainingTimeInMillis: () => Math.max(0, endsMs - scheduler.nowMs) };
@@ -251,14 +273,12 @@ export class Lambda {
       );
     });
     scheduler.after(startMs + timeoutMs, name, () => {
+      this.#running.delete(kill);
       failed('Sandbox.Timedout', 'Task timed out');
       if (fault !== 'zombie') proc.kill();
     });
     if (fault === 'crash') {
-      scheduler.after(startMs + random.between(0, random.chance(0.5) ? 200 : 3_000), name, () => {
-        proc.kill();
-        failed('Lambda.Unknown', 'The process ended');
-      });
+      scheduler.after(startMs + random.between(0, random.chance(0.5) ? 200 : 3_000), name, kill);
     }
     if (fault === 'zombie') {
       scheduler.after(startMs + random.between(0, random.chance(0.5) ? 200 : 3_000), name, () => {

@@ -3,6 +3,7 @@ import type { Faults, SiteKind } from './faults.ts';
 import type { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
+import { ServiceOutages, type ServiceName } from './service-outages.ts';
 
 /**
  * The network between a process and a service, with everything that can happen to a request and its
@@ -24,6 +25,7 @@ export interface Caller {
 export type Effect = (staleMs: number) => unknown;
 
 export interface Request {
+  readonly service: ServiceName;
   readonly site: string;
   readonly kind: SiteKind;
   readonly effect: Effect;
@@ -38,6 +40,7 @@ export const namedError = (name: string, message: string = name): Error =>
 export const connected = { out: true, back: true };
 
 export class Wire {
+  readonly outages: ServiceOutages;
   readonly #scheduler: Scheduler;
   readonly #random: Prng;
   readonly #faults: Faults;
@@ -46,6 +49,7 @@ export class Wire {
     this.#scheduler = options.scheduler;
     this.#random = options.random;
     this.#faults = options.faults;
+    this.outages = new ServiceOutages(options.scheduler, options.random);
   }
 
   #hop(): number {
@@ -59,7 +63,8 @@ export class Wire {
   /** Sends one request. It settles in the caller's process, or never if that process is dead. */
   call(caller: Caller, request: Request): Promise<unknown> {
     const site = `${caller.actor} ${request.site}`;
-    const fault = this.#faults.draw(site, request.kind)[0];
+    const drawn = this.#faults.draw(site, request.kind)[0];
+    const fault = this.outages.draw(request.service) ?? drawn;
     const { out, back } = caller.line();
     return new Promise((resolve, reject) => {
       let open = true;
@@ -108,7 +113,7 @@ export class Wire {
           });
         });
       };
-      if (!out) fail(caller.timeoutMs, 'TimeoutError');
+      if (!out || fault === 'drop') fail(caller.timeoutMs, 'TimeoutError');
       else if (fault === 'refuse') fail(this.#hop(), 'InternalServerError');
       else if (fault === 'throttle') fail(this.#hop(), 'ThrottlingException');
       else if (fault === 'lose' || !back) {

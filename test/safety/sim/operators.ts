@@ -101,7 +101,7 @@ interface OperatorWorld {
   readonly keyId: string;
   readonly checker: Pick<InvariantChecker, 'onOutput'>;
   readonly machines: ReadonlyMap<string, Machine>;
-  readonly scenario: Pick<Setup, 'attests' | 'answerers'>;
+  readonly scenario: Pick<Setup, 'attests' | 'answerers' | 'approveAfterMs'>;
   readonly switches: { readonly falseAttestation: boolean };
   readonly healing: boolean;
   log(message: string): void;
@@ -195,9 +195,13 @@ export class Operators {
       const waitMs = kind === 'late' ? random.between(19_000, 24_000) : random.between(200, 2_000);
       const times = kind === 'double' ? 2 : 1;
       for (let time = 0; time < times; time += 1) {
-        scheduler.after(waitMs + time * random.between(0, 400), 'person', () => {
-          void this.#decide(record, kind, kind === 'denier' ? 'deny' : 'approve');
-        });
+        scheduler.after(
+          (scenario.approveAfterMs ?? 0) + waitMs + time * random.between(0, 400),
+          'person',
+          () => {
+            void this.#decide(record, kind, kind === 'denier' ? 'deny' : 'approve');
+          },
+        );
       }
     }
   }

@@ -22,6 +22,10 @@ export interface Setup {
   readonly clocks: 'drawn' | 'worst';
   /** The last node (cedar or birch) lies in its own report. */
   readonly liar: boolean;
+  /** Replaces the configuration that the fields above describe. */
+  readonly config?: ValidatorConfig;
+  /** How long an approver takes. The default is a second or two. */
+  readonly approveAfterMs?: number;
 }
 
 export const timing = {

@@ -23,6 +23,8 @@ import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
 import { buildConfig, nodeIds, type Setup } from './setup.ts';
 import { Scheduler } from './scheduler.ts';
+import type { OutageKind, ServiceName } from './service-outages.ts';
+import { SignatureLog } from './signature-log.ts';
 import { createFaultDrawer, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './step-functions.ts';
 import { injectHostFault } from './host-faults.ts';
@@ -41,6 +43,8 @@ export interface Switches {
   readonly activeLies: boolean;
   /** How many blocks the vantages may lag. The watermark's margin covers 1. */
   readonly maxViewLag: number;
+  /** Overrides the chain's chance that a node requests a duty late. */
+  readonly lateDutyChance?: number;
 }
 export const defaultSwitches: Switches = {
   drift: 0.05,
@@ -85,16 +89,20 @@ export class World {
   readonly operators: Operators;
   readonly services: Services;
   readonly switches: Switches;
+  readonly signatures = new SignatureLog();
   readonly lines: string[] = [];
   readonly notices: string[] = [];
   healing = false;
   #starts = 0;
+  /** Step Functions itself. While it is paused, no execution makes progress. */
+  readonly #engine = new Proc(this.scheduler, 'states', { rate: 1, aheadMs: 0 });
+  readonly #stateHooks = new Map<string, (() => void)[]>();
 
   constructor(options: WorldOptions) {
     this.random = new Prng(options.seed);
     this.scenario = options.scenario;
     this.switches = { ...defaultSwitches, ...options.switches };
-    this.config = buildConfig(options.scenario, publicKey);
+    this.config = options.scenario.config ?? buildConfig(options.scenario, publicKey);
     const { scheduler, random } = this;
     this.faults = new Faults({
       planned: options.planned ?? [],
@@ -173,6 +181,7 @@ export class World {
       machines: () => [...this.machines.values()],
       maxViewLag: this.switches.maxViewLag,
       forkChance: 0.2,
+      lateDutyChance: this.switches.lateDutyChance,
     });
     this.lambda = new Lambda({
       scheduler,
@@ -194,7 +203,7 @@ export class World {
       definition,
       scheduler,
       random,
-      clock: new Proc(scheduler, 'states', { rate: 1, aheadMs: 0 }).clock,
+      clock: this.#engine.clock,
       invoke: (execution, call) => this.#invoke(execution, call),
       onEnd: (execution, result) => {
         this.checker.onEnd(execution, result);
@@ -231,6 +240,27 @@ export class World {
 
   injectFault(id: string, fault: HostFault, lengthMs: number): void {
     injectHostFault(this.machine(id), fault, lengthMs);
+  }
+
+  /**
+   * Takes a service away from all of its callers. When Lambda is down, running invocations die.
+   * When Step Functions is down, running executions stand still.
+   */
+  takeAway(service: ServiceName, lengthMs: number, kind: OutageKind = 'down'): void {
+    this.log(`Outage of ${service} (${kind}) for ${lengthMs / 1_000} s.`);
+    this.wire.outages.begin(service, lengthMs, kind);
+    if (kind !== 'down') return;
+    if (service === 'lambda') this.lambda.killAll();
+    if (service !== 'sfn') return;
+    this.#engine.pause();
+    this.scheduler.after(lengthMs, 'outage', () => {
+      this.#engine.resume();
+    });
+  }
+
+  /** Runs `action` once, just before an execution next begins this Task state. */
+  beforeState(state: string, action: () => void): void {
+    this.#stateHooks.set(state, [...(this.#stateHooks.get(state) ?? []), action]);
   }
 
   getWritableKeys(arn: string): readonly string[] | null {
@@ -281,10 +311,22 @@ export class World {
 
   async #invoke(execution: Execution, call: TaskCall): Promise<TaskReply> {
     this.#onState(execution, call.state);
-    return runTask(this, call, (subject, message) => this.#publish(subject, message));
+    if (this.#engine.paused) await this.#awaitEngine();
+    const reply = await runTask(this, call, (subject, message) => this.#publish(subject, message));
+    if (this.#engine.paused) await this.#awaitEngine();
+    return reply;
+  }
+
+  #awaitEngine(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#engine.deliver(resolve);
+    });
   }
 
   #onState(execution: Execution, state: string): void {
+    const hooks = this.#stateHooks.get(state) ?? [];
+    this.#stateHooks.delete(state);
+    for (const hook of hooks) hook();
     for (const kind of this.faults.draw(`enter ${state}`, 'state')) {
       const lengthMs = this.random.between(1_000, 25_000);
       const waitMs = this.random.chance(0.5) ? 0 : this.random.between(0, 3_000);
@@ -329,6 +371,7 @@ export class World {
     });
   }
 
+  /** Invokes Watch every minute, as EventBridge Scheduler does. */
   startWatch(vantage: string, afterMs: number): void {
     this.scheduler.after(afterMs, 'schedule', () => {
       void this.lambda.invoke('Watch', { vantage }, undefined);
@@ -364,7 +407,9 @@ const createMachine = (world: World, node: NodeConfig): Machine => {
     onSigned: (duty, signature, key) => {
       world.checker.onSigned(machine, duty, signature);
       // A node that died while its vote waited sends nothing.
-      if (machine.nodeUp) world.chain.onSigned(node.name, duty, key);
+      if (!machine.nodeUp) return;
+      world.chain.onSigned(node.name, duty, key);
+      if (key === publicKey) world.signatures.add(scheduler.nowMs, Number(duty.height));
     },
     onDurable: (text) => {
       world.checker.onDurable(node.name, text);
