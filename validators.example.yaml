@@ -33,4 +33,5 @@ validators:
       approvers: ['role/baton-approver']
       quorum: 1
       evidence: [relinquished, stopped, powered-off]
+      onControlPlaneLoss: hold   # keep signing while AWS is down; the same value goes into each guard's file
       # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; needs the stack parameter DrillsEnabled

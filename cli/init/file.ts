@@ -6,6 +6,7 @@ import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseYamlDocument, parseYaml } from '../shared/yaml.ts';
 import type { InitAnswers } from './answers.ts';
+import { withOutagePolicy } from './outage-policy.ts';
 
 /** Builds the text of validators.yaml from the answers. */
 
@@ -49,7 +50,9 @@ export const createDraft = (answers: InitAnswers, file: string): Draft => {
     });
   }
   return toDraft(
-    formatWithComments(new Document({ version: 1, validators: [answers.validator] })),
+    formatWithComments(
+      new Document({ version: 1, validators: [withOutagePolicy(answers.validator)] }),
+    ),
     file,
   );
 };
@@ -78,7 +81,7 @@ export const addToDraft = (text: string, answers: InitAnswers, file: string): Dr
   const document = parseYamlDocument(text, file);
   if ('node' in answers) addNode(document, answers.node, before);
   else if (isSeq(document.get('validators'))) {
-    document.addIn(['validators'], document.createNode(answers.validator));
+    document.addIn(['validators'], document.createNode(withOutagePolicy(answers.validator)));
   }
   const after = toDraft(document.toString(format), file);
   const isUnchanged = (id: string, index: number): boolean => {

@@ -10,6 +10,7 @@ import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { shortLease } from '../../core/config/short-lease.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { socket, unit, type InitAnswers, type draftNode } from './answers.ts';
+import { proposeOutagePolicy } from './outage-policy.ts';
 import { prompt, promptYesNo, splitList, promptUntilValid, type Terminal } from './terminal.ts';
 
 /**
@@ -256,9 +257,9 @@ const promptPolicy = async (
   if (custody === 'gate') return { mode, approvers, quorum, ...evidence };
   const onControlPlaneLoss = await prompt(terminal, {
     field: 'policy.onControlPlaneLoss',
-    text: 'When a guard cannot read the lease: stop, hold (keeps signing; rules out lapsed), or ask (keeps signing while all other guards promise)',
+    text: 'When the holder cannot reach AWS: hold (keeps signing; rules out lapsed), stop (misses duties until AWS is back), or ask (keeps signing while all other guards agree)',
     schema: policy.shape.onControlPlaneLoss.unwrap(),
-    fallback: 'stop',
+    fallback: proposeOutagePolicy(evidence),
   });
   return { mode, approvers, quorum, ...evidence, onControlPlaneLoss };
 };

@@ -38,9 +38,7 @@ describe('init at a terminal, with custody gate', () => {
     expect(printed[1]).toBe(
       '  kmsKey: expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
     );
-    expect(questions.some((question) => question.startsWith('When a guard cannot read'))).toBe(
-      false,
-    );
+    expect(questions.some((question) => question.startsWith('When the holder cannot'))).toBe(false);
     expect(read().validators[0]).toMatchObject({
       custody: 'gate',
       kmsKey,

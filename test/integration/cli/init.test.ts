@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import { init, type InitOptions } from '../../../cli/init/init.ts';
+import { guardFilePath } from '../../../cli/init/next-steps.ts';
 import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
@@ -67,6 +68,7 @@ describe('init at a terminal', () => {
         approvers: ['role/baton-approver', 'user/robin'],
         quorum: 2,
         evidence: ['relinquished', 'stopped', 'powered-off'],
+        onControlPlaneLoss: 'hold',
       },
     });
     expect(printed).toContain('  - id: hub-1');
@@ -103,6 +105,7 @@ describe('init at a terminal', () => {
         validator: 'hub-1',
         unit: 'gaiad.service',
         timing: { leaseMs: 15_000 },
+        onControlPlaneLoss: 'hold',
       });
     }
   });
@@ -136,7 +139,7 @@ describe('init at a terminal', () => {
   });
   test('evidence that depends on an assumption prompts for it', async () => {
     const assumption = 'Both clocks are kept by chrony with two sources.';
-    const careful = ['auto', '', '', 'stopped, lapsed', 'trust me', assumption, 'stop'];
+    const careful = ['auto', '', '', 'stopped, lapsed', 'trust me', assumption, ''];
     const { terminal, printed, questions } = scriptedTerminal([
       ...hub,
       ...nodeAmber,
@@ -429,5 +432,36 @@ describe('init, for a newcomer', () => {
       genesisValidatorsRoot: `0x${'0'.repeat(64)}`,
     };
     expect(registry['ethereum']?.setup.node(chain, {})['signerPort']).toBe(7_450);
+  });
+});
+
+describe('what the holder does without AWS', () => {
+  const approvers = ['role/approver'];
+  const lapsed = {
+    evidence: ['lapsed'],
+    assumptions: { lapsed: 'Both clocks are kept by chrony with two sources.' },
+  };
+  const readGuardPolicy = (id: string): unknown =>
+    parseGuardConfig(readFileSync(guardFilePath(out(), id, 'amber'), 'utf8'), 'g')
+      .onControlPlaneLoss;
+
+  test.each([
+    ['hold by default', { approvers }, 'hold'],
+    ['stop if lapsed is accepted', { approvers, ...lapsed }, 'stop'],
+    ['stop if the answers say so', { approvers, onControlPlaneLoss: 'stop' }, 'stop'],
+  ])('is %s, in both files', async (_, policy, expected) => {
+    expect(await initFrom(answers({ validator: { ...plain, policy } }), '--force')).toBe(0);
+    expect(readFileSync(out(), 'utf8')).toContain(`onControlPlaneLoss: ${expected}`);
+    expect(readGuardPolicy('hub-1')).toBe(expected);
+  });
+
+  test('stays stop for a node that joins a validator whose file names no policy', async () => {
+    writeFileSync(out(), JSON.stringify(yaml()));
+    const node = { validator: 'hub-1', name: 'dogwood' };
+    expect(await initFrom(answers({ node }), '--add')).toBe(0);
+    expect(readFileSync(out(), 'utf8')).not.toContain('onControlPlaneLoss');
+    expect(readFileSync(guardFilePath(out(), 'hub-1', 'dogwood'), 'utf8')).toContain(
+      '"onControlPlaneLoss": "stop"',
+    );
   });
 });
