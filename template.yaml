@@ -9,7 +9,14 @@ Metadata:
   AWS::CloudFormation::Interface:
     ParameterGroups:
       - Label: { default: What Baton may do }
-        Parameters: [ DryRun, ApprovalRequired, FailoversPerHour, NodeRolePrefix, SigningKeyArns, DrillsEnabled ]
+        Parameters:
+          - DryRun
+          - ApprovalRequired
+          - FailoversPerHour
+          - FleetFailoversPerHour
+          - NodeRolePrefix
+          - SigningKeyArns
+          - DrillsEnabled
       - Label: { default: Alerts }
         Parameters:
           - AlertEmail
@@ -54,6 +61,12 @@ Parameters:
     Default: 5
     MinValue: 1
     MaxValue: 100
+  FleetFailoversPerHour:
+    Type: Number
+    Description: Maximum number of automatic failovers on all chains together in an hour, and never less than FailoversPerHour. Set it above the number of validators that sign in one zone. Use the same value in every vantage stack.
+    Default: 50
+    MinValue: 1
+    MaxValue: 1000
   NodeRolePrefix:
     Type: String
     Description: Prefix of the names of the nodes' IAM roles. Baton releases keys only to roles with this prefix.
@@ -353,6 +366,7 @@ Globals:
         BATON_DRY_RUN: !Ref DryRun
         BATON_APPROVAL_REQUIRED: !Ref ApprovalRequired
         BATON_FAILOVERS_PER_HOUR: !Ref FailoversPerHour
+        BATON_FLEET_FAILOVERS_PER_HOUR: !Ref FleetFailoversPerHour
         BATON_VALIDATORS_MEASURED: !Ref ValidatorsMeasured
         BATON_RUNBOOKS_URL: !Ref RunbooksUrl
         BATON_WATCH_SHARDS: !Ref WatchShards

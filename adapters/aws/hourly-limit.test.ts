@@ -66,6 +66,8 @@ describe('the count of a chain', () => {
 
 test('lets only one of two concurrent callers notify operators', async () => {
   const world = new FakeLimits();
+  const limits = world.make(() => undefined);
+  await Promise.all(names(0, 5).map((execution) => limits.count('hub', { execution, nowMs })));
   const markNotified = (id: string) =>
     world.make(() => undefined).markNotified('hub', { notification: { id, by: 'limit' }, nowMs });
   expect(

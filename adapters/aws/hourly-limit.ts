@@ -2,6 +2,8 @@ import {
   lifted,
   starts,
   countStarts,
+  defaultFleetPerHour,
+  fleetScope,
   markNotified,
   uncountStart,
   unmarkNotified,
@@ -20,22 +22,22 @@ import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify
  * Functions write the first, and operators the second.
  */
 const limitKeys = {
-  starts: (chain: string) => `breaker#starts#${chain}`,
-  lifted: (chain: string) => `breaker#lifted#${chain}`,
+  starts: (scope: string) => `breaker#starts#${scope}`,
+  lifted: (scope: string) => `breaker#lifted#${scope}`,
 } as const;
 
 /**
- * Each failed try means that another writer succeeded, and only a few can succeed before the limit
- * is reached.
+ * Each failed try means that another writer succeeded. As many can take a slot as the limit allows,
+ * and these tries are for those that release one or notify.
  */
-const maxTries = 30;
+const spareTries = 25;
 
 interface StartBatch {
   readonly executions: Set<ExecutionName>;
   readonly counted: Promise<ReadonlyMap<ExecutionName, StartSlot>>;
 }
 
-/** The operators' view of the automatic failovers of each chain. */
+/** The operators' view of the automatic failovers of each scope: a chain, or the fleet. */
 export class LimitRecords {
   protected readonly table: Table;
 
@@ -43,33 +45,50 @@ export class LimitRecords {
     this.table = table;
   }
 
-  read(chain: string, signal?: AbortSignal): Promise<Starts | undefined> {
-    return readParsed(this.table, limitKeys.starts(chain), starts, signal);
+  read(scope: string, signal?: AbortSignal): Promise<Starts | undefined> {
+    return readParsed(this.table, limitKeys.starts(scope), starts, signal);
   }
 
-  readLifted(chain: string, signal?: AbortSignal): Promise<Lifted | undefined> {
-    return readParsed(this.table, limitKeys.lifted(chain), lifted, signal);
+  readLifted(scope: string, signal?: AbortSignal): Promise<Lifted | undefined> {
+    return readParsed(this.table, limitKeys.lifted(scope), lifted, signal);
   }
 
-  async lift(chain: string, record: Lifted): Promise<void> {
-    await putItem(this.table, limitKeys.lifted(chain), record, null);
+  async lift(scope: string, record: Lifted): Promise<void> {
+    await putItem(this.table, limitKeys.lifted(scope), record, null);
   }
 }
 
 /**
- * Counts automatic failovers per chain, across all watchers. Each change is one write, conditional
+ * Counts automatic failovers per scope, across all watchers. Each change is one write, conditional
  * on what was read.
  */
 export class Limits extends LimitRecords {
-  readonly #max: number;
-  /** Per chain, the batch that will be counted once the previous batch is done. */
+  readonly #maxPerChain: number;
+  readonly #maxInFleet: number;
+  /** Per scope, the batch that will be counted once the previous batch is done. */
   readonly #next = new Map<string, StartBatch>();
   readonly #last = new Map<string, Promise<unknown>>();
 
-  /** @param max how many failovers of one chain may start within an hour. */
-  constructor(table: Table, max: number) {
+  /** The fleet's limit is never below a chain's, so that raising the latter always has an effect. */
+  constructor(table: Table, maxPerChain: number, maxInFleet: number = defaultFleetPerHour) {
     super(table);
-    this.#max = max;
+    this.#maxPerChain = maxPerChain;
+    this.#maxInFleet = Math.max(maxInFleet, maxPerChain);
+  }
+
+  #getMax(scope: string): number {
+    return scope === fleetScope ? this.#maxInFleet : this.#maxPerChain;
+  }
+
+  /** Whether `count` would refuse this execution now. It writes nothing. */
+  async isFull(
+    scope: string,
+    options: { readonly execution: ExecutionName; readonly nowMs: EpochMs },
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    const context = { maxPerHour: this.#getMax(scope), nowMs: options.nowMs };
+    const record = await this.read(scope, signal);
+    return countStarts(record, [options.execution], context).slots.size === 0;
   }
 
   /**
@@ -79,33 +98,33 @@ export class Limits extends LimitRecords {
    * start.
    */
   async count(
-    chain: string,
+    scope: string,
     options: { readonly execution: ExecutionName; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<StartSlot | null> {
-    const batch = this.#next.get(chain) ?? this.#openBatch(chain, options.nowMs, signal);
+    const batch = this.#next.get(scope) ?? this.#openBatch(scope, options.nowMs, signal);
     batch.executions.add(options.execution);
     return (await batch.counted).get(options.execution) ?? null;
   }
 
-  #openBatch(chain: string, nowMs: EpochMs, signal: AbortSignal | undefined): StartBatch {
+  #openBatch(scope: string, nowMs: EpochMs, signal: AbortSignal | undefined): StartBatch {
     const executions = new Set<ExecutionName>();
-    const before = this.#last.get(chain) ?? Promise.resolve();
+    const before = this.#last.get(scope) ?? Promise.resolve();
     const counted = before.then(() => {
-      this.#next.delete(chain);
-      return this.#count(chain, { executions: [...executions], nowMs }, signal);
+      this.#next.delete(scope);
+      return this.#count(scope, { executions: [...executions], nowMs }, signal);
     });
     const batch = { executions, counted };
-    this.#next.set(chain, batch);
+    this.#next.set(scope, batch);
     this.#last.set(
-      chain,
+      scope,
       counted.catch(() => undefined),
     );
     return batch;
   }
 
   async #count(
-    chain: string,
+    scope: string,
     {
       executions,
       nowMs,
@@ -114,9 +133,9 @@ export class Limits extends LimitRecords {
   ): Promise<ReadonlyMap<ExecutionName, StartSlot>> {
     let slots: ReadonlyMap<ExecutionName, StartSlot> = new Map();
     await this.#change(
-      chain,
+      scope,
       (record) => {
-        const found = countStarts(record, executions, { maxPerHour: this.#max, nowMs });
+        const found = countStarts(record, executions, { maxPerHour: this.#getMax(scope), nowMs });
         slots = found.slots;
         return found.next;
       },
@@ -125,7 +144,7 @@ export class Limits extends LimitRecords {
     return slots;
   }
 
-  /** For an execution that was refused, and so moved nothing. */
+  /** Frees both slots of an execution that moved nothing: its chain's and the fleet's. */
   async releaseSlot(
     chain: string,
     options: {
@@ -135,43 +154,46 @@ export class Limits extends LimitRecords {
     },
     signal?: AbortSignal,
   ): Promise<void> {
-    await this.#change(
-      chain,
-      (record) =>
-        uncountStart(
-          record,
-          { execution: options.execution, alerted: options.calls },
-          { maxPerHour: this.#max, nowMs: options.nowMs },
-        ),
-      signal,
-    );
+    const { execution, calls, nowMs } = options;
+    const release = (scope: string, alerted: boolean): Promise<boolean> =>
+      this.#change(
+        scope,
+        (record) =>
+          uncountStart(record, { execution, alerted }, { maxPerHour: this.#getMax(scope), nowMs }),
+        signal,
+      );
+    // Refusals on one chain must not hold back the others.
+    await Promise.all([release(chain, calls), release(fleetScope, false)]);
   }
 
   /** Returns true for the one caller that should notify operators that failovers are held back. */
   markNotified(
-    chain: string,
+    scope: string,
     options: { readonly notification: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<boolean> {
     return this.#change(
-      chain,
+      scope,
       (record) =>
-        markNotified(record, options.notification, { maxPerHour: this.#max, nowMs: options.nowMs }),
+        markNotified(record, options.notification, {
+          maxPerHour: this.#getMax(scope),
+          nowMs: options.nowMs,
+        }),
       signal,
     );
   }
 
   /** Undoes `markNotified` after the notification failed. */
   async unmarkNotified(
-    chain: string,
+    scope: string,
     options: { readonly notification: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<void> {
     await this.#change(
-      chain,
+      scope,
       (record) =>
         unmarkNotified(record, options.notification, {
-          maxPerHour: this.#max,
+          maxPerHour: this.#getMax(scope),
           nowMs: options.nowMs,
         }),
       signal,
@@ -180,19 +202,19 @@ export class Limits extends LimitRecords {
 
   /** Returns false if there is nothing to change. */
   #change(
-    chain: string,
+    scope: string,
     next: (record: Starts | undefined) => Starts | null,
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
     const prepare = async (): Promise<ConditionalPut | null> => {
-      const stored = await this.read(chain, signal);
+      const stored = await this.read(scope, signal);
       const item = next(stored);
       return item && { item, condition: sameVersion(stored) };
     };
-    return readModifyWrite(this.table, limitKeys.starts(chain), prepare, {
+    return readModifyWrite(this.table, limitKeys.starts(scope), prepare, {
       signal,
-      maxTries,
-      formatContention: (tries) => `the count of ${chain} was changed ${tries} times in between`,
+      maxTries: this.#getMax(scope) + spareTries,
+      formatContention: (tries) => `the count of ${scope} was changed ${tries} times in between`,
     });
   }
 }

@@ -24,6 +24,7 @@ export interface BreakerOptions {
   readonly trip?: boolean;
   /** A validator whose chain gets its hourly limit lifted. */
   readonly lift?: string;
+  readonly liftFleet?: boolean;
   readonly reason?: string;
 }
 
@@ -85,7 +86,7 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const { clearance } = await context.records
     .readBreaker()
     .catch(logAndReturn('Reading the breaker’s history', { clearance: undefined }));
-  const chains = await readHourlyLimits(context);
+  const limits = await readHourlyLimits(context);
   const history = (clearance?.history ?? []).map(
     ({ through, by, reason, atMs }) =>
       `  cleared through ${through} by ${by}, ${formatUtc(atMs)}: ${reason}`,
@@ -96,7 +97,7 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
       : [...formatFrozen(frozen).slice(0, 1), ...formatNextSteps(frozen)];
   const open = frozen?.open ?? [];
   return {
-    lines: [...lines, ...history, ...formatHourlyLimits(chains)],
+    lines: [...lines, ...history, ...formatHourlyLimits(limits)],
     json: {
       frozen: frozen !== null,
       sentence: frozen?.sentence ?? null,
@@ -106,7 +107,7 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
         .map(({ number, by, what, atMs }) => ({ number, by, reason: what, atMs })),
       last: frozen?.last ?? null,
       cleared: clearance?.history ?? [],
-      chains,
+      ...limits,
     },
   };
 };
@@ -218,7 +219,7 @@ const trip = async (context: Context, givenReason: string): Promise<CommandResul
   };
 };
 
-/** `baton breaker`: shows, trips or clears the breaker, or lifts a chain's hourly limit. */
+/** `baton breaker`: shows, trips or clears the breaker, or lifts an hourly limit. */
 export const breaker = (
   context: Context,
   options: BreakerOptions,
@@ -228,6 +229,7 @@ export const breaker = (
     number !== undefined && '--clear',
     options.trip === true && '--trip',
     validator !== undefined && '--lift',
+    options.liftFleet === true && '--lift-fleet',
   ].filter(Boolean);
   if (modes.length > 1) {
     throw new BatonError(
@@ -239,5 +241,6 @@ export const breaker = (
   if (number !== undefined) return clear(context, number, reason);
   if (options.trip === true) return trip(context, reason ?? 'no reason was given');
   if (validator !== undefined) return liftHourlyLimit(context, validator, reason);
+  if (options.liftFleet === true) return liftHourlyLimit(context, null, reason);
   return show(context);
 };

@@ -1,6 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import {
+  fleetScope,
   formatFailoverCount,
   hourMs,
   liftedUntil,
@@ -15,16 +16,13 @@ import type { CommandResult } from '../shared/output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
 /**
- * The hourly limit on automatic failovers for each chain: which have started, and whether the rest
- * are held back.
+ * The hourly limits on automatic failovers, for each chain and for the fleet: which have started,
+ * and whether the rest are held back.
  */
 
 const maxConcurrency = 20;
 
-export interface ChainStarts {
-  readonly chain: string;
-  /** One of the chain's validators. Commands name a chain by a validator. */
-  readonly validator: string;
+export interface LimitStatus {
   readonly most: number | null;
   readonly heldBy: 'limit' | 'freeze' | null;
   readonly liftedUntil: string | null;
@@ -39,7 +37,20 @@ export interface ChainStarts {
   readonly trouble: string | null;
 }
 
-type LimitedChain = Pick<ChainStarts, 'chain' | 'validator'>;
+interface LimitedChain {
+  readonly chain: string;
+  /** One of the chain's validators. Commands name a chain by a validator. */
+  readonly validator: string;
+}
+
+/** `started` is only a number here. */
+type FleetLimit = Omit<LimitStatus, 'started'> & { readonly started: number };
+
+export interface HourlyLimits {
+  /** Only the chains that have something to report. */
+  readonly chains: readonly (LimitedChain & LimitStatus)[];
+  readonly fleet: FleetLimit;
+}
 
 const readConfigs = async ({ records }: Context): Promise<ValidatorConfig[]> => {
   const found = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
@@ -56,27 +67,25 @@ const listChains = (configs: readonly ValidatorConfig[]): LimitedChain[] => {
   return [...byChain.values()].toSorted((a, b) => a.chain.localeCompare(b.chain));
 };
 
-const readChainStarts = async (context: Context, limited: LimitedChain): Promise<ChainStarts> => {
+const readLimitStatus = async (context: Context, scope: string): Promise<LimitStatus> => {
   const { limits, workflow, clock } = context;
   try {
-    const [record, lifted] = await Promise.all([
-      limits.read(limited.chain),
-      limits.readLifted(limited.chain),
-    ]);
+    const [record, lifted] = await Promise.all([limits.read(scope), limits.readLifted(scope)]);
     const nowMs = clock.epochMs();
     const started = await mapConcurrently(
       listRecentStarts(record, nowMs),
       maxConcurrency,
       async ({ execution, atMs, refused = false }) => {
-        const found = await workflow
-          .find(execution)
-          .catch(logAndReturn(`Reading ${execution}`, undefined));
+        // Each is also listed under its chain, with its status.
+        const found =
+          scope === fleetScope
+            ? undefined
+            : await workflow.find(execution).catch(logAndReturn(`Reading ${execution}`, undefined));
         return { execution, atMs, refused, status: found?.status ?? null };
       },
     );
     const until = liftedUntil(lifted, nowMs);
     return {
-      ...limited,
       most: record?.most ?? null,
       heldBy: getNotifiedCause(record, nowMs),
       liftedUntil: until,
@@ -85,7 +94,6 @@ const readChainStarts = async (context: Context, limited: LimitedChain): Promise
     };
   } catch (error) {
     return {
-      ...limited,
       most: null,
       heldBy: null,
       liftedUntil: null,
@@ -95,23 +103,28 @@ const readChainStarts = async (context: Context, limited: LimitedChain): Promise
   }
 };
 
-/** @returns only the chains that have something to report. */
+const hasNews = ({ heldBy, liftedUntil: until, trouble }: LimitStatus | FleetLimit): boolean =>
+  heldBy !== null || until !== null || trouble !== null;
+
 export const readHourlyLimits = async (
   context: Context,
   configs?: readonly ValidatorConfig[],
-): Promise<readonly ChainStarts[]> => {
-  const all = await mapConcurrently(
-    listChains(configs ?? (await readConfigs(context))),
-    maxConcurrency,
-    (chain) => readChainStarts(context, chain),
-  );
-  return all.filter(
-    ({ started, heldBy, liftedUntil: until, trouble }) =>
-      started.length > 0 || heldBy !== null || until !== null || trouble !== null,
-  );
+): Promise<HourlyLimits> => {
+  const [chains, fleet] = await Promise.all([
+    mapConcurrently(
+      listChains(configs ?? (await readConfigs(context))),
+      maxConcurrency,
+      async (limited) => ({ ...limited, ...(await readLimitStatus(context, limited.chain)) }),
+    ),
+    readLimitStatus(context, fleetScope),
+  ]);
+  return {
+    chains: chains.filter((status) => status.started.length > 0 || hasNews(status)),
+    fleet: { ...fleet, started: fleet.started.length },
+  };
 };
 
-const isHeldBack = ({ heldBy, liftedUntil: until }: ChainStarts): boolean =>
+const isHeldBack = ({ heldBy, liftedUntil: until }: LimitStatus | FleetLimit): boolean =>
   heldBy === 'limit' && until === null;
 
 /** For `baton status`. Empty if no failover is held back. */
@@ -119,9 +132,10 @@ export const describeHeldBack = async (
   context: Context,
   configs: readonly ValidatorConfig[],
 ): Promise<string[]> => {
-  const held = (await readHourlyLimits(context, configs))
-    .filter(isHeldBack)
-    .map(({ chain }) => chain);
+  const { chains, fleet } = await readHourlyLimits(context, configs);
+  const held = isHeldBack(fleet)
+    ? [fleetScope]
+    : chains.filter(isHeldBack).map(({ chain }) => chain);
   return held.length === 0
     ? []
     : [
@@ -130,24 +144,29 @@ export const describeHeldBack = async (
       ];
 };
 
-const formatChainStarts = (starts: ChainStarts): string[] => {
-  const { chain, validator, most, liftedUntil: until, started, trouble } = starts;
-  const liftHint = `  to let the rest start: baton breaker --lift ${validator}`;
+const formatLimit = (
+  status: LimitStatus | FleetLimit,
+  options: {
+    readonly scope: string;
+    readonly counted: number;
+    readonly executions: readonly string[];
+    readonly liftOption: string;
+  },
+): string[] => {
+  const { most, liftedUntil: until, trouble } = status;
+  const { scope, counted, executions, liftOption } = options;
+  const liftHint = `  to let the rest start: baton breaker ${liftOption}`;
   if (trouble !== null) {
     return [
-      `${chain}: no failover starts automatically, because the hourly count cannot be read: ${trouble}`,
+      `${scope}: no failover starts automatically, because the hourly count cannot be read: ${trouble}`,
       liftHint,
     ];
   }
-  const counted = started.filter(({ refused }) => !refused).length;
   const allowance = until === null ? `${most ?? 0} may` : `all may until ${until}`;
-  const isHeld = isHeldBack(starts);
+  const isHeld = isHeldBack(status);
   return [
-    `${chain}: ${formatFailoverCount(counted)} started without a person within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
-    ...started.map(
-      ({ execution, refused, status }) =>
-        `  ${execution}: ${refused ? 'refused' : (status ?? 'not known')}`,
-    ),
+    `${scope}: ${formatFailoverCount(counted)} started without a person within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
+    ...executions,
     ...(isHeld
       ? [
           '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
@@ -157,35 +176,57 @@ const formatChainStarts = (starts: ChainStarts): string[] => {
   ];
 };
 
-export const formatHourlyLimits = (chains: readonly ChainStarts[]): string[] =>
-  chains.flatMap(formatChainStarts);
+export const formatHourlyLimits = ({ chains, fleet }: HourlyLimits): string[] => [
+  ...chains.flatMap((status) =>
+    formatLimit(status, {
+      scope: status.chain,
+      counted: status.started.filter(({ refused }) => !refused).length,
+      executions: status.started.map(
+        ({ execution, refused, status: outcome }) =>
+          `  ${execution}: ${refused ? 'refused' : (outcome ?? 'not known')}`,
+      ),
+      liftOption: `--lift ${status.validator}`,
+    }),
+  ),
+  ...(hasNews(fleet) || (fleet.started > 0 && chains.length > 1)
+    ? formatLimit(fleet, {
+        scope: fleetScope,
+        counted: fleet.started,
+        executions: [],
+        liftOption: '--lift-fleet',
+      })
+    : []),
+];
 
 /**
- * Lifts the limit of this validator's chain for an hour. Each failover is still assessed, approved
- * and fenced as usual.
+ * Lifts a limit for an hour. Each failover is still assessed, approved and fenced as usual.
+ * @param name a validator of the chain, or null for the fleet's limit.
  */
 export const liftHourlyLimit = async (
   context: Context,
-  name: string,
+  name: string | null,
   givenReason: string | undefined,
 ): Promise<CommandResult<'breaker'>> => {
   const reason = await readFreeText(context, givenReason, {
     option: '--reason',
     question: 'What did you find?',
   });
-  const { config } = await requireConfig(context, parseValidator(name));
-  const chain = chainLabel(config.chain);
+  const scope =
+    name === null
+      ? fleetScope
+      : chainLabel((await requireConfig(context, parseValidator(name))).config.chain);
   const by = await context.whoAmI();
   const atMs = context.clock.epochMs();
-  await context.limits.lift(chain, { by, reason, atMs });
+  await context.limits.lift(scope, { by, reason, atMs });
   const untilMs = atMs + hourMs;
+  const remaining = name === null ? 'up to the limit of each chain' : 'without a limit';
   return {
     lines: [
-      `Until ${formatUtc(untilMs)} the failovers of ${chain} start automatically, without a limit.`,
+      `Until ${formatUtc(untilMs)} the failovers of ${scope} start automatically, ${remaining}.`,
       'The watch starts those that were held back in its next rounds. Each is assessed, approved and fenced as usual.',
       '  next: baton status',
       '  to stop all failovers: baton breaker --trip',
     ],
-    json: { lifted: chain, by, reason, untilMs },
+    json: { lifted: scope, by, reason, untilMs },
   };
 };

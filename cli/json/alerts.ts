@@ -31,6 +31,14 @@ export const alertsJson = {
           trouble: text.nullable(),
         }),
       ),
+      /** The same for all chains together. */
+      fleet: z.object({
+        most: count.nullable(),
+        heldBy: z.enum(['limit', 'freeze']).nullable(),
+        liftedUntil: text.nullable(),
+        started: count,
+        trouble: text.nullable(),
+      }),
     }),
     /** With --clear. `halfway` lists the validators left without a signer; null if unknown. */
     z.object({

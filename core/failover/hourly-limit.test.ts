@@ -119,7 +119,10 @@ test('operators are notified once an hour for each cause', () => {
   const first = markNotified(undefined, { id: 'one', by: 'freeze' }, at(begin)) ?? undefined;
   expect(first).toMatchObject({ told: { id: 'one', by: 'freeze', atMs: begin } });
   expect(markNotified(first, { id: 'two', by: 'freeze' }, at(begin + hourMs - 1))).toBe(null);
-  expect(markNotified(first, { id: 'two', by: 'limit' }, at(begin + 1))).toMatchObject({
+  // The limit is not reported while it has room.
+  expect(markNotified(first, { id: 'two', by: 'limit' }, at(begin + 1))).toBe(null);
+  const full = countStarts(first, names(2), at(begin)).next ?? undefined;
+  expect(markNotified(full, { id: 'two', by: 'limit' }, at(begin + 1))).toMatchObject({
     told: { id: 'two', by: 'limit' },
   });
   expect(markNotified(first, { id: 'two', by: 'freeze' }, at(begin + hourMs))).toMatchObject({
@@ -139,7 +142,7 @@ test('notifications and starts do not overwrite each other', () => {
   for (const record of [undefined, counted]) {
     expect(unmarkNotified(record, item, at(begin))).toBe(null);
   }
-  const notified = markNotified(counted, item, at(begin)) ?? undefined;
+  const notified = markNotified(counted, item, at(begin, 1)) ?? undefined;
   expect(started(notified)).toEqual(['a']);
   expect(countStarts(notified, [run('b')], at(begin)).next).toMatchObject({
     told: { ...item, atMs: begin },

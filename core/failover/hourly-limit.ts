@@ -4,12 +4,12 @@ import { toOneLine } from '../safety/text.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
 
 /**
- * Limits how many failovers of one chain start automatically within an hour. Vantages that share a
- * fault see every validator of the chain fail together. A few are then moved, and an operator must
- * check before the rest are.
+ * Limits how many failovers start automatically within an hour, on one chain and in the whole fleet.
+ * Vantages that share a fault see all their validators fail together. A few are then moved, and an
+ * operator must check before the rest are.
  *
  * - If there is room, the failover is counted. It gives its slot back if Assess refuses it.
- * - Otherwise it is held back: nothing starts, operators are notified once per chain, and the next
+ * - Otherwise it is held back: nothing starts, operators are notified once per limit, and the next
  * round tries again.
  *
  * This compares the clocks of several machines, as a pause does. With a wrong clock a failover
@@ -17,6 +17,9 @@ import { formatUtc, type EpochMs } from '../safety/time.ts';
  */
 
 export const hourMs = 3_600_000;
+/** The scope of the fleet's limit. Every other scope is a chain's label, which this is not. */
+export const fleetScope = 'all chains';
+export const defaultFleetPerHour = 50;
 /**
  * After this many refusals that alerted an operator, failovers are held back for the rest of the
  * hour. More would only repeat the same alert.
@@ -32,7 +35,7 @@ const start = z.object({
 });
 export type Start = z.infer<typeof start>;
 
-/** The stored count for one chain. */
+/** The stored count for one scope. */
 export const starts = z.object({
   /** Each write increments it. */
   version: z.number().int().min(1),
@@ -52,7 +55,7 @@ export type Starts = z.infer<typeof starts>;
 /** A notification that failovers are held back. */
 export type Notification = Omit<NonNullable<Starts['told']>, 'atMs'>;
 
-/** Records that an operator lifted the limit for one chain, for an hour. */
+/** Records that an operator lifted the limit of one scope, for an hour. */
 export const lifted = z.object({
   by: z.string().overwrite(toOneLine).min(1).max(2_048),
   reason: z.string().overwrite(toOneLine).min(1).max(1_000),
@@ -68,6 +71,11 @@ export const liftedUntil = (record: Lifted | undefined, nowMs: EpochMs): string 
 
 export const listRecentStarts = (record: Starts | undefined, nowMs: EpochMs): readonly Start[] =>
   record?.started.filter((entry) => isWithinHour(entry.atMs, nowMs)) ?? [];
+
+const countFreeSlots = (recent: readonly Start[], maxPerHour: number): number => {
+  const refused = recent.filter((entry) => entry.refused).length;
+  return refused >= maxRefused ? 0 : Math.max(0, maxPerHour - (recent.length - refused));
+};
 
 /** The cause that operators were notified of within the last hour, or null. */
 export const getNotifiedCause = (
@@ -120,9 +128,7 @@ export const countStarts = (
 ): CountedStarts => {
   const before = listRecentStarts(record, context.nowMs);
   const known = before.filter(({ execution }) => requested.includes(execution));
-  const refused = before.filter((entry) => entry.refused).length;
-  const room =
-    refused >= maxRefused ? 0 : Math.max(0, context.maxPerHour - (before.length - refused));
+  const room = countFreeSlots(before, context.maxPerHour);
   const unknown = [...new Set(requested)].filter(
     (name) => !known.some(({ execution }) => execution === name),
   );
@@ -160,16 +166,18 @@ export const uncountStart = (
 
 /**
  * The caller whose write succeeds sends the notification. Returns null if operators were already
- * notified of this cause within the hour.
+ * notified of this cause within the hour, or if a slot has become free meanwhile.
  */
 export const markNotified = (
   record: Starts | undefined,
   notification: Notification,
   context: LimitContext,
-): Starts | null =>
-  getNotifiedCause(record, context.nowMs) === notification.by
-    ? null
-    : applyChange(record, context, { told: { ...notification, atMs: context.nowMs } });
+): Starts | null => {
+  if (getNotifiedCause(record, context.nowMs) === notification.by) return null;
+  const hasRoom = countFreeSlots(listRecentStarts(record, context.nowMs), context.maxPerHour) > 0;
+  if (notification.by === 'limit' && hasRoom) return null;
+  return applyChange(record, context, { told: { ...notification, atMs: context.nowMs } });
+};
 
 /**
  * Undoes `markNotified` after a failed send, so that another caller can try. Returns null if

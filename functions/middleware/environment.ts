@@ -33,6 +33,8 @@ const variables = {
   BATON_VALIDATORS_MEASURED: z.coerce.number().int().min(0).max(50),
   /** The maximum number of automatic failovers per chain and hour. */
   BATON_FAILOVERS_PER_HOUR: z.coerce.number().int().min(1).max(100),
+  /** The same for all chains together. */
+  BATON_FLEET_FAILOVERS_PER_HOUR: z.coerce.number().int().min(1).max(1_000).optional(),
   BATON_RUNBOOKS_URL: z
     .string()
     .regex(/^(https:\/\/\S+\/)?$/)

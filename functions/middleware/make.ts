@@ -67,9 +67,14 @@ const batchedTable = (): Table =>
 /** For functions that repeatedly read the items of the whole fleet. */
 export const fleetRecords = (): Records => createRecords(batchedTable());
 export const fleetLease = (): LeaseStore => new LeaseStore(batchedTable());
-export const limits = (): Limits => new Limits(table(), readEnv('BATON_FAILOVERS_PER_HOUR'));
-export const fleetLimits = (): Limits =>
-  new Limits(batchedTable(), readEnv('BATON_FAILOVERS_PER_HOUR'));
+const createLimits = (source: Table): Limits =>
+  new Limits(
+    source,
+    readEnv('BATON_FAILOVERS_PER_HOUR'),
+    readEnv('BATON_FLEET_FAILOVERS_PER_HOUR'),
+  );
+export const limits = (): Limits => createLimits(table());
+export const fleetLimits = (): Limits => createLimits(batchedTable());
 export const approvals = (): Approvals => new Approvals(table());
 const reach = (purpose: ReachPurpose): Parameters<typeof createRemoteClients>[0] => ({
   home: parseHome(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')),

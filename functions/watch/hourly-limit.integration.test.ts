@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { createOperatorStop, addSuspicion } from '../../core/failover/breaker.ts';
-import { hourMs, maxRefused } from '../../core/failover/hourly-limit.ts';
+import { fleetScope, hourMs, maxRefused } from '../../core/failover/hourly-limit.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -125,6 +125,66 @@ describe('two vantages with the same fault', () => {
     const chain = createChain(30, (world) => (world.limits.maxPerHour = 12));
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(12);
+  });
+});
+
+describe('the limit of the whole fleet', () => {
+  /** Validators on 60 chains, all of whose vantages are wrong. */
+  const createFleet = (count: number, change?: (world: FakeWorld) => void): Chain => {
+    const chain = createChain(count, change);
+    const deps = (): Deps => {
+      const made = chain.deps();
+      made.records.readConfig = async (id) => {
+        const chainId = `chain-${Number(id.slice('hub-'.length)) % 60}`;
+        const { config: shared } = chain.world;
+        const config = { ...shared, id, chain: { ...shared.chain, chainId } };
+        return { config, hash: hashJson(config) };
+      };
+      return made;
+    };
+    return { ...chain, deps };
+  };
+  const countChainSlots = async ({ deps }: Chain): Promise<number> => {
+    const records = await Promise.all(
+      Array.from({ length: 60 }, (_, index) => deps().limits.read(`cometbft chain-${index}`)),
+    );
+    return records.flatMap((record) => record?.started ?? []).length;
+  };
+
+  test('moves 50 of 300 validators, however many watchers race, and pages once', async () => {
+    const fleet = createFleet(300);
+    const inputs = [{}, { vantage: 'north' }];
+    await fleet.world.clock.run(Promise.all(inputs.map((input) => runWatch(fleet, 42_000, input))));
+    expect(fleet.world.started).toHaveLength(50);
+    expect(await countChainSlots(fleet)).toBe(50);
+    expect(fleet.notices.map(({ subject }) => subject)).toEqual([
+      'Baton: failovers of all chains are held back',
+    ]);
+    expect(fleet.notices[0]?.message).toContain('at most 50 may start automatically in the whole');
+    expect(fleet.notices[0]?.message).toContain('baton breaker --lift-fleet\n');
+  });
+  test('does not hold back the loss of a zone with 40 validators', async () => {
+    const fleet = createFleet(40);
+    await fleet.world.clock.run(runWatch(fleet, 42_000));
+    expect(fleet.world.started).toHaveLength(40);
+    expect(fleet.notices).toEqual([]);
+  });
+  test.each([
+    [fleetScope, 20],
+    ['cometbft chain-20', 9],
+  ])('yields to a lifted limit of %s', async (scope, started) => {
+    const fleet = createFleet(20, (world) => (world.limits.maxInFleet = 8));
+    const { clock } = fleet.world;
+    await clock.run(runWatch(fleet, 42_000));
+    expect(fleet.world.started).toHaveLength(8);
+    await fleet.deps().limits.lift(scope, { by: robin, reason: 'Real.', atMs: clock.epochMs() });
+    await clock.run(runWatch(fleet, 42_000));
+    expect(fleet.world.started).toHaveLength(started);
+  });
+  test("is never below a chain's limit", async () => {
+    const chain = createChain(70, (world) => (world.limits.maxPerHour = 60));
+    await chain.world.clock.run(runWatch(chain, 42_000));
+    expect(chain.world.started).toHaveLength(60);
   });
 });
 
@@ -272,6 +332,19 @@ describe('assess', () => {
       next: 'baton breaker',
     });
   });
+  test("refuses what is over the fleet's limit, unless an operator asks", async () => {
+    const world = failing((changed) => (changed.limits.maxInFleet = 1));
+    const { limits, clock } = world.deps();
+    await limits.count(fleetScope, { execution: run('elsewhere'), nowMs: clock.epochMs() });
+    expect(await runAssess(world, makeRequest(run('one')))).toMatchObject({
+      code: 'HeldBack',
+      sentence: 'The hourly limit on automatic failovers of all chains is reached.',
+    });
+    const cause = { kind: 'operator' as const, by: robin, reason: 'It burns.' };
+    expect(await runAssess(world, { ...makeRequest(run('two')), cause })).toMatchObject({
+      decision: 'proceed',
+    });
+  });
   test("never limits an operator's request", async () => {
     const world = failing();
     await runAssess(world, makeRequest(run('one')));
@@ -288,8 +361,11 @@ describe('assess', () => {
   ])('releases the slot when it refuses: %s', async (_, change, keepsSlot) => {
     const world = failing(change);
     const { limits, clock } = world.deps();
-    await limits.count(hub, { execution: run('one'), nowMs: clock.epochMs() });
+    for (const scope of [hub, fleetScope]) {
+      await limits.count(scope, { execution: run('one'), nowMs: clock.epochMs() });
+    }
     expect(await runAssess(world, makeRequest(run('one')))).toMatchObject({ decision: 'refused' });
+    expect((await limits.read(fleetScope))?.started).toEqual([]);
     expect((await counted(world)).map(({ refused }) => refused)).toEqual(keepsSlot ? [true] : []);
     expect(
       await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() }),
@@ -334,7 +410,7 @@ describe('300 simultaneous alarms', () => {
     expect(chain.world.started).toHaveLength(5);
     expect(results.filter(({ execution }) => execution !== null)).toHaveLength(5);
     expect(results.find(({ execution }) => execution === null)?.sentence).toMatch(
-      /^baton-failover-hub-\d+ fired, but hub-\d+ is not moved: the hourly limit on automatic failovers of cometbft hub is reached\.$/,
+      /^baton-failover-hub-\d+ fired, but hub-\d+ is not moved\. The hourly limit on automatic failovers of cometbft hub is reached\.$/,
     );
     expect(chain.notices).toHaveLength(1);
     expect(chain.notices[0]?.message).toMatch(
@@ -388,6 +464,9 @@ test('a failed notification is sent by the next caller', async () => {
       { held: { by: 'limit', sentence: '' }, config: makeConfig(), share: null },
       never,
     );
+  for (const name of names(5)) {
+    await deps.limits.count(hub, { execution: run(name), nowMs: deps.clock.epochMs() });
+  }
   await tell();
   works = true;
   await tell();

@@ -2,10 +2,13 @@ import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { RefusalCode } from '../../core/failover/assess-input.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import {
+  fleetScope,
   formatFailoverCount,
   liftedUntil,
   listRecentStarts,
   type Notification,
+  type Start,
+  type StartSlot,
 } from '../../core/failover/hourly-limit.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
@@ -15,7 +18,8 @@ import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
- * Limits automatic failovers: only a few per chain and hour, and none while the fleet is frozen.
+ * Limits automatic failovers: only so many per hour on a chain and in the fleet, and none while the
+ * fleet is frozen.
  */
 
 /**
@@ -28,10 +32,43 @@ const maxListed = 20;
 
 /** Why a failover was not started. */
 export interface HoldReason {
-  readonly by: Notification['by'];
-  /** Why the fleet is frozen. Empty if the hourly limit is the reason. */
+  /** `limit` is the chain's hourly limit, and `fleet` that of all chains together. */
+  readonly by: Notification['by'] | 'fleet';
   readonly sentence: string;
 }
+
+const limitReached = (by: 'limit' | 'fleet', scope: string): HoldReason => ({
+  by,
+  sentence: `The hourly limit on automatic failovers of ${scope} is reached.`,
+});
+
+/**
+ * Takes the execution's slots in its chain's count and in the fleet's. Each is one conditional
+ * write, so concurrent callers cannot exceed either limit. Lifting a chain's limit also exempts that
+ * chain from the fleet's.
+ */
+const takeSlots = async (
+  { clock, limits }: Pick<Deps, 'clock' | 'limits'>,
+  { chain, execution }: { readonly chain: string; readonly execution: ExecutionName },
+  signal: AbortSignal,
+): Promise<StartSlot | 'lifted' | HoldReason> => {
+  const [chainLift, fleetLift] = await Promise.all([
+    limits.readLifted(chain, signal),
+    limits.readLifted(fleetScope, signal),
+  ]);
+  const request = { execution, nowMs: clock.epochMs() };
+  if (liftedUntil(chainLift, request.nowMs) !== null) return 'lifted';
+  const isFleetLimited = liftedUntil(fleetLift, request.nowMs) === null;
+  // Otherwise every round would take and release a slot for each validator that is held back.
+  if (isFleetLimited && (await limits.isFull(fleetScope, request, signal))) {
+    return limitReached('fleet', fleetScope);
+  }
+  const slot = await limits.count(chain, request, signal);
+  if (slot === null) return limitReached('limit', chain);
+  if (!isFleetLimited || (await limits.count(fleetScope, request, signal)) !== null) return slot;
+  await limits.releaseSlot(chain, { ...request, calls: false }, signal);
+  return limitReached('fleet', fleetScope);
+};
 
 /**
  * Starts a failover unless it is held back.
@@ -58,15 +95,12 @@ export const startAutomaticFailover = async (
       ? 'started'
       : 'before';
   const chain = chainLabel(config.chain);
-  const [frozen, lifted] = await Promise.all([
-    readFreeze(deps, signal),
-    limits.readLifted(chain, signal),
-  ]);
-  const nowMs = deps.clock.epochMs();
+  const frozen = await readFreeze(deps, signal);
   if (frozen) return { by: 'freeze', sentence: frozen.sentence };
-  if (liftedUntil(lifted, nowMs) !== null) return start();
-  const slot = await limits.count(chain, { execution: name, nowMs }, signal);
-  if (slot === null) return { by: 'limit', sentence: '' };
+  const slot = await takeSlots(deps, { chain, execution: name }, signal);
+  if (slot === 'lifted') return start();
+  if ('by' in slot) return slot;
+  const nowMs = deps.clock.epochMs();
   if (!slot.isNew && nowMs - slot.atMs < takeOverMs) return 'later';
   const outcome = await start();
   // The execution was started before this hour, so it needs no slot.
@@ -82,24 +116,13 @@ export interface FailingShare {
   readonly all: number;
 }
 
-/** Notifies operators once per chain, from whichever watcher is first. */
-export const notifyHeldBack = async (
-  deps: Pick<Deps, 'clock' | 'randomHex' | 'limits' | 'notify'>,
-  options: {
-    readonly held: HoldReason;
-    readonly config: ValidatorConfig;
-    readonly share: FailingShare | null;
-  },
-  signal: AbortSignal,
-): Promise<void> => {
-  const { held, config, share } = options;
-  const { limits } = deps;
-  const chain = chainLabel(config.chain);
-  const nowMs = deps.clock.epochMs();
-  const notification = { id: deps.randomHex(8), by: held.by };
-  if (!(await limits.markNotified(chain, { notification, nowMs }, signal))) return;
-  const record = await limits.read(chain, signal);
-  const started = listRecentStarts(record, nowMs);
+interface HeldBack {
+  readonly held: HoldReason;
+  readonly config: ValidatorConfig;
+  readonly share: FailingShare | null;
+}
+
+const describeStarts = (started: readonly Start[]): string => {
   const moved = started.filter((entry) => !entry.refused);
   const others =
     started.length > moved.length
@@ -108,30 +131,63 @@ export const notifyHeldBack = async (
   const names = moved
     .slice(0, maxListed)
     .map(({ execution }) => parseValidatorFromExecution(execution));
+  const listed = moved.length > maxListed ? [...names, '…'] : names;
+  return `Baton started ${formatFailoverCount(moved.length)} within an hour${listed.length === 0 ? '' : ` (${listed.join(', ')})`}.${others}`;
+};
+
+const formatHeldBack = (
+  { held, config, share }: HeldBack,
+  { started, max }: { readonly started: readonly Start[]; readonly max: number },
+): { readonly subject: string; readonly lines: readonly string[] } => {
+  const chain = chainLabel(config.chain);
   const failing =
     share === null
       ? `An alarm fired for ${config.id} on ${chain}.`
       : `${share.failing} of ${share.all} validators of ${chain} fail at once.`;
-  const message =
-    held.by === 'freeze'
-      ? [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker']
-      : [
-          `${failing} Baton started ${formatFailoverCount(moved.length)} within an hour${names.length === 0 ? '' : ` (${names.join(', ')})`}.${others}`,
-          `It holds the rest back: at most ${record?.most ?? moved.length} may start automatically on one chain.`,
-          'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
-          'If a validator that was moved signs now, the vantages were right.',
-          'Next: baton breaker',
-          `To let the rest start: baton breaker --lift ${config.id}`,
-          'To stop all failovers: baton breaker --trip --reason "…"',
-        ];
-  const subject =
-    held.by === 'freeze'
-      ? `Baton: ${chain} fails while failovers are stopped`
-      : `Baton: failovers of ${chain} are held back`;
-  if (
-    !(await deps.notify.send({ kind: 'trouble', subject, message: message.join('\n') }, signal))
-  ) {
-    await limits.unmarkNotified(chain, { notification, nowMs }, signal);
+  if (held.by === 'freeze') {
+    return {
+      subject: `Baton: ${chain} fails while failovers are stopped`,
+      lines: [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker'],
+    };
+  }
+  const isFleet = held.by === 'fleet';
+  return {
+    subject: `Baton: failovers of ${isFleet ? fleetScope : chain} are held back`,
+    lines: [
+      `${isFleet ? 'Many validators of the fleet fail at once.' : failing} ${describeStarts(started)}`,
+      `It holds the rest back: at most ${max} may start automatically ${isFleet ? 'in the whole fleet' : 'on one chain'}.`,
+      'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
+      'If a validator that was moved signs now, the vantages were right.',
+      'Next: baton breaker',
+      `To let the rest start: baton breaker ${isFleet ? '--lift-fleet' : `--lift ${config.id}`}`,
+      'To stop all failovers: baton breaker --trip --reason "…"',
+    ],
+  };
+};
+
+/** Notifies operators once per limit, from whichever watcher is first. */
+export const notifyHeldBack = async (
+  deps: Pick<Deps, 'clock' | 'randomHex' | 'limits' | 'notify'>,
+  options: HeldBack,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { held, config } = options;
+  const { limits } = deps;
+  const scope = held.by === 'fleet' ? fleetScope : chainLabel(config.chain);
+  const nowMs = deps.clock.epochMs();
+  const notification: Notification = {
+    id: deps.randomHex(8),
+    by: held.by === 'freeze' ? 'freeze' : 'limit',
+  };
+  if (!(await limits.markNotified(scope, { notification, nowMs }, signal))) return;
+  const record = await limits.read(scope, signal);
+  const started = listRecentStarts(record, nowMs);
+  const { subject, lines } = formatHeldBack(options, {
+    started,
+    max: record?.most ?? started.length,
+  });
+  if (!(await deps.notify.send({ kind: 'trouble', subject, message: lines.join('\n') }, signal))) {
+    await limits.unmarkNotified(scope, { notification, nowMs }, signal);
   }
 };
 
@@ -191,10 +247,6 @@ export const checkHourlyLimit = async (
 ): Promise<string | null> => {
   if (!isLimited(request)) return null;
   const chain = chainLabel(request.config.chain);
-  const nowMs = deps.clock.epochMs();
-  if (liftedUntil(await deps.limits.readLifted(chain, signal), nowMs) !== null) return null;
-  if ((await deps.limits.count(chain, { execution: request.execution, nowMs }, signal)) !== null) {
-    return null;
-  }
-  return `The hourly limit on automatic failovers of ${chain} is reached.`;
+  const slot = await takeSlots(deps, { chain, execution: request.execution }, signal);
+  return slot !== 'lifted' && 'by' in slot ? slot.sentence : null;
 };

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
@@ -73,13 +72,9 @@ export const startOnAlarm: Task<
     return { execution: name, sentence: `This event has started ${name} before.` };
   }
   await notifyHeldBack(deps, { held: outcome, config, share: null }, signal);
-  const holdReason =
-    outcome.by === 'limit'
-      ? `the hourly limit on automatic failovers of ${chainLabel(config.chain)} is reached.`
-      : outcome.sentence;
   return {
     execution: null,
-    sentence: `${alarmName} fired, but ${config.id} is not moved: ${holdReason}`,
+    sentence: `${alarmName} fired, but ${config.id} is not moved. ${outcome.sentence}`,
   };
 };
 

@@ -30,6 +30,7 @@ export const globals = {
         BATON_DRY_RUN: ref('DryRun'),
         BATON_APPROVAL_REQUIRED: ref('ApprovalRequired'),
         BATON_FAILOVERS_PER_HOUR: ref('FailoversPerHour'),
+        BATON_FLEET_FAILOVERS_PER_HOUR: ref('FleetFailoversPerHour'),
         BATON_VALIDATORS_MEASURED: ref('ValidatorsMeasured'),
         BATON_RUNBOOKS_URL: ref('RunbooksUrl'),
         BATON_WATCH_SHARDS: ref('WatchShards'),

@@ -33,6 +33,13 @@ export const parameters = {
       'several vantages have the same fault. baton breaker --lift lets the rest start. Use the ' +
       'same value in every vantage stack.',
   ),
+  FleetFailoversPerHour: number(
+    50,
+    [1, 1000],
+    'Maximum number of automatic failovers on all chains together in an hour, and never less ' +
+      'than FailoversPerHour. Set it above the number of validators that sign in one zone. Use ' +
+      'the same value in every vantage stack.',
+  ),
   NodeRolePrefix: matching(
     '^[A-Za-z0-9_-]{4,40}$',
     '4 to 40 of A-Z, a-z, 0-9, _ and -',
@@ -231,6 +238,7 @@ export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>>
     'DryRun',
     'ApprovalRequired',
     'FailoversPerHour',
+    'FleetFailoversPerHour',
     'NodeRolePrefix',
     'SigningKeyArns',
     'DrillsEnabled',

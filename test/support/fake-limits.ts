@@ -8,6 +8,8 @@ export class FakeLimits {
   readonly table = new Table(() => undefined);
   /** The number of automatic failovers allowed per chain and hour. */
   maxPerHour = 5;
+  /** The same for the whole fleet, if not the default. */
+  maxInFleet: number | undefined;
 
   /**
    * Creates the adapter for one process.
@@ -31,6 +33,7 @@ export class FakeLimits {
     return new Limits(
       { client: { send } as unknown as DynamoDBClient, table: 'baton' },
       this.maxPerHour,
+      this.maxInFleet,
     );
   }
 }

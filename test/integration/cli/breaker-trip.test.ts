@@ -165,6 +165,24 @@ describe('failovers that are held back', () => {
     await batonText('breaker');
     expect(text).toContain('all may until 2023-11-14 23:13:20 UTC');
   });
+  test("by the fleet's limit are shown, and start when an operator lifts it", async () => {
+    await enrolled();
+    const full = new Limits({ client, table: 'baton' }, 1, 1);
+    await full.count('all chains', { execution, nowMs });
+    await full.markNotified('all chains', { notification: { id: 'one', by: 'limit' }, nowMs });
+    await batonText('status');
+    expect(text).toMatch(/^Failovers of all chains are held back: /);
+    await batonText('breaker');
+    expect(text).toContain('all chains: 1 failover started without a person within an hour, and 1');
+    expect(text).toContain('baton breaker --lift-fleet');
+    await baton('breaker');
+    expect(printedJson).toMatchObject({ fleet: { most: 1, started: 1, heldBy: 'limit' } });
+    expect(await baton('breaker', '--lift-fleet')).toBe(2);
+    expect(await baton('breaker', '--lift-fleet', '--trip', '--reason', reason)).toBe(2);
+    expect(await baton('breaker', '--lift-fleet', '--reason', reason)).toBe(0);
+    await batonText('status');
+    expect(text).not.toContain('held back');
+  });
   test('report a corrupt count, and the limit can still be lifted', async () => {
     await enrolled();
     await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });

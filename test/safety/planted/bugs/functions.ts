@@ -384,8 +384,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/hourly-limit.ts',
-        "if (slot === null) return { by: 'limit', sentence: '' };",
-        'if (slot === null) return start();',
+        "if ('by' in slot) return slot;",
+        "if ('by' in slot) return start();",
       ),
     ],
     catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
@@ -396,8 +396,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/hourly-limit.ts',
-        'await limits.count(chain, { execution: name, nowMs }, signal);\n  if (slot',
-        'await limits.count(chain, { execution: name, nowMs }, signal).catch(() => ({ isNew: true, atMs: 0 }));\n  if (slot',
+        'await takeSlots(deps, { chain, execution: name }, signal);',
+        "await takeSlots(deps, { chain, execution: name }, signal).catch(() => 'lifted' as const);",
       ),
     ],
     catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
