@@ -14,7 +14,7 @@ const watermarkPattern =
   /^\{"kind":"consensus","height":[0-9]{1,15},"round":[0-9]{1,10},"step":[0-3]\}$/;
 const unit = 'gaiad.service';
 
-const readWriterId = (machine: Machine): string | null =>
+export const readWriterId = (machine: Machine): string | null =>
   /"writer":"([0-9a-f]{32})"/.exec(
     machine.disk.read(watermarkFile.replace(/[^/]+$/, 'writer.json')) ?? '',
   )?.[1] ?? null;

@@ -43,7 +43,7 @@ export class SimEc2 {
     return this.#options.draws && this.#random.chance(chance) && this.#options.faults.enabled;
   }
 
-  #canHibernate(id: string): boolean {
+  canHibernate(id: string): boolean {
     const known =
       this.#hibernates.get(id) ??
       (this.#options.draws && this.#random.chance(chances.launchedToHibernate));
@@ -74,7 +74,7 @@ export class SimEc2 {
   #maybeHibernate(machine: Machine): void {
     if (
       machine.power !== 'running' ||
-      !this.#canHibernate(machine.id) ||
+      !this.canHibernate(machine.id) ||
       !this.#happens(chances.hibernated)
     ) {
       return;
@@ -91,7 +91,7 @@ export class SimEc2 {
     const power = machine.powerAt(Math.max(staleMs, lagMs));
     return {
       state: toState(power),
-      hibernates: this.#canHibernate(machine.id),
+      hibernates: this.canHibernate(machine.id),
       ...(power === 'hibernated' && { reason: 'Client.UserInitiatedHibernate' }),
     };
   }

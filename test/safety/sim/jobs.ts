@@ -36,6 +36,9 @@ export interface Tally {
   faults: number;
   /** How executions ended. */
   readonly ends: Record<string, number>;
+  /** How many liveness checks ended in recovery, in each exemption, or stuck. */
+  readonly liveness: Record<string, number>;
+  maxRecoveryMs: number;
   readonly commands: CommandCounts;
   readonly failures: Failure[];
   seedsMs: number;
@@ -53,6 +56,8 @@ export const emptyTally = (): Tally => ({
   signatures: 0,
   faults: 0,
   ends: {},
+  liveness: {},
+  maxRecoveryMs: 0,
   commands: {},
   failures: [],
   seedsMs: 0,
@@ -68,6 +73,12 @@ const add = (tally: Tally, outcome: Outcome, replay: string, onFailure: OnFailur
   tally.signatures += outcome.signatures;
   tally.faults += outcome.struck.length;
   for (const end of outcome.ends) tally.ends[end] = (tally.ends[end] ?? 0) + 1;
+  for (const check of outcome.liveness) {
+    tally.liveness[check.result] = (tally.liveness[check.result] ?? 0) + 1;
+    if (check.result === 'recovered') {
+      tally.maxRecoveryMs = Math.max(tally.maxRecoveryMs, check.afterMs);
+    }
+  }
   if (outcome.violations.length === 0) return;
   const failure = { replay, violations: outcome.violations, lines: outcome.lines };
   tally.failures.push(failure);

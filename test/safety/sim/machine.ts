@@ -38,6 +38,8 @@ export class Machine {
    * broken on purpose.
    */
   liesAboutStop = false;
+  /** A copy of the machine, or a rogue program on it, has used the node's identity. */
+  sharedIdentity = false;
   line = connected;
   chainCut = false;
   #boots = 0;
@@ -306,25 +308,35 @@ export class Machine {
     });
   }
 
-  /** Operators repair its power, network, disk and masked units. */
-  heal(): void {
+  describe(): string {
+    if (!this.up) return `${this.name} is ${this.power === 'running' ? 'crashed' : this.power}`;
+    if (this.nodeMasked) return `${this.name} is masked`;
+    if (!this.nodeUp) return `${this.name} has a dead validator`;
+    return `${this.name} ${this.canSign() ? 'signs' : 'is up'}`;
+  }
+
+  /** Ends the faults that pass by themselves. */
+  endFaults(): void {
     this.wake();
     this.thaw();
+    this.line = connected;
+    this.liesAboutStop = false;
+    this.disk.full = false;
+    this.disk.tearAfter = null;
+    this.joinChain();
+  }
+
+  /** Operators also repair its power, its guard and its masked units. */
+  heal(): void {
+    this.endFaults();
     if (this.guard?.displaced) this.killGuard();
     const unproven = this.guard?.unproven ?? null;
     if (unproven !== null) {
       this.disk.put(statementFile, unproven);
       this.killGuard();
     }
-    Object.assign(this, {
-      line: connected,
-      guardMasked: false,
-      nodeMasked: false,
-      liesAboutStop: false,
-    });
-    this.disk.full = false;
-    this.disk.tearAfter = null;
-    this.joinChain();
+    this.guardMasked = false;
+    this.nodeMasked = false;
     if (this.power === 'stopping') {
       this.#after(5_000, () => {
         this.heal();

@@ -104,6 +104,7 @@ interface OperatorWorld {
   readonly scenario: Pick<Setup, 'attests' | 'answerers' | 'approveAfterMs'>;
   readonly switches: { readonly falseAttestation: boolean };
   readonly healing: boolean;
+  readonly repairing: boolean;
   log(message: string): void;
 }
 
@@ -186,9 +187,9 @@ export class Operators {
 
   /** Each approver of the scenario decides a new pending request, after their own delay. */
   onPendingRequest(record: ApprovalRecord): void {
-    const { random, scenario, healing, scheduler } = this.#world;
+    const { random, scenario, healing, repairing, scheduler } = this.#world;
     if (record.purpose === 'attestation') {
-      if (scenario.attests || healing) this.#attest(record);
+      if (repairing || (scenario.attests && !healing)) this.#attest(record);
       return;
     }
     for (const kind of healing ? (['honest'] as const) : scenario.answerers) {

@@ -18,6 +18,7 @@ import type { World } from './world.ts';
  */
 export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean): void => {
   const proc = machine.program('rogue');
+  machine.sharedIdentity = true;
   const caller: Caller = {
     proc,
     actor: `rogue ${machine.name}`,

@@ -83,7 +83,7 @@ const replay = async (seed: number): Promise<boolean> => {
   const outcome = await runOne(seed);
   printLines(values.verbose ? outcome.lines : outcome.lines.slice(-maxPrintedLines));
   for (const violation of outcome.violations) console.log(`Violated: ${violation}.`);
-  const { hash, events, virtualMs, ends, struck } = outcome;
+  const { hash, events, virtualMs, ends, liveness, struck } = outcome;
   console.log(
     JSON.stringify({
       seed,
@@ -92,6 +92,7 @@ const replay = async (seed: number): Promise<boolean> => {
       events,
       virtualMs: Math.round(virtualMs),
       ends,
+      liveness,
       struck,
     }),
   );
@@ -123,11 +124,13 @@ const sum = (tallies: readonly Tally[]): Tally => {
     ] as const) {
       all[key] += tally[key];
     }
-    for (const key of ['sites', 'classes', 'seedsMs'] as const) {
+    for (const key of ['sites', 'classes', 'seedsMs', 'maxRecoveryMs'] as const) {
       all[key] = Math.max(all[key], tally[key]);
     }
-    for (const [end, count] of Object.entries(tally.ends)) {
-      all.ends[end] = (all.ends[end] ?? 0) + count;
+    for (const key of ['ends', 'liveness'] as const) {
+      for (const [name, count] of Object.entries(tally[key])) {
+        all[key][name] = (all[key][name] ?? 0) + count;
+      }
     }
     addCounts(all.commands, tally.commands);
     all.failures.push(...tally.failures);

@@ -14,6 +14,10 @@ export class SignatureLog {
     this.#heights.add(height);
   }
 
+  get lastMs(): number {
+    return this.#timesMs.at(-1) ?? -Infinity;
+  }
+
   /** Whether there was a signature in the last block or two before `atMs`. */
   isSigning(atMs: number): boolean {
     const lastMs = this.#timesMs.findLast((timeMs) => timeMs <= atMs) ?? -Infinity;

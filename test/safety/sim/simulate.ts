@@ -1,15 +1,33 @@
-import { clearBreaker } from './breaker.ts';
-import { formatPlannedFault } from './faults.ts';
-import { jo, robin } from './operators.ts';
-import { adoptRestored } from './restore.ts';
-import { startRogue } from './rogue.ts';
+import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
+import { findExemption, type Deployment } from './exemptions.ts';
+import { formatPlannedFault } from './faults.ts';
+import { describeStuck, awaitRecovery, type Liveness } from './liveness.ts';
+import { repair } from './repair.ts';
+import { startRogue } from './rogue.ts';
+import type { OutageKind, ServiceName } from './service-outages.ts';
 import { World, type WorldOptions } from './world.ts';
 
 /**
- * One whole run. Safety is checked under faults. Then everything is repaired, and progress is
- * required.
+ * One whole run. Safety is checked throughout. When the faults end, Baton must recover by itself.
+ * An operator steps in only if the run is exempt from that.
  */
+
+export interface PlannedOutage {
+  readonly service: ServiceName;
+  readonly kind: OutageKind;
+  /** It begins when an execution first reaches this state. */
+  readonly state: string;
+  readonly lengthMs: number;
+}
+
+export interface RunOptions extends WorldOptions {
+  /** Watch runs during the faults too, and not only after them. */
+  readonly watched?: boolean;
+  readonly outage?: PlannedOutage;
+  /** What happens to the holder once the validator has recovered. Baton must recover again. */
+  readonly nextFailure?: 'killNode' | 'crash';
+}
 
 export interface Outcome {
   readonly violations: readonly string[];
@@ -21,79 +39,16 @@ export interface Outcome {
   readonly struck: readonly string[];
   readonly ends: readonly string[];
   readonly signatures: number;
+  /** The result of each liveness check. */
+  readonly liveness: readonly Liveness[];
 }
 
 const minSafetyMs = 7_000;
 /** How long the watchers may take to start an execution. */
 const unstartedMs = 40_000;
 const maxSafetyMs = 120_000;
-/** How long operators may take, once everything is repaired. */
-const progressMs = 600_000;
-const operatorPollMs = 4_000;
-const patienceMs = 20_000;
-const settleMs = 20_000;
-const longSettleMs = 36_000;
-const freshBlocks = 3;
-
-/** True if the lease is HELD, its holder signs, and no execution is running. */
-const isHealthy = (world: World): boolean => {
-  if (world.states.running) return false;
-  const { phase, holder } = world.lease();
-  if (phase !== 'HELD') return false;
-  const { head } = world.chain;
-  const machine = world.machine(holder);
-  const signs = Array.from({ length: freshBlocks }, (_, index) =>
-    world.chain.getSigner(head - index),
-  ).includes(machine.name);
-  return signs && machine.canSign();
-};
-
-const heal = (world: World): void => {
-  world.log('Everything is healed.');
-  world.healing = true;
-  world.faults.enabled = false;
-  world.removeCopy();
-  for (const machine of world.machines.values()) machine.heal();
-};
-
-/**
- * An operator who follows the runbook: if no execution runs and no node signs, request a failover.
- */
-const operate = (world: World): void => {
-  let idleMs = 0;
-  let episode = 0;
-  const poll = (): void => {
-    idleMs = world.states.running ? 0 : idleMs + operatorPollMs;
-    if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !isHealthy(world)) {
-      // An earlier command may have arrived late, so they check the machines again.
-      for (const machine of world.machines.values()) machine.heal();
-    }
-    // A guard that takes over from a clone needs time. After a few failed tries they wait as long
-    // as its log says.
-    if (idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) && !isHealthy(world)) {
-      idleMs = 0;
-      episode += 1;
-      const [abandoned] = [...world.states.executions.values()].filter(
-        ({ status }) => status === 'ABORTED',
-      );
-      if (abandoned && episode === 1) {
-        world.states.redrive(abandoned);
-      } else {
-        // They have checked the machines, so a fenced one may take over again.
-        world.operators
-          .readmitAll(robin)
-          .then(() => clearBreaker(world, robin))
-          .then(() => adoptRestored(world, jo))
-          .then(() => world.operators.failover('failover', robin, `runbook-${episode}`))
-          .catch((error: unknown) => {
-            world.log(`The failover by hand is refused: ${(error as Error).name}.`);
-          });
-      }
-    }
-    world.scheduler.after(operatorPollMs, 'operator', poll);
-  };
-  poll();
-};
+/** Off by default until Baton passes the check. */
+const isLivenessRequired = process.env['LIVENESS'] === '1';
 
 const begin = (world: World): void => {
   const { scenario, switches } = world;
@@ -107,7 +62,64 @@ const begin = (world: World): void => {
   }
 };
 
-export const simulate = async (options: WorldOptions): Promise<Outcome> => {
+const watch = (world: World): void => {
+  if (!world.watchers.has(homeVantage)) world.startWatch(homeVantage, 0);
+};
+
+const planOutage = (world: World, { service, kind, state, lengthMs }: PlannedOutage): void => {
+  world.beforeState(state, () => {
+    if (world.healing) return;
+    world.faults.struck.push(`enter ${state}#1=${service} ${kind}`);
+    world.takeAway(service, lengthMs, kind);
+  });
+};
+
+/** Lasting damage remains: a machine that is off stays off, and a dead validator stays dead. */
+const endFaults = (world: World): void => {
+  world.log('The faults end.');
+  world.healing = true;
+  world.faults.enabled = false;
+  world.wire.outages.endAll();
+  world.removeCopy();
+  for (const machine of world.machines.values()) machine.endFaults();
+};
+
+const inspect = (world: World): Deployment => ({
+  config: world.config,
+  lease: world.lease(),
+  machines: world.machines,
+  table: world.table,
+  states: world.states,
+  ec2: world.ec2,
+  lastSignedMs: world.signatures.lastMs,
+});
+
+const checkLiveness = async (world: World, isRecovered: () => boolean): Promise<Liveness> => {
+  const { scheduler, checker } = world;
+  watch(world);
+  const liveness = await awaitRecovery({
+    scheduler,
+    isRecovered,
+    findExemption: () => findExemption(inspect(world)),
+    hasViolation: () => checker.violations.length > 0,
+    afterEach: () => checker.afterEvent(),
+  });
+  world.log(`Liveness check: ${liveness.result}.`);
+  if (liveness.result === 'stuck') checker.violate(describeStuck(inspect(world)));
+  else if (liveness.result !== 'recovered' && liveness.result !== 'unsafe') await repair(world);
+  return liveness;
+};
+
+const checkRecovery = async (world: World, { nextFailure }: RunOptions): Promise<Liveness[]> => {
+  const first = await checkLiveness(world, () => world.isRecovered());
+  if (nextFailure === undefined || first.result !== 'recovered') return [first];
+  const { holder } = world.lease();
+  world.injectFault(holder, nextFailure, 1e9);
+  const hasFailed = (): boolean => !world.machine(holder).nodeUp && world.lease().holder === holder;
+  return [first, await checkLiveness(world, () => !hasFailed() && world.isRecovered())];
+};
+
+export const simulate = async (options: RunOptions): Promise<Outcome> => {
   const world = new World(options);
   const { scheduler, checker, scenario } = world;
   const afterEach = (): void => {
@@ -120,6 +132,8 @@ export const simulate = async (options: WorldOptions): Promise<Outcome> => {
   await scheduler.run(4_200, hasViolation, afterEach);
   world.faults.enabled = true;
   scenario.begin(world);
+  if (options.watched === true) watch(world);
+  if (options.outage) planOutage(world, options.outage);
   const startMs = scheduler.nowMs;
   let quietSinceMs: number | null = null;
   const quiet = (): boolean => {
@@ -129,18 +143,9 @@ export const simulate = async (options: WorldOptions): Promise<Outcome> => {
     return hasViolation() || (quietSinceMs !== null && scheduler.nowMs - quietSinceMs > 2_000);
   };
   await scheduler.run(startMs + maxSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
-  heal(world);
-  operate(world);
-  const progressed = await scheduler.run(
-    scheduler.nowMs + progressMs,
-    () => hasViolation() || isHealthy(world),
-    afterEach,
-  );
-  if (!progressed) {
-    checker.violate(
-      `no progress: ${progressMs / 60_000} minutes after everything was healed nobody signs with the lease HELD`,
-    );
-  }
+  endFaults(world);
+  const liveness = isLivenessRequired ? await checkRecovery(world, options) : [];
+  if (!isLivenessRequired) await repair(world);
   scheduler.end();
   scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);
   return {
@@ -155,6 +160,7 @@ export const simulate = async (options: WorldOptions): Promise<Outcome> => {
       status === 'SUCCEEDED' ? status : error,
     ),
     signatures: checker.signatures,
+    liveness,
   };
 };
 

@@ -24,8 +24,8 @@ export interface Execution {
   error: string;
   endedMs: number;
   at: Checkpoint | null;
-  /** The task states that it entered, for redrives from an earlier state. */
-  readonly entered: Checkpoint[];
+  /** The states that it has entered. */
+  readonly entered: Set<string>;
   controller: AbortController;
 }
 
@@ -92,7 +92,7 @@ export class SimStates {
       error: '',
       endedMs: Infinity,
       at: null,
-      entered: [],
+      entered: new Set(),
       controller: new AbortController(),
     };
     this.executions.set(name, execution);
@@ -158,6 +158,7 @@ export class SimStates {
       signal: execution.controller.signal,
       onEvent: ({ type, state }) => {
         if (type.endsWith('StateEntered') && state !== undefined) {
+          execution.entered.add(state);
           this.#options.log(`Execution ${execution.name} enters ${state}.`);
         }
       },

@@ -1,12 +1,13 @@
 import { familyKinds } from './faults.ts';
-import type { WorldOptions, Scenario } from './world.ts';
+import type { Scenario } from './world.ts';
 import { Prng } from './prng.ts';
 import { scenarios } from './scenarios.ts';
 import type { ApproverKind } from './setup.ts';
+import type { PlannedOutage, RunOptions } from './simulate.ts';
 
 /**
- * Swarm testing: the seed determines the scenario, the policy, the approvers and the chance of each
- * kind of fault.
+ * Swarm testing: the seed determines the scenario, the policy, the approvers, the chance of each
+ * kind of fault, an outage of a service, and a failure after the recovery.
  */
 
 const answerers: readonly ApproverKind[] = [
@@ -27,10 +28,21 @@ const drawEvidence = (random: Prng, scenario: Scenario): readonly string[] => {
   return fewer.length === 0 ? all : fewer;
 };
 
+const outageServices = ['dynamo', 'kms', 'ssm', 'ec2', 'sfn', 'lambda', 'vantage east'] as const;
+const outageStates = ['Assess', 'TakeTerm', 'Fence', 'ReleaseKey', 'Verify', 'Settle', 'Rejoin'];
+
+/** Most of these outlast the retries of the workflow. */
+const drawOutage = (random: Prng): PlannedOutage => ({
+  service: random.chance(0.25) ? 'dynamo' : random.pick(outageServices),
+  kind: random.pick(['down', 'errors', 'brownout'] as const),
+  state: random.pick(outageStates),
+  lengthMs: Math.round(random.between(20_000, 130_000)),
+});
+
 /** A different stream from the run's own, which starts from the same seed. */
 const planStream = 0x5eed;
 
-export const swarmOptions = (seed: number): WorldOptions => {
+export const swarmOptions = (seed: number): RunOptions => {
   const random = new Prng(seed + planStream * 2 ** 32);
   const first = random.pick(scenarios);
   // The long scenario costs as much as five others.
@@ -47,7 +59,7 @@ export const swarmOptions = (seed: number): WorldOptions => {
     ...scenario,
     mode: random.chance(0.7) ? scenario.mode : random.pick(['auto', 'approve'] as const),
     evidence,
-    hold: !evidence.includes('lapsed') && (scenario.hold || random.chance(0.15)),
+    hold: !evidence.includes('lapsed') && (scenario.hold || random.chance(0.6)),
     power: random.chance(0.8) ? scenario.power : !scenario.power,
     nodes: random.chance(0.8) ? scenario.nodes : 3,
     attests: scenario.attests || random.chance(0.3),
@@ -55,5 +67,14 @@ export const swarmOptions = (seed: number): WorldOptions => {
     clocks: random.chance(0.8) ? scenario.clocks : 'worst',
     answerers: random.chance(0.6) ? scenario.answerers : answerers.filter(() => random.chance(0.4)),
   };
-  return { seed, scenario: drawn, chances };
+  // The long scenario is too costly to watch throughout, or to run twice.
+  if (scenario.name === 'drifting') return { seed, scenario: drawn, chances };
+  return {
+    seed,
+    scenario: drawn,
+    chances,
+    watched: random.chance(0.25),
+    ...(random.chance(0.25) && { outage: drawOutage(random) }),
+    ...(random.chance(0.2) && { nextFailure: random.pick(['killNode', 'crash'] as const) }),
+  };
 };

@@ -54,7 +54,7 @@ export const defaultSwitches: Switches = {
 };
 
 export interface Scenario extends Setup {
-  /** Starts the incident. Operators repair every machine at the end of the run. */
+  /** Starts the incident. */
   readonly begin: (world: World) => void;
 }
 
@@ -92,7 +92,13 @@ export class World {
   readonly signatures = new SignatureLog();
   readonly lines: string[] = [];
   readonly notices: string[] = [];
+  readonly ec2: SimEc2;
+  /** The vantages whose Watch runs on its schedule. */
+  readonly watchers = new Set<string>();
+  /** The faults have ended. */
   healing = false;
+  /** An operator has stepped in. */
+  repairing = false;
   #starts = 0;
   /** Step Functions itself. While it is paused, no execution makes progress. */
   readonly #engine = new Proc(this.scheduler, 'states', { rate: 1, aheadMs: 0 });
@@ -146,7 +152,7 @@ export class World {
           }
         : {}),
     });
-    const ec2 = new SimEc2({
+    this.ec2 = new SimEc2({
       scheduler,
       machines: this.machines,
       faults: this.faults,
@@ -166,7 +172,7 @@ export class World {
         return response;
       },
       ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
-      ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
+      ec2: (action, input, _caller, staleMs) => this.ec2.serve(action, input, staleMs),
       sfn: (action, input, caller, staleMs) => {
         if (action === 'SendTaskSuccess' && caller.actor !== 'Answer') throw denied(caller, action);
         return this.states.serve(action, input, staleMs);
@@ -238,6 +244,17 @@ export class World {
     return unmarshall(item) as Lease;
   }
 
+  /** True if the lease is HELD, its holder signs, and no execution is running. */
+  isRecovered(): boolean {
+    if (this.states.running) return false;
+    const { phase, holder } = this.lease();
+    const machine = this.machine(holder);
+    const signs = [0, 1, 2].some(
+      (age) => this.chain.getSigner(this.chain.head - age) === machine.name,
+    );
+    return phase === 'HELD' && signs && machine.canSign();
+  }
+
   injectFault(id: string, fault: HostFault, lengthMs: number): void {
     injectHostFault(this.machine(id), fault, lengthMs);
   }
@@ -299,6 +316,7 @@ export class World {
     const copy = createMachine(this, { ...options.node, name: `copy of ${name}` });
     copy.disk.copyFrom(disk);
     this.log(`A copy of the disk of ${name} boots.`);
+    this.machine(id).sharedIdentity = true;
     this.machines.set('copy', copy);
     copy.boot();
   }
@@ -373,6 +391,7 @@ export class World {
 
   /** Invokes Watch every minute, as EventBridge Scheduler does. */
   startWatch(vantage: string, afterMs: number): void {
+    this.watchers.add(vantage);
     this.scheduler.after(afterMs, 'schedule', () => {
       void this.lambda.invoke('Watch', { vantage }, undefined);
       this.startWatch(vantage, 60_000);

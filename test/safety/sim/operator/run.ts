@@ -172,6 +172,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
       [...states.executions.values()].map(({ status, error }) => error || status),
     ),
     signatures: checker.signatures,
+    liveness: [],
     commands: operator.counts,
   };
 };

@@ -118,6 +118,7 @@ export class Stack {
       scenario: { attests: true, answerers: ['honest'] },
       switches: { falseAttestation: false },
       healing: false,
+      repairing: false,
     });
   }
 

@@ -1,0 +1,72 @@
+import { clearBreaker } from './breaker.ts';
+import { jo, robin } from './operators.ts';
+import { adoptRestored } from './restore.ts';
+import type { World } from './world.ts';
+
+/** The operator who repairs what Baton must not or cannot recover by itself. */
+
+const maxRepairMs = 600_000;
+const operatorPollMs = 4_000;
+const patienceMs = 20_000;
+const settleMs = 20_000;
+const longSettleMs = 36_000;
+
+/**
+ * An operator who follows the runbook: if no execution runs and no node signs, request a failover.
+ */
+const operate = (world: World): void => {
+  let idleMs = 0;
+  let episode = 0;
+  const poll = (): void => {
+    idleMs = world.states.running ? 0 : idleMs + operatorPollMs;
+    if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !world.isRecovered()) {
+      // An earlier command may have arrived late, so they check the machines again.
+      for (const machine of world.machines.values()) machine.heal();
+    }
+    // A guard that takes over from a clone needs time. After a few failed tries they wait as long
+    // as its log says.
+    if (
+      idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) &&
+      !world.isRecovered()
+    ) {
+      idleMs = 0;
+      episode += 1;
+      const [abandoned] = [...world.states.executions.values()].filter(
+        ({ status }) => status === 'ABORTED',
+      );
+      if (abandoned && episode === 1) {
+        world.states.redrive(abandoned);
+      } else {
+        // They have checked the machines, so a fenced one may take over again.
+        world.operators
+          .readmitAll(robin)
+          .then(() => clearBreaker(world, robin))
+          .then(() => adoptRestored(world, jo))
+          .then(() => world.operators.failover('failover', robin, `runbook-${episode}`))
+          .catch((error: unknown) => {
+            world.log(`The failover by hand is refused: ${(error as Error).name}.`);
+          });
+      }
+    }
+    world.scheduler.after(operatorPollMs, 'operator', poll);
+  };
+  poll();
+};
+
+/** Repairs every machine and follows the runbook. The validator must then recover. */
+export const repair = async (world: World): Promise<void> => {
+  const { scheduler, checker } = world;
+  world.log('An operator repairs every machine.');
+  world.repairing = true;
+  for (const machine of world.machines.values()) machine.heal();
+  operate(world);
+  const progressed = await scheduler.run(
+    scheduler.nowMs + maxRepairMs,
+    () => checker.violations.length > 0 || world.isRecovered(),
+    () => checker.afterEvent(),
+  );
+  if (progressed) return;
+  checker.violate(
+    `no progress: ${maxRepairMs / 60_000} minutes after everything was repaired nobody signs with the lease HELD`,
+  );
+};
