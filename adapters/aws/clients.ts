@@ -6,20 +6,33 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
+import { readProxySetting } from '../os/proxy.ts';
 import type { AwsCredentials } from './reach.ts';
 
 /**
  * SDK clients with explicit timeouts and retry limits. Endpoints, Region and credentials come from
- * the SDK's default chain.
+ * the SDK's default chain, and the proxy from `https_proxy`.
  */
+
+/** Closes a tunnel that the proxy never opens, because a request's own timeout leaves it open. */
+const proxyTimeoutMs = 30_000;
+
+const createRequestHandler = (
+  connectionTimeout: number,
+  requestTimeout: number,
+): NodeHttpHandler => {
+  const proxy = readProxySetting();
+  return new NodeHttpHandler({
+    connectionTimeout,
+    requestTimeout,
+    throwOnRequestTimeout: true,
+    ...(proxy.state === 'set' && { httpsAgent: { proxyEnv: proxy.env, timeout: proxyTimeoutMs } }),
+  });
+};
 
 export const requestLimits = (requestTimeout: number) => ({
   maxAttempts: 3,
-  requestHandler: new NodeHttpHandler({
-    connectionTimeout: 1_000,
-    requestTimeout,
-    throwOnRequestTimeout: true,
-  }),
+  requestHandler: createRequestHandler(1_000, requestTimeout),
 });
 
 /** Overrides for the caller's own Region and credentials. */
@@ -43,11 +56,7 @@ export const kms = (options: ClientOptions = {}): KMSClient =>
 export const signingKms = (options: ClientOptions): KMSClient =>
   new KMSClient({
     maxAttempts: 2,
-    requestHandler: new NodeHttpHandler({
-      connectionTimeout: 500,
-      requestTimeout: 700,
-      throwOnRequestTimeout: true,
-    }),
+    requestHandler: createRequestHandler(500, 700),
     ...options,
   });
 export const ec2 = (options: ClientOptions = {}): EC2Client =>
@@ -64,9 +73,5 @@ export const guardDynamo = (readTimeoutMs: number, options: ClientOptions = {}):
   new DynamoDBClient({
     ...options,
     maxAttempts: 1,
-    requestHandler: new NodeHttpHandler({
-      connectionTimeout: readTimeoutMs,
-      requestTimeout: readTimeoutMs,
-      throwOnRequestTimeout: true,
-    }),
+    requestHandler: createRequestHandler(readTimeoutMs, readTimeoutMs),
   });
