@@ -1,6 +1,5 @@
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { guardDynamo } from '../adapters/aws/clients.ts';
 import { LeaseStore } from '../adapters/aws/lease.ts';
 import { ensureStopped } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
@@ -9,8 +8,8 @@ import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
+import { connectToAws } from './aws-connection.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
-import { createCredentials } from './credentials.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { requireSafeMachine } from './preflight.ts';
 import { listUserCommands } from './programs.ts';
@@ -111,14 +110,11 @@ export const checkHeldHere = async (
   const region = config.region ?? process.env['AWS_REGION'];
   if (region === undefined) return 'unknown';
   try {
-    const client = guardDynamo(config.timing.readTimeoutMs, {
-      region,
-      ...createCredentials(config, region, () => undefined),
-    });
-    const lease = await new LeaseStore({ client, table: config.table }).read(
-      config.validator,
-      signal,
-    );
+    const log = (message: string): void => {
+      process.stderr.write(`${message}\n`);
+    };
+    const { table } = connectToAws(config, { region, log });
+    const lease = await new LeaseStore(table).read(config.validator, signal);
     return lease?.holder === config.node ? 'yes' : 'no';
   } catch (error) {
     process.stderr.write(`The lease cannot be read: ${String(error)}\n`);

@@ -1,22 +1,29 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import { type ClientOptions, sts } from '../adapters/aws/clients.ts';
+import { requestLimits, sts } from '../adapters/aws/clients.ts';
 import { assumeRole, type AwsCredentials } from '../adapters/aws/reach.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
-import { systemClock } from '../adapters/os/clock.ts';
 import type { GuardConfig } from './config.ts';
 
 /** The AWS credentials of the guard. */
 
 /** A session lasts an hour, so the guard tolerates an STS outage of 55 minutes. */
 const renewMs = 300_000;
-const retryMs = 10_000;
+/** The pause after a failed renewal doubles from the first to the second. */
+const minRetryMs = 1_000;
+const maxRetryMs = 8_000;
 
 interface RenewalOptions {
   readonly fetch: () => Promise<AwsCredentials>;
   readonly clock: Clock;
   /** How long a call waits while there are no valid credentials. */
   readonly waitMs: DurationMs;
-  readonly log: (message: string) => void;
+  readonly onFailure: (error: unknown) => void;
+}
+
+export interface RenewingProvider {
+  readonly credentials: () => Promise<AwsCredentials>;
+  /** Call this when AWS rejects the credentials. The next request then waits for new ones. */
+  readonly onRejected: () => void;
 }
 
 /**
@@ -27,61 +34,71 @@ export const createRenewingProvider = ({
   fetch,
   clock,
   waitMs,
-  log,
-}: RenewalOptions): (() => Promise<AwsCredentials>) => {
+  onFailure,
+}: RenewalOptions): RenewingProvider => {
   let current: AwsCredentials | undefined;
+  let isRejected = false;
+  let lastError: unknown;
   let renewal: Promise<void> | undefined;
   let dueMs = -Infinity;
+  /** The earliest time of the next renewal, even after a rejection. */
+  let allowedMs = -Infinity;
+  let retryMs = minRetryMs;
   const renew = async (): Promise<void> => {
     try {
       current = await fetch();
+      isRejected = false;
+      retryMs = minRetryMs;
+      allowedMs = clock.monotonicMs() + minRetryMs;
       dueMs = clock.monotonicMs() + renewMs;
     } catch (error) {
-      dueMs = clock.monotonicMs() + retryMs;
-      log(`AWS gives no credentials: ${(error as Error).name}.`);
+      lastError = error;
+      allowedMs = clock.monotonicMs() + retryMs;
+      retryMs = Math.min(retryMs * 2, maxRetryMs);
+      onFailure(error);
     }
     renewal = undefined;
   };
-  return async () => {
-    if (clock.monotonicMs() >= dueMs) renewal ??= renew();
-    if (renewal && (!current || (current.expiration?.getTime() ?? Infinity) <= clock.epochMs())) {
+  const isValid = (): boolean =>
+    current !== undefined &&
+    !isRejected &&
+    (current.expiration?.getTime() ?? Infinity) > clock.epochMs();
+  const credentials = async (): Promise<AwsCredentials> => {
+    const nowMs = clock.monotonicMs();
+    if (nowMs >= allowedMs && (nowMs >= dueMs || !isValid())) renewal ??= renew();
+    if (renewal && !isValid()) {
       const stopWaiting = new AbortController();
       await Promise.race([renewal, clock.sleep(waitMs, stopWaiting.signal).catch(() => undefined)]);
       stopWaiting.abort();
     }
-    if (!current) throw new Error('the guard has no credentials yet');
+    if (!current) {
+      const error = new Error('the guard has no credentials yet', { cause: lastError });
+      throw Object.assign(error, { name: 'CredentialsProviderError' });
+    }
     // The SDK caches credentials until they expire. This date makes it call the provider for every
     // request.
     return { ...current, expiration: new Date(clock.epochMs()) };
   };
+  return {
+    credentials,
+    onRejected: () => {
+      isRejected = true;
+    },
+  };
 };
 
-/**
- * On a hybrid node the SSM agent replaces the credentials file twice an hour, and the SDK would
- * read it only once.
- */
-const loadMachineCredentials = (): Promise<AwsCredentials> =>
-  defaultProvider({ ignoreCache: true })();
-
-export const createCredentials = (
-  { role, node, timing }: GuardConfig,
+/** The credentials of the configured role, or else the machine's own. */
+export const fetchCredentials = async (
+  { role, node }: Pick<GuardConfig, 'role' | 'node'>,
   region: string,
-  log: RenewalOptions['log'],
-): Pick<ClientOptions, 'credentials'> => {
-  if (role === undefined && !node.startsWith('mi-')) return {};
-  const fetch = async (): Promise<AwsCredentials> => {
-    if (role === undefined) return loadMachineCredentials();
-    const client = sts({ region, credentials: loadMachineCredentials });
-    return assumeRole(client, { RoleArn: role, RoleSessionName: node }).finally(() =>
-      client.destroy(),
-    );
-  };
-  return {
-    credentials: createRenewingProvider({
-      fetch,
-      clock: systemClock,
-      waitMs: timing.readTimeoutMs,
-      log,
-    }),
-  };
+): Promise<AwsCredentials> => {
+  // On a hybrid node the SSM agent replaces the credentials file twice an hour, and the SDK would
+  // read it only once.
+  const credentials = (): Promise<AwsCredentials> =>
+    defaultProvider({ ignoreCache: true, clientConfig: { region, ...requestLimits(3_000) } })();
+  if (role === undefined) return credentials();
+  const client = sts({ region, credentials });
+  return assumeRole(client, { RoleArn: role, RoleSessionName: node }).finally(() =>
+    client.destroy(),
+  );
 };

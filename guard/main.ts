@@ -2,7 +2,7 @@ import { statfsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ArbiterStore } from '../adapters/aws/arbiter.ts';
-import { guardDynamo, kms } from '../adapters/aws/clients.ts';
+import { kms } from '../adapters/aws/clients.ts';
 import { Keys } from '../adapters/aws/keys.ts';
 import { LeaseStore } from '../adapters/aws/lease.ts';
 import { MemberStore } from '../adapters/aws/members.ts';
@@ -20,10 +20,10 @@ import type { NodeReport } from '../core/safety/report.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../adapters/os/clock.ts';
+import { connectToAws } from './aws-connection.ts';
 import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
-import { createCredentials } from './credentials.ts';
 import {
   formatFailure,
   logFailure,
@@ -113,11 +113,7 @@ const createSharedParts = (
   restartGuard: () => void,
 ) => {
   const region = requireRegion(config);
-  const caller = createCredentials(config, region, log);
-  const table = {
-    client: guardDynamo(config.timing.readTimeoutMs, { region, ...caller }),
-    table: config.table,
-  };
+  const { table, caller } = connectToAws(config, { region, log });
   const records = createRecords(table);
   const lease = new LeaseStore(table);
   const { stateDir } = config.paths;

@@ -17,10 +17,10 @@ export const formatFailure = ({ action, error, cause }: Failure): string =>
   `${action} failed: ${error}${cause === undefined ? '' : ` (${cause})`}`;
 
 /** Logs each action at most once a minute, because the loops retry several times a second. */
-export const throttleFailures = (
+export const throttleFailures = <T extends Pick<Failure, 'action'> = Failure>(
   clock: Pick<Clock, 'monotonicMs'>,
-  log: FailureLog,
-): FailureLog => {
+  log: (failure: T) => void,
+): ((failure: T) => void) => {
   const loggedMs = new Map<string, MonotonicMs>();
   return (failure) => {
     const nowMs = clock.monotonicMs();
