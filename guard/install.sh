@@ -59,6 +59,7 @@ home="/opt/baton/$validator"
 dropin="/etc/systemd/system/$unit.d"
 # Not in /etc, so that a fence can create its mask there, which takes precedence.
 guard_file="/usr/local/lib/systemd/system/$guard"
+proxy_file="/etc/baton/$validator.proxy"
 umask 022
 
 show() { systemctl show -p "$2" --value "$1" 2>/dev/null; }
@@ -195,7 +196,7 @@ if [ "$act" = uninstall ]; then
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
-  rm -f "$guard_file" "/etc/baton/$validator.json"
+  rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file"
   rm -rf "/run/baton/$validator" "$home"
   systemctl daemon-reload
   log "Removed the guard of $validator. $unit is stopped and masked."
@@ -361,6 +362,15 @@ getent group baton >/dev/null || groupadd --system baton
 mount_file=/etc/systemd/system/run-baton.mount
 if [ ! -e "$mount_file" ] && [ -z "$(ls -A /run/baton 2>/dev/null)" ] && [ -z "$(ls -d /etc/baton/*.env 2>/dev/null)" ]; then
   case "$(uname -r)" in 6.[4-9]* | 6.[1-9][0-9]* | [7-9].* | [1-9][0-9].*) place "$home/$release/systemd/run-baton.mount" "$mount_file" 0644 ;; esac
+fi
+# A new guard uses the proxy of whatever installs it, usually the SSM agent. An upgrade keeps the
+# route that works. Only root may read the file, because the URL may contain a password.
+proxy=${https_proxy:-${HTTPS_PROXY:-}}
+if [ -n "$proxy" ] && [ -z "$now" ] && [ ! -e "$proxy_file" ]; then
+  quote() { printf "'%s'" "$(printf '%s' "$1" | tr -d '\r\n' | sed "s/'/%27/g")"; }
+  printf 'https_proxy=%s\nno_proxy=%s\n' "$(quote "$proxy")" "$(quote "${no_proxy:-${NO_PROXY:-}}")" |
+    place /dev/stdin "$proxy_file" 0600
+  log "The guard uses the proxy in $proxy_file."
 fi
 
 # --- The switch. Any failure from here on restores the previous release.

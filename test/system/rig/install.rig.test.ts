@@ -427,6 +427,24 @@ test('another user can take neither the guard’s lock nor a fence’s', async (
   expect(await locks('/var/lib/baton/hub-1/lock')).toContain('Permission denied');
 });
 
+test("a new guard inherits the installer's proxy, which only root can read", async () => {
+  writeFileSync(join(dir, 'hub-4.json'), buildConfig('hub-4'));
+  const command = '/releases/one/install.sh --validator hub-4 --unit hub-4.service';
+  const readLog = () => sh('journalctl -u baton-guard@hub-4.service -o cat');
+  await sh(`cp /etc/systemd/system/hub-2.service /etc/systemd/system/hub-4.service; systemctl daemon-reload
+    HTTPS_PROXY="http://guard:se'cret@127.0.0.1:9" ${command} --config /releases/hub-4.json
+    https_proxy=http://127.0.0.1:7 ${command} --config /releases/hub-4.json`);
+  expect(await sh('stat -c %a /etc/baton/hub-4.proxy; cat /etc/baton/hub-4.proxy')).toBe(
+    "600\nhttps_proxy='http://guard:se%27cret@127.0.0.1:9'\nno_proxy=''",
+  );
+  await expect.poll(readLog, { timeout: 30_000 }).toContain('through the proxy 127.0.0.1:9.');
+  expect(`${await readLog()}${await sh('systemctl show baton-guard@hub-4.service')}`).not.toContain(
+    'cret@',
+  );
+  await sh(`${command} --uninstall`);
+  expect(await sh('ls /etc/baton')).not.toContain('hub-4.proxy');
+});
+
 test("systemd reports a unit's user in the form that the signer reads", async () => {
   const systemctl = new Systemctl({ timeoutMs: 1 });
   systemctl.properties = async (name, names) =>
