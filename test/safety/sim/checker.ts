@@ -50,6 +50,7 @@ export class InvariantChecker {
   /** When the current term was taken. */
   #takenMs = 0;
   signatures = 0;
+  doubleSignatures = 0;
   readonly #options: CheckerOptions;
   readonly #duties = new Map<
     string,
@@ -141,6 +142,7 @@ export class InvariantChecker {
     const known = this.#duties.get(key);
     // Repeating an identical signature is harmless, on any node.
     if (known !== undefined && known.signature !== signature) {
+      this.doubleSignatures += 1;
       this.violate(
         `${node.name} signed ${key} with ${content}; before it was ${known.description}`,
       );

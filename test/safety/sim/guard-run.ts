@@ -33,6 +33,7 @@ import type { Caller, Wire, connected } from './network.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
+import { withSession, type CredentialSource } from './sts.ts';
 import type { SimDisk } from './disk.ts';
 
 /**
@@ -98,6 +99,7 @@ interface GuardHost {
   readonly name: string;
   readonly place: string;
   readonly line: typeof connected;
+  readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
   readonly synced: boolean;
   killNode(downMs: number): void;
@@ -219,7 +221,7 @@ export class GuardRun {
   }
 
   #clients(config: GuardConfig): Clients {
-    const { options } = this.#machine;
+    const { options, credentials: source } = this.#machine;
     const caller: Caller = {
       proc: this.proc,
       actor: `guard ${this.#machine.name}`,
@@ -227,7 +229,9 @@ export class GuardRun {
       timeoutMs: config.timing.readTimeoutMs,
       line: () => this.#machine.line,
     };
-    return createClients(options.wire, options.services(), caller);
+    const { scheduler, wire } = options;
+    const clients = createClients(wire, options.services(), caller);
+    return source ? withSession(clients, { scheduler, wire, caller, source }) : clients;
   }
 
   #build(): Pick<Guard, 'run'> {

@@ -9,6 +9,7 @@ import {
 } from './guard-run.ts';
 import { Proc } from './proc.ts';
 import { connected } from './network.ts';
+import type { CredentialSource } from './sts.ts';
 
 /** One node: its power, network and disk, the validator's process, its guard, and the SSM agent. */
 
@@ -40,6 +41,10 @@ export class Machine {
   liesAboutStop = false;
   /** A copy of the machine, or a rogue program on it, has used the node's identity. */
   sharedIdentity = false;
+  /** From the loss of power until EC2 shows the instance as stopped. */
+  stopReportMs = 500;
+  /** Null for an instance role, whose credentials are always valid. Read when a guard starts. */
+  credentials: CredentialSource | null = null;
   line = connected;
   chainCut = false;
   #boots = 0;
@@ -201,7 +206,7 @@ export class Machine {
     this.#setPower('stopping');
     this.#after(this.options.random.between(500, 4_000), () => {
       this.#goDown();
-      this.#after(500, () => {
+      this.#after(this.stopReportMs, () => {
         if (this.power === 'stopping') this.#setPower('stopped');
       });
     });

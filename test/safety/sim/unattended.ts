@@ -19,14 +19,18 @@ export interface UnattendedOptions extends Pick<WorldOptions, 'planned' | 'onCal
   readonly seed?: number;
   /** Changes what `baton init` wrote. */
   readonly configure?: (config: ValidatorConfig) => ValidatorConfig;
+  /** Runs before the machines boot. */
+  readonly prepare?: (world: World) => void;
 }
 
 export const createUnattended = async (options: UnattendedOptions): Promise<World> => {
-  const { mode, seed = 1, configure = (config) => config, ...rest } = options;
+  const { mode, seed = 1, configure = (config) => config, prepare, ...rest } = options;
   const config = configure(await buildInitConfig(mode));
   const scenario = { ...getScenario('watched'), mode, config, approveAfterMs, begin: () => {} };
   // No duty is requested late, so that each missed one has a cause.
-  return new World({ ...rest, seed, scenario, switches: { lateDutyChance: 0 } });
+  const world = new World({ ...rest, seed, scenario, switches: { lateDutyChance: 0 } });
+  prepare?.(world);
+  return world;
 };
 
 /** Lets time pass, with the checker on. Returns early once `isOver` is true. */
