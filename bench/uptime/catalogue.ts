@@ -1,0 +1,25 @@
+import { incidents } from './incidents.ts';
+import { machineEvents } from './machine-faults.ts';
+import { moveEvents } from './moves.ts';
+import { outageEvents } from './outages.ts';
+import type { UptimeEvent } from './stage.ts';
+
+export const catalogue: readonly UptimeEvent[] = [
+  ...machineEvents,
+  ...outageEvents,
+  ...incidents,
+  ...moveEvents,
+];
+
+/** The events whose id matches one of these comma-separated patterns. `*` matches any text. */
+export const selectEvents = (patterns: string): UptimeEvent[] => {
+  const matchers = patterns.split(',').map((pattern) => {
+    const parts = pattern.split('*').map((part) => part.replace(/\W/g, '\\$&'));
+    const matcher = new RegExp(`^${parts.join('.*')}$`);
+    if (!catalogue.some(({ id }) => matcher.test(id))) {
+      throw new Error(`--only ${pattern}: no event has such an id. --list prints the ids.`);
+    }
+    return matcher;
+  });
+  return catalogue.filter(({ id }) => matchers.some((matcher) => matcher.test(id)));
+};

@@ -1,0 +1,80 @@
+import { machineLost } from './machine-faults.ts';
+import { minuteMs } from './outages.ts';
+import type { Stage, UptimeEvent } from './stage.ts';
+
+/** Incidents with several stages, and faults of the chain or of the configuration. */
+
+/** An approval, the move and the cool-down after it are all over by then. */
+const laterMs = 18 * minuteMs;
+
+const loseHolder = (stage: Stage): void => machineLost.inject(stage, stage.machine('holder'));
+
+export const incidents: readonly UptimeEvent[] = [
+  {
+    id: 'incident/lost-after-unverified-move',
+    title: 'A vantage fails while a move is verified. Later, the new holder is lost',
+    faults: 1,
+    begin: (stage) => {
+      stage.requestMove();
+      stage.atStep('Verify', () => stage.takeAway('vantage east', 5 * minuteMs));
+      stage.after(laterMs, () => loseHolder(stage));
+    },
+  },
+  {
+    id: 'incident/move-back-to-broken-node',
+    title: "The holder's daemon cannot start again. Later, an operator moves back to it",
+    faults: 1,
+    begin: (stage) => {
+      stage.breakDaemon(stage.machine('holder'));
+      stage.after(laterMs, () => stage.requestMove());
+    },
+  },
+  {
+    id: 'incident/vantages-hang',
+    title: 'Both vantages hang for 8 s',
+    faults: 1,
+    begin: (stage) => {
+      stage.takeAway('vantage east', 8_000);
+      stage.takeAway('vantage west', 8_000);
+    },
+  },
+  {
+    id: 'incident/vantages-wrong',
+    title: 'Both vantages hide the signatures for 5 min',
+    faults: 1,
+    begin: (stage) => {
+      stage.world.chain.blindToSignatures = true;
+      stage.after(5 * minuteMs, () => {
+        stage.world.chain.blindToSignatures = false;
+      });
+    },
+  },
+  {
+    id: 'incident/lost-during-standby-restart',
+    title: "The holder is lost while the standby's daemon is down for 30 s",
+    faults: 2,
+    quick: true,
+    begin: (stage) => {
+      stage.inject(stage.machine('standby'), 'killNode', 30_000);
+      loseHolder(stage);
+    },
+  },
+  {
+    id: 'incident/lost-after-short-outage',
+    title: 'The holder is lost just after 8 s without DynamoDB',
+    faults: 2,
+    begin: (stage) => {
+      stage.takeAway('dynamo', 8_000);
+      stage.after(8_000, () => loseHolder(stage));
+    },
+  },
+  {
+    id: 'incident/daemon-broken-with-dead-vantage',
+    title: "One vantage is down for 30 min, and the holder's daemon cannot start again",
+    faults: 2,
+    begin: (stage) => {
+      stage.takeAway('vantage west', 30 * minuteMs);
+      stage.after(minuteMs, () => stage.breakDaemon(stage.machine('holder')));
+    },
+  },
+];

@@ -1,0 +1,116 @@
+import type { Machine } from '../../test/safety/sim/machine.ts';
+import type { Role, Stage, UptimeEvent } from './stage.ts';
+
+/** What happens to one machine, to its daemon or to its guard. */
+
+export interface MachineFault {
+  readonly id: string;
+  readonly title: string;
+  readonly inject: (stage: Stage, machine: Machine) => void;
+}
+
+/** `RestartSec` of the daemon, with and without Baton. */
+const restartMs = 1_000;
+/** `WatchdogSec` of the guard's unit. */
+const watchdogMs = 10_000;
+
+export const daemonCrash: MachineFault = {
+  id: 'daemon-crash',
+  title: 'its daemon crashes',
+  inject: (stage, machine) => stage.inject(machine, 'killNode', restartMs),
+};
+
+export const guardCrash: MachineFault = {
+  id: 'guard-crash',
+  title: 'its guard crashes',
+  inject: (stage, machine) => stage.inject(machine, 'killGuard'),
+};
+
+const crashAndBoot = (seconds: number): MachineFault => ({
+  id: `reset-${seconds}s`,
+  title: `its machine resets, and boots in ${seconds} s`,
+  inject: (stage, machine) => {
+    machine.crash('a reset');
+    stage.bootAfter(machine, seconds * 1_000);
+  },
+});
+export const reset = crashAndBoot(30);
+
+export const machineLost: MachineFault = {
+  id: 'lost',
+  title: 'its machine is lost',
+  inject: (stage, machine) => stage.inject(machine, 'crash'),
+};
+
+const lasting = (
+  id: string,
+  title: string,
+  fault: Parameters<Stage['inject']>[1],
+  lengths: readonly number[],
+): MachineFault[] =>
+  lengths.map((seconds) => ({
+    id: `${id}-${seconds}s`,
+    title: `${title} for ${seconds} s`,
+    inject: (stage, machine) => stage.inject(machine, fault, seconds * 1_000),
+  }));
+
+const machineFaults: readonly MachineFault[] = [
+  daemonCrash,
+  ...lasting('daemon-down', 'its daemon is down', 'killNode', [10, 60]),
+  {
+    id: 'daemon-broken',
+    title: 'its daemon cannot start again',
+    inject: (stage, machine) => stage.breakDaemon(machine),
+  },
+  guardCrash,
+  {
+    id: 'guard-crash-reporting',
+    title: 'its guard crashes with a report in flight',
+    inject: (stage, machine) =>
+      stage.atCall(
+        ({ actor, action }) => actor === `guard ${machine.name}` && /^(Put|Update)/.test(action),
+        () => stage.inject(machine, 'killGuard'),
+      ),
+  },
+  {
+    id: 'guard-hang',
+    title: 'its guard hangs until the watchdog restarts it',
+    inject: (stage, machine) => {
+      const { guard } = machine;
+      stage.inject(machine, 'pauseGuard', 2 * watchdogMs);
+      stage.after(watchdogMs, () => {
+        if (guard && machine.guard === guard) machine.killGuard();
+      });
+    },
+  },
+  crashAndBoot(10),
+  reset,
+  crashAndBoot(180),
+  {
+    id: 'reset-expired-credentials',
+    title: 'its machine resets, and boots in 30 s with credentials that are expired for 3 s',
+    inject: (stage, machine) => {
+      machine.credentials = { kind: 'file', renewedAtMs: stage.world.scheduler.nowMs + 33_000 };
+      reset.inject(stage, machine);
+    },
+  },
+  machineLost,
+  ...lasting('freeze', 'its machine freezes', 'freeze', [3, 12, 60]),
+  ...lasting('no-aws', 'it cannot reach AWS', 'cutAws', [30, 600]),
+  ...lasting('no-peers', 'it loses its peers', 'cutChain', [10, 600]),
+  ...lasting('disk-full', 'its disk is full', 'diskFull', [600]),
+];
+
+const quickIds = ['daemon-crash', 'guard-crash-reporting', 'reset-30s', 'lost', 'no-aws-30s'];
+
+const toEvent = (role: Role, { id, title, inject }: MachineFault): UptimeEvent => ({
+  id: `${role}/${id}`,
+  title: role === 'holder' ? `Holder: ${title}` : 'Standby: any of the above',
+  faults: 1,
+  quick: role === 'holder' && quickIds.includes(id),
+  begin: (stage) => inject(stage, stage.machine(role)),
+});
+
+export const machineEvents: readonly UptimeEvent[] = (['holder', 'standby'] as const).flatMap(
+  (role) => machineFaults.map((fault) => toEvent(role, fault)),
+);

@@ -1,0 +1,158 @@
+import { availableParallelism } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+import { exitCodes } from '../../cli/shared/exit-codes.ts';
+import { writeSection } from '../page.ts';
+import { catalogue, selectEvents } from './catalogue.ts';
+import { measure } from './measure.ts';
+import {
+  buildSummary,
+  formatRows,
+  formatSection,
+  formatTargets,
+  type Measurement,
+  type Row,
+  type Setup,
+} from './report.ts';
+
+const usage = `Measures the seconds without a signature, with Baton and without it, in the simulator.
+
+  --only PATTERNS  events by id, separated by commas; * matches any text
+  --quick          only a few important events
+  --list           print the ids, and run nothing
+  --log            also print the log of each run
+  --seed N         the first seed (default 1)
+  -n, --runs N     how many seeds each event gets (default 1)
+  --jobs N         how many threads to use (default: one for each core)
+  --write          update docs/performance.md; needs the whole catalogue
+
+Exits with 3 on a double signature or another safety violation, and with 1 if Baton is more than
+10 s worse than no Baton after a single fault.
+`;
+
+interface Job {
+  readonly id: string;
+  readonly seed: number;
+}
+
+interface Work {
+  readonly jobs: readonly Job[];
+  readonly printsLogs: boolean;
+  /** The index of the next job, shared by all threads. */
+  readonly next: Int32Array;
+}
+
+const measureRow = async ({ id, seed }: Job, printsLogs: boolean): Promise<Row> => {
+  const event = catalogue.find((candidate) => candidate.id === id);
+  if (!event) throw new Error(`there is no event ${id}`);
+  const run = async (setup: Setup): Promise<Measurement> => {
+    const { measurement, log } = await measure(event, setup, seed);
+    if (printsLogs) process.stdout.write(`== ${id}, ${setup}, seed ${seed}\n${log.join('\n')}\n\n`);
+    // A run never yields to the event loop, which frees what its promises left behind.
+    await setImmediate();
+    return measurement;
+  };
+  const { begin: _begin, ...fields } = event;
+  return {
+    ...fields,
+    seed,
+    plain: await run('plain'),
+    auto: await run('auto'),
+    approve: await run('approve'),
+  };
+};
+
+const work = async ({ jobs, printsLogs, next }: Work): Promise<[number, Row][]> => {
+  const rows: [number, Row][] = [];
+  for (;;) {
+    const index = Atomics.add(next, 0, 1);
+    const job = jobs[index];
+    if (!job) return rows;
+    rows.push([index, await measureRow(job, printsLogs)]);
+  }
+};
+
+const workInThread = (shared: Work): Promise<[number, Row][]> =>
+  new Promise((resolve, reject) => {
+    new Worker(new URL(import.meta.url), { workerData: shared })
+      .once('message', resolve)
+      .once('error', reject);
+  });
+
+const runJobs = async (jobs: Job[], threads: number, printsLogs: boolean): Promise<Row[]> => {
+  const shared: Work = { jobs, printsLogs, next: new Int32Array(new SharedArrayBuffer(4)) };
+  const helpers = Array.from({ length: threads - 1 }, () => workInThread(shared));
+  const rows = (await Promise.all([work(shared), ...helpers])).flat();
+  return rows.toSorted(([a], [b]) => a - b).map(([, row]) => row);
+};
+
+const parseCount = (option: string, text: string): number => {
+  const count = Number(text);
+  if (Number.isSafeInteger(count) && count > 0) return count;
+  throw new Error(`${option} ${text}: give a whole number above 0.`);
+};
+
+const parseOptions = () => {
+  const { values } = parseArgs({
+    options: {
+      only: { type: 'string', default: '*' },
+      quick: { type: 'boolean', default: false },
+      list: { type: 'boolean', default: false },
+      log: { type: 'boolean', default: false },
+      seed: { type: 'string', default: '1' },
+      runs: { type: 'string', short: 'n', default: '1' },
+      jobs: { type: 'string', default: String(availableParallelism()) },
+      write: { type: 'boolean', default: false },
+      help: { type: 'boolean', default: false },
+    },
+  });
+  const events = selectEvents(values.only).filter(({ quick }) => !values.quick || quick === true);
+  if (events.length === 0) throw new Error(`--only ${values.only}: --quick has no such event.`);
+  if (values.write && events.length < catalogue.length) {
+    throw new Error('--write needs the whole catalogue. Leave out --only and --quick.');
+  }
+  return {
+    ...values,
+    events,
+    seed: parseCount('--seed', values.seed),
+    runs: parseCount('--runs', values.runs),
+    jobs: parseCount('--jobs', values.jobs),
+  };
+};
+
+const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<number> => {
+  const { events, seed, runs, quick, log } = options;
+  const jobs = events.flatMap(({ id }) =>
+    Array.from({ length: runs }, (_, index) => ({ id, seed: seed + index })),
+  );
+  const rows = await runJobs(jobs, log ? 1 : Math.min(options.jobs, jobs.length), log);
+  const summary = buildSummary(rows);
+  const isUnsafe = summary.doubleSignatures + summary.violations > 0;
+  const command = ['npm run bench:uptime --', ...process.argv.slice(2)].join(' ');
+  const caption = `${command}. The clock is virtual, so the figures do not depend on the machine.`;
+  if (options.write && !isUnsafe) writeSection('uptime', formatSection(rows, caption));
+  const cpuSeconds = Math.round(process.cpuUsage().user / 1e6);
+  const json = JSON.stringify({ quick, ...summary, cpuSeconds });
+  process.stdout.write(`${formatRows(rows)}\n\n${formatTargets(summary)}\n${json}\n`);
+  if (isUnsafe) return exitCodes.signedTwice;
+  return summary.worseSingleFault.length > 0 ? exitCodes.unexpected : exitCodes.done;
+};
+
+const main = async (): Promise<number> => {
+  let options: ReturnType<typeof parseOptions>;
+  try {
+    options = parseOptions();
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n`);
+    return exitCodes.badInput;
+  }
+  if (options.help) process.stdout.write(usage);
+  else if (options.list) {
+    for (const { id, title } of options.events) process.stdout.write(`${id.padEnd(48)}${title}\n`);
+  } else return runBenchmark(options);
+  return exitCodes.done;
+};
+
+if (isMainThread) process.exitCode = await main();
+else parentPort?.postMessage(await work(workerData as Work));

@@ -1,0 +1,169 @@
+import type { UptimeEvent } from './stage.ts';
+
+/** The results of bench/uptime: its tables and its target figures. */
+
+const modes = ['auto', 'approve'] as const;
+export const setups = ['plain', ...modes] as const;
+export type Setup = (typeof setups)[number];
+
+/** Baton counts as worse than no Baton beyond this. */
+const toleranceSeconds = 10;
+
+export interface Measurement {
+  /** The time without a signature. */
+  readonly seconds: number;
+  /** Whether the validator signed at the end of the run. */
+  readonly recovered: boolean;
+  /** The heights without a signature. */
+  readonly missedDuties: number;
+  /** False if the move never came to the step at which the event's fault was to begin. */
+  readonly reachedStep: boolean;
+  readonly powerOffs: number;
+  /** The power-offs of a machine whose guard or SSM agent would have given a proof in time. */
+  readonly needlessPowerOffs: number;
+  readonly doubleSignatures: number;
+  /** What the simulator's checker found, such as two nodes that could sign at one instant. */
+  readonly violations: readonly string[];
+}
+
+export type Row = Pick<UptimeEvent, 'id' | 'title' | 'faults' | 'reason' | 'countsDuties'> &
+  Readonly<Record<Setup, Measurement>> & { readonly seed: number };
+
+const listBatonRuns = (rows: readonly Row[]): Measurement[] =>
+  rows.flatMap((row) => modes.map((mode) => row[mode]));
+
+const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
+
+/** A run whose fault never began is compared too, because the rest of its event happened. */
+export const isWorse = (row: Row): boolean =>
+  listBatonRuns([row]).some(
+    ({ seconds, recovered }) => !recovered || seconds > row.plain.seconds + toleranceSeconds,
+  );
+
+export const buildSummary = (rows: readonly Row[]) => {
+  const runs = listBatonRuns(rows);
+  const listIds = (matches: (row: Row) => boolean): string[] => [
+    ...new Set(rows.filter(matches).map(({ id }) => id)),
+  ];
+  const replays = listBatonRuns(rows.filter(({ countsDuties }) => countsDuties === true));
+  return {
+    events: listIds(() => true).length,
+    singleFaultEvents: listIds(({ faults }) => faults === 1).length,
+    worseSingleFault: listIds((row) => row.faults === 1 && isWorse(row)),
+    worseDoubleFault: listIds((row) => row.faults === 2 && isWorse(row)).length,
+    notRecovered: listIds((row) => listBatonRuns([row]).some(({ recovered }) => !recovered)),
+    octoberMissedDuties:
+      replays.length === 0 ? null : Math.max(...replays.map(({ missedDuties }) => missedDuties)),
+    powerOffs: sum(runs.map(({ powerOffs }) => powerOffs)),
+    needlessPowerOffs: sum(runs.map(({ needlessPowerOffs }) => needlessPowerOffs)),
+    doubleSignatures: sum(runs.map(({ doubleSignatures }) => doubleSignatures)),
+    violations: sum(runs.map(({ violations }) => violations.length)),
+  };
+};
+export type Summary = ReturnType<typeof buildSummary>;
+
+const toTable = (header: readonly string[], rows: readonly (readonly string[])[]): string =>
+  [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
+
+export const formatTargets = (summary: Summary): string =>
+  toTable(
+    ['Measure', 'Result', 'Target'],
+    [
+      [
+        `Single-fault events in which Baton is more than ${toleranceSeconds} s worse than no Baton`,
+        `${summary.worseSingleFault.length} of ${summary.singleFaultEvents}`,
+      ],
+      [
+        'Duties missed in the outage of October 2025',
+        `${summary.octoberMissedDuties ?? 'not run'}`,
+      ],
+      [
+        'Events that end with nobody signing',
+        `${summary.notRecovered.length} of ${summary.events}`,
+      ],
+      [
+        "Power-offs of a machine whose guard or SSM agent would have given a proof within the fence's waits",
+        `${summary.needlessPowerOffs} of ${summary.powerOffs}`,
+      ],
+      ['Double signatures', `${summary.doubleSignatures}`],
+      ['Other safety violations', `${summary.violations}`],
+    ].map((cells) => [...cells, '0']),
+  );
+
+/** The seconds of these runs, as one figure or a range. `–` if no run met its fault. */
+const formatSeconds = (runs: readonly Measurement[]): string => {
+  const seconds = runs
+    .filter(({ reachedStep, recovered }) => reachedStep || !recovered)
+    .map((run) => (run.recovered ? run.seconds : Infinity));
+  if (seconds.length === 0) return '–';
+  const ends = new Set([Math.min(...seconds), Math.max(...seconds)]);
+  return [...ends].map((end) => (end === Infinity ? 'never' : String(end))).join(' to ');
+};
+
+const formatCells = (rows: readonly Row[]): string[] =>
+  setups.map((setup) => formatSeconds(rows.map((row) => row[setup])));
+
+const listFindings = (row: Row): string[] => {
+  const runs = listBatonRuns([row]);
+  return [
+    ...(isWorse(row) ? [row.faults === 1 ? 'WORSE' : 'worse'] : []),
+    ...(runs.some(({ needlessPowerOffs }) => needlessPowerOffs > 0) ? ['NEEDLESS POWER-OFF'] : []),
+    ...runs.flatMap(({ violations }) => violations.map((violation) => `VIOLATION: ${violation}`)),
+  ];
+};
+
+const formatLine = (id: string, cells: readonly string[], findings: string): string =>
+  `${id.padEnd(48)}${cells.map((cell) => cell.padStart(9)).join('')}  ${findings}`.trimEnd();
+
+/** One line for each event and seed. */
+export const formatRows = (rows: readonly Row[]): string =>
+  [
+    formatLine('Seconds without a signature', ['seed', 'faults', 'no Baton', ...modes], ''),
+    ...rows.map((row) =>
+      formatLine(
+        row.id,
+        [String(row.seed), String(row.faults), ...formatCells([row])],
+        listFindings(row).join(', '),
+      ),
+    ),
+  ].join('\n');
+
+const formatGroups = (rows: readonly Row[], withReasons: boolean): string => {
+  const groups = [...Map.groupBy(rows, ({ title }) => title)];
+  return toTable(
+    [
+      'Event',
+      'Variants',
+      'No Baton',
+      '`auto`',
+      '`approve`',
+      ...(withReasons ? ['Why Baton can be worse'] : []),
+    ],
+    groups.map(([title, group]) => {
+      const reasons = group.filter(isWorse).map(({ reason }) => reason ?? 'Not explained.');
+      return [
+        title,
+        String(new Set(group.map(({ id }) => id)).size),
+        ...formatCells(group),
+        ...(withReasons ? [[...new Set(reasons)].join(' ')] : []),
+      ];
+    }),
+  );
+};
+
+/** The section of docs/performance.md. */
+export const formatSection = (rows: readonly Row[], caption: string): string =>
+  [
+    formatTargets(buildSummary(rows)),
+    '### One fault',
+    formatGroups(
+      rows.filter(({ faults }) => faults === 1),
+      false,
+    ),
+    '### A coincidence of two',
+    formatGroups(
+      rows.filter(({ faults }) => faults === 2),
+      true,
+    ),
+    `*${caption}*`,
+  ].join('\n\n');
