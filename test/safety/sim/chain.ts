@@ -3,6 +3,7 @@ import { advancedHead, unchangedHead, unobservable } from '../../../chains/probe
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { toAddress } from '../../../chains/cometbft/probe.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import { consensusState, voterAddresses } from '../../support/cometbft-round.ts';
 import { publicKey } from './enrolment.ts';
 import type { Machine } from './machine.ts';
@@ -85,6 +86,13 @@ export class Chain {
   /** Takes effect at the next height. */
   requireValidator(): void {
     this.#needed = true;
+  }
+
+  /** The duty of the enrolled key without which no block is made, or null. */
+  get awaitedDuty(): (Watermark & { kind: 'consensus' }) | null {
+    if (this.#awaited === null) return null;
+    const { height, step } = this.#awaited;
+    return { kind: 'consensus', height, round: 0, step: step === voteTypes.prevote ? 2 : 3 };
   }
 
   /**
@@ -252,8 +260,8 @@ export class Chain {
   }
 
   /** The node that signed the commit at this height, if it is a recent one. */
-  getSigner(height: number): string | undefined {
-    return this.#commits.get(height)?.get(publicKey);
+  getSigner(height: number, key: string = publicKey): string | undefined {
+    return this.#commits.get(height)?.get(key);
   }
 
   #view(staleMs: number, key: string): View {
@@ -344,17 +352,7 @@ export class Chain {
         const known = heads.filter((head) => head !== null);
         return known.length * 2 > heads.length ? Math.max(...known) : null;
       },
-      findAwaitedDuty: async () => {
-        const awaited = this.#awaited;
-        return (
-          awaited && {
-            kind: 'consensus',
-            height: awaited.height,
-            round: 0,
-            step: awaited.step === voteTypes.prevote ? 2 : 3,
-          }
-        );
-      },
+      findAwaitedDuty: async () => this.awaitedDuty,
       // At every third height, duties are due for the next six seconds.
       getQuietDelay: async (config, _within, signal) => {
         try {

@@ -2,12 +2,16 @@ import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../adapters/aws/items.ts';
 import { chainLabel, type ValidatorConfig } from '../../../core/config/config.ts';
 import type { Starts } from '../../../core/failover/hourly-limit.ts';
+import type { Pause } from '../../../core/failover/pause.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
+import { covers } from '../../../core/safety/watermark.ts';
+import type { Chain } from './chain.ts';
 import { readWriterId } from './documents.ts';
 import type { SimEc2 } from './ec2.ts';
+import { publicKey as enrolledKey } from './enrolment.ts';
 import type { Machine } from './machine.ts';
 import type { SimStates } from './step-functions.ts';
 import type { Table } from './table.ts';
@@ -26,6 +30,8 @@ export interface Deployment {
   readonly table: Table;
   readonly states: SimStates;
   readonly ec2: SimEc2;
+  readonly chain: Chain;
+  readonly publicKey: string;
   /** When its key last signed. */
   readonly lastSignedMs: number;
 }
@@ -41,6 +47,9 @@ const isTableRestored = (deployment: Deployment): boolean =>
 const isBreakerOpen = (deployment: Deployment): boolean =>
   (readItem<{ last: number }>(deployment, itemKeys.breaker('suspicions'))?.last ?? 0) >
   (readItem<{ through: number }>(deployment, itemKeys.breaker('clearance'))?.through ?? 0);
+
+const isPaused = (deployment: Deployment): boolean =>
+  readItem<Partial<Pause>>(deployment, itemKeys.pause(deployment.config.id))?.reason !== undefined;
 
 /** The last decision is a denial. It no longer counts once the validator has recovered since. */
 const isDenied = (deployment: Deployment): boolean => {
@@ -70,6 +79,16 @@ const isLimitReached = (deployment: Deployment): boolean => {
     ({ execution }) => states.executions.get(execution)?.entered.has('Fence') ?? true,
   );
   return used.length >= hourly.most;
+};
+
+/**
+ * The chain waits for another key, or for a duty at or below the starting watermark, which only two
+ * operators may lower.
+ */
+const isChainHalted = ({ chain: { awaitedDuty }, publicKey, lease }: Deployment): boolean => {
+  if (awaitedDuty === null) return false;
+  if (publicKey !== enrolledKey) return true;
+  return lease.watermark !== undefined && covers(lease.watermark, awaitedDuty);
 };
 
 const isRunning = ({ up, power }: Machine): boolean => up && power === 'running';
@@ -110,9 +129,10 @@ const canProveFence = (deployment: Deployment): boolean => {
 const rules = {
   tableRestored: isTableRestored,
   breakerOpen: isBreakerOpen,
-  paused: ({ table, config }) => table.items.has(itemKeys.pause(config.id)),
+  paused: isPaused,
   denied: isDenied,
   limitReached: isLimitReached,
+  chainHalted: isChainHalted,
   noHealthyNode: (deployment) => !hasHealthyNode(deployment),
   noProof: (deployment) => !canProveFence(deployment),
 } satisfies Record<string, (deployment: Deployment) => boolean>;

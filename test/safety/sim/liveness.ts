@@ -29,6 +29,14 @@ const lateEffectsMs = 60_000;
 /** Longer than any process stays down or paused by itself. */
 const minExemptMs = 30_000;
 
+/** True if the lease is HELD, its holder signs, and no execution is running. */
+export const isRecovered = ({ lease, machines, states, chain, publicKey }: Deployment): boolean => {
+  const holder = machines.get(lease.holder);
+  if (states.running || lease.phase !== 'HELD' || !holder) return false;
+  const signers = [0, 1, 2].map((age) => chain.getSigner(chain.head - age, publicKey));
+  return signers.includes(holder.name) && holder.canSign();
+};
+
 export const awaitRecovery = async (run: RecoveryOptions): Promise<Liveness> => {
   const { scheduler } = run;
   const startMs = scheduler.nowMs;

@@ -1,4 +1,5 @@
 import { clearBreaker } from './breaker.ts';
+import { isRecovered } from './liveness.ts';
 import { jo, robin } from './operators.ts';
 import { adoptRestored } from './restore.ts';
 import type { World } from './world.ts';
@@ -11,6 +12,8 @@ const patienceMs = 20_000;
 const settleMs = 20_000;
 const longSettleMs = 36_000;
 
+const isHealthy = (world: World): boolean => !world.states.running && isRecovered(world.inspect());
+
 /**
  * An operator who follows the runbook: if no execution runs and no node signs, request a failover.
  */
@@ -19,16 +22,13 @@ const operate = (world: World): void => {
   let episode = 0;
   const poll = (): void => {
     idleMs = world.states.running ? 0 : idleMs + operatorPollMs;
-    if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !world.isRecovered()) {
+    if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !isHealthy(world)) {
       // An earlier command may have arrived late, so they check the machines again.
       for (const machine of world.machines.values()) machine.heal();
     }
     // A guard that takes over from a clone needs time. After a few failed tries they wait as long
     // as its log says.
-    if (
-      idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) &&
-      !world.isRecovered()
-    ) {
+    if (idleMs > patienceMs + (episode % 4 === 3 ? longSettleMs : settleMs) && !isHealthy(world)) {
       idleMs = 0;
       episode += 1;
       const [abandoned] = [...world.states.executions.values()].filter(
@@ -62,7 +62,7 @@ export const repair = async (world: World): Promise<void> => {
   operate(world);
   const progressed = await scheduler.run(
     scheduler.nowMs + maxRepairMs,
-    () => checker.violations.length > 0 || world.isRecovered(),
+    () => checker.violations.length > 0 || isHealthy(world),
     () => checker.afterEvent(),
   );
   if (progressed) return;

@@ -1,8 +1,8 @@
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
-import { findExemption, type Deployment } from './exemptions.ts';
+import { findExemption } from './exemptions.ts';
 import { formatPlannedFault } from './faults.ts';
-import { describeStuck, awaitRecovery, type Liveness } from './liveness.ts';
+import { awaitRecovery, describeStuck, isRecovered, type Liveness } from './liveness.ts';
 import { repair } from './repair.ts';
 import { startRogue } from './rogue.ts';
 import type { OutageKind, ServiceName } from './service-outages.ts';
@@ -48,7 +48,7 @@ const minSafetyMs = 7_000;
 const unstartedMs = 40_000;
 const maxSafetyMs = 120_000;
 /** Off by default until Baton passes the check. */
-const isLivenessRequired = process.env['LIVENESS'] === '1';
+export const isLivenessRequired = process.env['LIVENESS'] === '1';
 
 const begin = (world: World): void => {
   const { scenario, switches } = world;
@@ -84,39 +84,29 @@ const endFaults = (world: World): void => {
   for (const machine of world.machines.values()) machine.endFaults();
 };
 
-const inspect = (world: World): Deployment => ({
-  config: world.config,
-  lease: world.lease(),
-  machines: world.machines,
-  table: world.table,
-  states: world.states,
-  ec2: world.ec2,
-  lastSignedMs: world.signatures.lastMs,
-});
-
-const checkLiveness = async (world: World, isRecovered: () => boolean): Promise<Liveness> => {
+const checkLiveness = async (world: World, hasFailed: () => boolean): Promise<Liveness> => {
   const { scheduler, checker } = world;
   watch(world);
   const liveness = await awaitRecovery({
     scheduler,
-    isRecovered,
-    findExemption: () => findExemption(inspect(world)),
+    isRecovered: () => !hasFailed() && isRecovered(world.inspect()),
+    findExemption: () => findExemption(world.inspect()),
     hasViolation: () => checker.violations.length > 0,
     afterEach: () => checker.afterEvent(),
   });
   world.log(`Liveness check: ${liveness.result}.`);
-  if (liveness.result === 'stuck') checker.violate(describeStuck(inspect(world)));
+  if (liveness.result === 'stuck') checker.violate(describeStuck(world.inspect()));
   else if (liveness.result !== 'recovered' && liveness.result !== 'unsafe') await repair(world);
   return liveness;
 };
 
 const checkRecovery = async (world: World, { nextFailure }: RunOptions): Promise<Liveness[]> => {
-  const first = await checkLiveness(world, () => world.isRecovered());
+  const first = await checkLiveness(world, () => false);
   if (nextFailure === undefined || first.result !== 'recovered') return [first];
   const { holder } = world.lease();
   world.injectFault(holder, nextFailure, 1e9);
   const hasFailed = (): boolean => !world.machine(holder).nodeUp && world.lease().holder === holder;
-  return [first, await checkLiveness(world, () => !hasFailed() && world.isRecovered())];
+  return [first, await checkLiveness(world, hasFailed)];
 };
 
 export const simulate = async (options: RunOptions): Promise<Outcome> => {

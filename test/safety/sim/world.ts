@@ -11,6 +11,7 @@ import { Chain } from './chain.ts';
 import { observeServices, type OnCall, type Services } from './clients.ts';
 import { enrolValidator, publicKey, secrets, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
+import type { Deployment } from './exemptions.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults.ts';
 import { keyId } from './guard-run.ts';
 import { InvariantChecker } from './checker.ts';
@@ -244,15 +245,11 @@ export class World {
     return unmarshall(item) as Lease;
   }
 
-  /** True if the lease is HELD, its holder signs, and no execution is running. */
-  isRecovered(): boolean {
-    if (this.states.running) return false;
-    const { phase, holder } = this.lease();
-    const machine = this.machine(holder);
-    const signs = [0, 1, 2].some(
-      (age) => this.chain.getSigner(this.chain.head - age) === machine.name,
-    );
-    return phase === 'HELD' && signs && machine.canSign();
+  /** The validator's true state. */
+  inspect(): Deployment {
+    const { config, machines, table, states, ec2, chain } = this;
+    const signer = { publicKey, lastSignedMs: this.signatures.lastMs };
+    return { config, lease: this.lease(), machines, table, states, ec2, chain, ...signer };
   }
 
   injectFault(id: string, fault: HostFault, lengthMs: number): void {

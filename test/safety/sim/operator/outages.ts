@@ -22,8 +22,14 @@ const disturbContainer = (machine: Machine, lengthMs: number): void => {
   });
 };
 
-const repairLater = ({ scheduler, log }: Shared, machine: Machine, lengthMs: number): void => {
+const repairLater = (
+  { scheduler, faults, log }: Shared,
+  machine: Machine,
+  lengthMs: number,
+): void => {
   scheduler.after(lengthMs, 'repair', () => {
+    // Nobody repairs anything during the liveness check.
+    if (!faults.enabled) return;
     log(`${machine.name} is repaired.`);
     machine.heal();
   });

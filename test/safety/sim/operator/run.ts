@@ -1,6 +1,7 @@
+import { homeVantage } from '../../../../core/watch/shard.ts';
 import { Chain } from '../chain.ts';
 import { familyKinds, Faults } from '../faults.ts';
-import type { Outcome } from '../simulate.ts';
+import { isLivenessRequired, type Outcome } from '../simulate.ts';
 import type { Machine } from '../machine.ts';
 import { Prng } from '../prng.ts';
 import { Scheduler } from '../scheduler.ts';
@@ -10,13 +11,14 @@ import { prepareApply, prepareGate, prepareSeal, type Target } from './commands.
 import { firstKey } from './keys.ts';
 import { Operator, type CommandCounts } from './operator.ts';
 import { drawOutages } from './outages.ts';
+import { checkLiveness } from './recovery.ts';
 import { inSandbox } from './sandbox.ts';
 import { Stack, type Shared } from './stack.ts';
 import { firstId, secondId, watchedKey, type Policy } from './validators.ts';
 
 /**
  * One operator run: two stacks on one chain. One validator is enrolled and signs. Then commands,
- * outages and faults are drawn from the seed, and in the end every machine returns.
+ * outages and faults are drawn from the seed. Baton must then recover by itself, and in the end every machine returns.
  */
 
 export interface OperatorOutcome extends Outcome {
@@ -94,21 +96,13 @@ const enrolFirst = async (shared: Shared, target: Target): Promise<void> => {
   }
 };
 
-const watchEveryMinute = (shared: Shared, stack: Stack, afterMs: number): void => {
-  shared.scheduler.after(afterMs, 'schedule', () => {
-    for (const vantage of ['east', 'west']) {
-      void stack.lambda.invoke('Watch', { vantage }, undefined);
-    }
-    watchEveryMinute(shared, stack, 60_000);
-  });
-};
-
 const simulate = async (seed: number, random: Prng, folder: string): Promise<OperatorOutcome> => {
   const lines: string[] = [];
   const shared = createShared(seed, random, folder, lines);
   const { scheduler, faults, chain, checker, machines, log } = shared;
   const policy = drawPolicy(random);
   const [oldStack, newStack] = [new Stack('old', shared), new Stack('new', shared)];
+  const stacks = [oldStack, newStack];
   const hasActiveActive =
     policy.kind === 'cometbft' && policy.onControlPlaneLoss === 'stop' && random.chance(0.25);
   const isMigration = random.chance(0.7);
@@ -147,7 +141,9 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
     log('The chain needs key-a from now on.');
     chain.requireValidator();
   }
-  if (random.chance(0.15)) watchEveryMinute(shared, oldStack, 0);
+  if (random.chance(0.15)) {
+    for (const vantage of [homeVantage, 'west']) oldStack.startWatch(vantage);
+  }
   drawOutages(shared, random.pick([8_000, 25_000, 80_000]));
   let isDone = false;
   void operator.work(steps).then(() => {
@@ -155,8 +151,12 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   });
   await runFor(maxWorkMs, () => isDone || checker.violations.length > 0);
 
-  log('Every machine is repaired.');
+  log('The faults end.');
   faults.enabled = false;
+  for (const machine of machines) machine.endFaults();
+  const liveness = isLivenessRequired ? [await checkLiveness(shared, stacks)] : [];
+
+  log('Every machine is repaired.');
   for (const machine of machines) machine.heal();
   await runFor(aftermathMs, () => false);
   scheduler.end();
@@ -168,11 +168,11 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
     lines,
     seen: faults.seen,
     struck: faults.struck,
-    ends: [oldStack, newStack].flatMap(({ states }) =>
+    ends: stacks.flatMap(({ states }) =>
       [...states.executions.values()].map(({ status, error }) => error || status),
     ),
     signatures: checker.signatures,
-    liveness: [],
+    liveness,
     commands: operator.counts,
   };
 };

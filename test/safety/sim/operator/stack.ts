@@ -53,6 +53,7 @@ export class Stack {
   readonly operators: Operators;
   readonly lambda: Lambda;
   readonly states: SimStates;
+  readonly ec2: SimEc2;
   readonly machines = new Map<string, Machine>();
   readonly table = new Table((write) => {
     this.#onWrite(write);
@@ -63,6 +64,7 @@ export class Stack {
   readonly #installed = new Map<string, { config: ValidatorConfig }>();
 
   readonly #destroyed = new Set<string>();
+  readonly #watchers = new Set<string>();
 
   constructor(name: string, shared: Shared) {
     const { scheduler, random, wire, chain, faults, seed } = shared;
@@ -79,6 +81,7 @@ export class Stack {
     shared.custodyKeys.push(kms);
     const ssm = new SimSsm({ scheduler, machines });
     const ec2 = new SimEc2({ scheduler, machines, faults, seed, draws: true });
+    this.ec2 = ec2;
     const services: Services = {
       dynamo: (action, input, caller) => this.table.handle(action, input, caller.actor, null),
       kms: (action, input, caller) => callKms(kms, action, input, caller.arn),
@@ -117,9 +120,22 @@ export class Stack {
       checker: { onOutput: () => undefined },
       scenario: { attests: true, answerers: ['honest'] },
       switches: { falseAttestation: false },
-      healing: false,
+      get healing() {
+        return !faults.enabled;
+      },
       repairing: false,
     });
+  }
+
+  /** Invokes Watch now and then every minute, unless it already runs for this vantage. */
+  startWatch(vantage: string): void {
+    if (this.#watchers.has(vantage)) return;
+    this.#watchers.add(vantage);
+    const invoke = (): void => {
+      void this.lambda.invoke('Watch', { vantage }, undefined);
+      this.#shared.scheduler.after(60_000, 'schedule', invoke);
+    };
+    invoke();
   }
 
   read(pk: string): Record<string, unknown> | undefined {
