@@ -995,13 +995,32 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, pause#*, breaker#*, approval#*, table ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - signed#*
+                      - pause#*
+                      - breaker#*
+                      - approval#*
+                      - quarantine#*
+                      - watch#*
+                      - fence-test#*
+                      - table
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: LogVotes
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ signed#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: CountStarts
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: WriteLease
                 Effect: Allow
                 Action: dynamodb:UpdateItem

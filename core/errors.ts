@@ -51,6 +51,12 @@ export const errorCodes = [
   'DryRun',
   /** The standby is not ready to take over. */
   'CandidateNotReady',
+  /** The validator signed again before the failover began, so Baton fenced nothing. */
+  'Recovered',
+  /** Too few vantages can tell whether the validator signs, so Baton fenced nothing. */
+  'Unobservable',
+  /** The chain has halted, and nothing shows that a failover would help. */
+  'ChainHalted',
   /** The evidence is for another term, or the policy does not accept it. */
   'EvidenceRefused',
   /** No accepted proof is available for the holder, so Baton started nothing. */

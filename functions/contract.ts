@@ -94,6 +94,12 @@ export const requestApproval = {
   }),
 };
 
+/** A dry run of the release that the plan needs. The function ReleaseKey serves it. */
+export const checkRelease = {
+  input: z.strictObject({ check: plan }),
+  output: z.strictObject({ sentence }),
+};
+
 /**
  * `later` means that a switchover waits for a time without duties. `waitedMs` is the sum of those
  * waits.
@@ -108,6 +114,8 @@ export const takeTerm = {
      * waits.
      */
     quiet: z.strictObject({ waitedMs, notAfter: instant.nullable() }).optional(),
+    /** The error of the state CheckRelease, if it failed. */
+    releaseFailure: z.strictObject({ error: z.string(), cause: z.string() }).optional(),
   }),
   output: z.discriminatedUnion('state', [
     z.strictObject({
@@ -165,6 +173,12 @@ export const fence = {
 export const releaseKey = {
   input: z.strictObject({ ...termFields, candidate: nodeId }),
   output: z.strictObject({ holder: nodeId, watermark: watermark.nullable(), sentence }),
+};
+
+/** The function ReleaseKey serves two states. */
+export const releaseKeyFunction = {
+  input: z.union([releaseKey.input, checkRelease.input]),
+  output: z.union([releaseKey.output, checkRelease.output]),
 };
 
 /** `baseline` is the chain's head at the first pass: only signatures above it count. */

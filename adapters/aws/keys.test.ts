@@ -135,6 +135,37 @@ describe('releasing', () => {
   const released = (reEncrypt: FakeResponse, createGrant: FakeResponse) =>
     keysWith(({ action }) => (action === 'ReEncrypt' ? reEncrypt : createGrant));
 
+  const named = (name: string): Error => Object.assign(new Error('no'), { name });
+  const passed = named('DryRunOperationException');
+
+  test('a check sends the requests of the release as dry runs', async () => {
+    const real = released(moved, granted);
+    await real.keys.releaseTo(input);
+    const { sent, keys } = released(passed, passed);
+    await keys.checkRelease({ ...input, toleratesLoss: false });
+    expect(sent).toEqual(
+      real.sent.map((call) => ({ ...call, input: { ...call.input, DryRun: true } })),
+    );
+  });
+
+  test.each([
+    ['DryRunOperationException', 'AccessDeniedException', true, 'AccessDeniedException'],
+    ['TimeoutError', 'DisabledException', true, 'DisabledException'],
+    ['TimeoutError', 'TimeoutError', true, 'TimeoutError'],
+    ['TimeoutError', 'DryRunOperationException', false, 'TimeoutError'],
+    ['TimeoutError', 'DryRunOperationException', true, null],
+  ])(
+    'a check that gets %s and %s, tolerating loss: %s',
+    async (first, second, toleratesLoss, cause) => {
+      const { keys } = released(named(first), named(second));
+      const outcome = await keys.checkRelease({ ...input, toleratesLoss }).then(
+        () => null,
+        (error: Error) => error.message,
+      );
+      expect(outcome).toBe(cause && `KMS did not pass a dry run of the release: ${cause}`);
+    },
+  );
+
   test('binds the data key to validator, node and term, and lets exactly this principal decrypt exactly that', async () => {
     const { sent, keys } = released(moved, granted);
     const signal = someSignal();

@@ -3,7 +3,9 @@ import {
   DecryptCommand,
   GenerateDataKeyCommand,
   ReEncryptCommand,
+  type CreateGrantRequest,
   type KMSClient,
+  type ReEncryptRequest,
 } from '@aws-sdk/client-kms';
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { hashJson } from '../../core/canonical.ts';
@@ -29,6 +31,27 @@ export interface KeysOptions {
   readonly client: KMSClient;
   readonly keyId: string;
 }
+
+export interface ReleaseRequest {
+  readonly vault: Box;
+  readonly validator: ValidatorId;
+  readonly node: NodeId;
+  readonly term: Term;
+  readonly principal: string;
+}
+
+/** The errors that a retry would get again. */
+const kmsRefusals: readonly string[] = [
+  'AccessDeniedException',
+  'DisabledException',
+  'IncorrectKeyException',
+  'InvalidArnException',
+  'InvalidCiphertextException',
+  'KMSInvalidStateException',
+  'LimitExceededException',
+  'NotFoundException',
+  'ValidationException',
+];
 
 const nonceBytes = 12;
 const tagBytes = 16;
@@ -123,39 +146,67 @@ export class Keys {
     }
   }
 
+  /** The two KMS requests of a release. */
+  #buildRelease({ vault, validator, node, term, principal }: ReleaseRequest): {
+    reEncrypt: ReEncryptRequest;
+    createGrant: CreateGrantRequest;
+  } {
+    const context = releaseContext(validator, node, term);
+    return {
+      reEncrypt: {
+        CiphertextBlob: Buffer.from(vault.dataKey, 'base64'),
+        SourceKeyId: this.#keyId,
+        DestinationKeyId: this.#keyId,
+        SourceEncryptionContext: vaultContext(validator),
+        DestinationEncryptionContext: context,
+      },
+      // The same name and parameters return the same grant, so a retry does not create a second
+      // one.
+      createGrant: {
+        KeyId: this.#keyId,
+        GranteePrincipal: principal,
+        Operations: ['Decrypt'],
+        Name: `baton-${hashJson({ ...context, principal }).slice(0, 40)}`,
+        Constraints: { EncryptionContextEquals: context },
+      },
+    };
+  }
+
+  /**
+   * Sends the requests of `releaseTo` as dry runs, which return no ciphertext and create no grant.
+   * @param request `toleratesLoss` accepts one lost request, which a release would send again.
+   * @throws BatonError KeyServiceFailed if the release would fail.
+   */
+  async checkRelease(
+    request: ReleaseRequest & { readonly toleratesLoss: boolean },
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const { reEncrypt, createGrant } = this.#buildRelease(request);
+    const options = withSignal(signal);
+    const dryRuns = [
+      this.#client.send(new ReEncryptCommand({ ...reEncrypt, DryRun: true }), options),
+      this.#client.send(new CreateGrantCommand({ ...createGrant, DryRun: true }), options),
+    ];
+    const errors = (await Promise.allSettled(dryRuns))
+      .flatMap((result) => (result.status === 'rejected' ? [result.reason as Error] : []))
+      // KMS reports the success of a dry run as an exception.
+      .filter(({ name }) => name !== 'DryRunOperationException');
+    const refusal = errors.find(({ name }) => kmsRefusals.includes(name));
+    const isOutage = errors.length === dryRuns.length;
+    const error = refusal ?? (isOutage || !request.toleratesLoss ? errors[0] : undefined);
+    if (error) throw kmsError('pass a dry run of the release', error);
+  }
+
   /**
    * Seals the vault's key for one node and one term. The grant alone is useless: the sealed key is
    * published with the lease.
    */
-  async releaseTo(
-    request: { vault: Box; validator: ValidatorId; node: NodeId; term: Term; principal: string },
-    signal?: AbortSignal,
-  ): Promise<Sealed> {
-    const context = releaseContext(request.validator, request.node, request.term);
+  async releaseTo(request: ReleaseRequest, signal?: AbortSignal): Promise<Sealed> {
+    const { reEncrypt, createGrant } = this.#buildRelease(request);
     const options = withSignal(signal);
     try {
-      const reEncrypted = await this.#client.send(
-        new ReEncryptCommand({
-          CiphertextBlob: Buffer.from(request.vault.dataKey, 'base64'),
-          SourceKeyId: this.#keyId,
-          DestinationKeyId: this.#keyId,
-          SourceEncryptionContext: vaultContext(request.validator),
-          DestinationEncryptionContext: context,
-        }),
-        options,
-      );
-      // The same name and parameters return the same grant, so a retry does not create a second
-      // one.
-      const grant = await this.#client.send(
-        new CreateGrantCommand({
-          KeyId: this.#keyId,
-          GranteePrincipal: request.principal,
-          Operations: ['Decrypt'],
-          Name: `baton-${hashJson({ ...context, principal: request.principal }).slice(0, 40)}`,
-          Constraints: { EncryptionContextEquals: context },
-        }),
-        options,
-      );
+      const reEncrypted = await this.#client.send(new ReEncryptCommand(reEncrypt), options);
+      const grant = await this.#client.send(new CreateGrantCommand(createGrant), options);
       return {
         node: request.node,
         term: request.term,

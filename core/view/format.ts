@@ -49,6 +49,10 @@ export const formatList = (names: readonly string[]): string =>
 
 const lambdaError = z.object({ errorMessage: z.string() });
 
+/** The message in the `Cause` of a failed state. */
+export const parseFailureMessage = (cause: string): string =>
+  (tryParseJson(lambdaError, cause)?.errorMessage ?? cause).trim();
+
 /**
  * Explains why a state failed. Step Functions reports a function's error as JSON, its own errors as
  * text, and a timeout without any cause.
@@ -59,6 +63,6 @@ export const describeStateFailure = (state: string, error: string, cause = ''): 
       ? 'Nobody answered in time.'
       : `${state} gave no answer in time.`;
   }
-  const message = tryParseJson(lambdaError, cause)?.errorMessage ?? cause;
-  return endWithPeriod(`${error}: ${message.trim() || `${state} failed and gave no reason`}`);
+  const message = parseFailureMessage(cause);
+  return endWithPeriod(`${error}: ${message || `${state} failed and gave no reason`}`);
 };

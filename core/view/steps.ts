@@ -61,6 +61,7 @@ const waitStates: readonly string[] = ['AwaitWindow', 'AwaitQuiet', 'AwaitSync',
 const taskStates: readonly string[] = [
   'Assess',
   'RequestApproval',
+  'CheckRelease',
   'TakeTerm',
   'Fence',
   'RequestAttestation',

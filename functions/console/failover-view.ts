@@ -67,6 +67,7 @@ const activityByState: Readonly<Record<string, string>> = {
   Assess: 'Checking the validator and its standbys',
   RequestApproval: 'Waiting for approval',
   RequestAttestation: 'Waiting for an attestation',
+  CheckRelease: 'Checking that the key can be released',
   Fence: 'Fencing the old node',
   Verify: 'Waiting for the first signature',
   Reassess: 'Looking for another node',

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../core/failover/plan.ts';
 import { alex, makeConfig, makeApproval, robin } from '../../test/support/core.ts';
-import { never, verdictRequest as request, type FakeWorld } from '../../test/support/deps.ts';
+import { verdictRequest as request, type FakeWorld } from '../../test/support/deps.ts';
 import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
-import { call, failingWorld, remaining, watchUntil } from '../../test/support/failover.ts';
+import { call, failingWorld, watchUntil } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
 
@@ -47,8 +47,7 @@ describe('a pause that has not ended', () => {
       'a'.repeat(32),
       makeApproval({ state: 'approved', planHash, requester: 'watch', decisions }),
     );
-    const take = () =>
-      takeTerm({ plan, planHash, approvalId: 'a'.repeat(32) }, world.deps(), never, remaining);
+    const take = () => call(world, takeTerm, { plan, planHash, approvalId: 'a'.repeat(32) });
     pausedFor(world, 1);
     await expect(take()).rejects.toMatchObject({ code: 'Paused' });
     pausedFor(world, 0);

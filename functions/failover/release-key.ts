@@ -10,10 +10,13 @@ import { requireClosedBreaker } from '../queries/breaker.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { releaseKey as contract } from '../contract.ts';
+import { releaseKey as contract, releaseKeyFunction } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { checkRelease } from './check-release.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
+
+type Need = 'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck';
 
 /**
  * The safety rule: the holder must be proven fenced in this term, by evidence that the policy
@@ -43,10 +46,7 @@ const requireProof = (lease: Lease, config: ValidatorConfig): Evidence => {
  * Seals the key for the candidate and this term, then publishes the key and the new holder in one
  * write. Requires the phase FENCED.
  */
-export const releaseKey: Task<
-  typeof contract,
-  'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck'
-> = async (input, deps, signal) => {
+export const releaseKey: Task<typeof contract, Need> = async (input, deps, signal) => {
   const lease = await requireOwnedLease(deps, input, signal);
   if (lease.phase === 'RELEASED') {
     return {
@@ -135,9 +135,12 @@ export const releaseKey: Task<
   };
 };
 
+export const releaseOrCheck: Task<typeof releaseKeyFunction, Need> = (input, ...rest) =>
+  'check' in input ? checkRelease(input, ...rest) : releaseKey(input, ...rest);
+
 export const handler = createHandler(
-  { name: 'ReleaseKey', ...contract, warm: 'config' },
-  releaseKey,
+  { name: 'ReleaseKey', ...releaseKeyFunction, warm: 'config' },
+  releaseOrCheck,
   {
     records: make.records,
     lease: make.lease,

@@ -30,6 +30,7 @@ const setUp = async (
 ) => {
   const world = new FakeWorld();
   world.config = makeConfig({ policy: { mode: 'auto' }, timing: { quietWaitMs: 60_000 } });
+  world.silent.clear();
   change(world);
   const found = await call(world, assess, {
     validator: world.config.id,
@@ -86,7 +87,10 @@ describe('a switchover', () => {
     [
       'at once on a chain that does not sign for each block',
       0,
-      (world) => (world.config = { ...world.config, chain: systemdChain }),
+      (world) => {
+        world.config = { ...world.config, chain: systemdChain };
+        world.lease = makeLease({ watermark: { kind: 'slot', slot: 1 } });
+      },
     ],
   ])('begins %s, when the guards are awake', async (_, waitedMs, change) => {
     const { world, take } = await setUp(change);

@@ -157,8 +157,10 @@ describe('take-term', () => {
     });
     expect(world.lease).toMatchObject({ phase: 'FENCING', claim: 'one' });
   });
-  test('does not make a failover wait for the guards', async () => {
-    const { world, input } = await setUp();
+  test('does not make a failover without approval wait for the guards', async () => {
+    const world = new FakeWorld();
+    world.config = makeConfig({ policy: { mode: 'auto' } });
+    const input = { ...(await planned(world)), approvalId: null };
     const beforeMs = world.clock.monotonicMs();
     await call(world, takeTerm, input);
     expect(world.clock.monotonicMs()).toBe(beforeMs);

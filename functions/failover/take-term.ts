@@ -8,7 +8,6 @@ import { checkApproval, getPrincipalName } from '../../core/safety/approval.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
-import { durationMs } from '../../core/safety/time.ts';
 import { replaceIdsWithNames } from '../../core/view/format.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
@@ -18,27 +17,8 @@ import { takeTerm as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
-
-const maxWakeWaitMs = 5_000;
-const responseMarginMs = 200;
-
-/**
- * Sends the guards a wake-up signal and waits until each has had time to read it, because approval
- * may have taken minutes since the last signal. A lost signal only costs time.
- */
-const wakeGuards = async (
-  { lease, clock, randomHex }: Pick<Deps, 'lease' | 'clock' | 'randomHex'>,
-  { id, timing }: Pick<ValidatorConfig, 'id' | 'timing'>,
-  signal: AbortSignal,
-): Promise<void> => {
-  if (await lease.sendWakeSignal(id, randomHex(8), signal)) {
-    await clock.sleep(
-      durationMs(Math.min(timing.pollMs, maxWakeWaitMs) + responseMarginMs),
-      signal,
-    );
-  }
-};
 
 const describeNextSteps = ({
   holder,
@@ -85,14 +65,40 @@ const requireUnchangedPlan = async (
   return config;
 };
 
+/** @throws BatonError Paused or FleetFrozen. */
+const requireNotHeld = async (
+  deps: Pick<Deps, 'records' | 'clock'>,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<void> => {
+  const isManual = plan.cause.kind === 'operator';
+  const [pause] = await Promise.all([
+    deps.records.readPause(plan.validator, signal),
+    requireClosedBreaker(
+      deps,
+      { allow: (frozen) => mayFenceWhileFrozen(frozen, { validator: plan.validator, isManual }) },
+      signal,
+    ),
+  ]);
+  const paused = getActivePause(pause, deps.clock.epochMs());
+  if (paused) {
+    throw new BatonError(
+      'Paused',
+      `${plan.validator} was paused by ${getPrincipalName(paused.by)}: ${paused.reason}`,
+      { fix: `baton resume ${plan.validator}` },
+    );
+  }
+};
+
 /**
  * Takes the term, from exactly the term and phase that Assess saw. Validates the plan and the
  * approval again against the table, and trusts no earlier task's output.
  */
-export const takeTerm: Task<
-  typeof contract,
-  'records' | 'lease' | 'approvals' | 'settings' | 'clock' | 'randomHex' | 'chains' | 'tableCheck'
-> = async ({ plan, planHash, approvalId, quiet: waiting }, deps, signal) => {
+export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | PrecheckNeed> = async (
+  { plan, planHash, approvalId, quiet: waiting, releaseFailure },
+  deps,
+  signal,
+) => {
   if (deps.settings.dryRun) {
     throw new BatonError('DryRun', `dry run: the term of ${plan.validator} is not taken`, {
       fix: 'Deploy the stack with DryRun=false.',
@@ -102,14 +108,14 @@ export const takeTerm: Task<
 
   // Wait first, so that the checks below use fresh data. In a failover, Watch has already woken the
   // guards.
+  let silent: readonly string[] = [];
   if (plan.kind === 'switchover') {
-    await wakeGuards(deps, config, signal);
+    silent = await wakeGuards(deps, { config, plan }, signal);
     await waitForNextBlock(deps, config, signal);
   }
 
-  const [record, pause, lease] = await Promise.all([
+  const [record, lease] = await Promise.all([
     approvalId === null ? undefined : deps.approvals.read(approvalId, signal),
-    deps.records.readPause(plan.validator, signal),
     deps.lease.read(plan.validator, signal),
   ]);
   if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {
@@ -120,22 +126,7 @@ export const takeTerm: Task<
       });
     }
   }
-  const paused = getActivePause(pause, deps.clock.epochMs());
-  if (paused) {
-    throw new BatonError(
-      'Paused',
-      `${plan.validator} was paused by ${getPrincipalName(paused.by)}: ${paused.reason}`,
-      { fix: `baton resume ${plan.validator}` },
-    );
-  }
-  const isManual = plan.cause.kind === 'operator';
-  await requireClosedBreaker(
-    deps,
-    {
-      allow: (frozen) => mayFenceWhileFrozen(frozen, { validator: plan.validator, isManual }),
-    },
-    signal,
-  );
+  await requireNotHeld(deps, plan, signal);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${plan.validator} has no lease`, {
       fix: 'baton apply validators.yaml',
@@ -148,6 +139,11 @@ export const takeTerm: Task<
 
   const quiet = await planQuietWait(deps, { config, plan, lease, waiting }, signal);
   if (quiet.later) return { state: 'later', ...quiet.later };
+
+  const hasWaited = approvalId !== null;
+  await precheck(deps, { config, plan, lease, hasWaited, silent, releaseFailure }, signal);
+  // The check may have probed for seconds, and an operator may have intervened meanwhile.
+  if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 
   const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
   // The write is conditional on the plan's term and phase, not on what the item contains now.
@@ -174,5 +170,7 @@ export const handler = createHandler({ name: 'TakeTerm', ...contract, warm: 'con
   randomHex: make.randomHex,
   chains: make.chains,
   tableCheck: make.tableCheck,
+  fenceTests: make.fenceTests,
+  limits: make.limits,
   metrics: make.metrics,
 });

@@ -58,6 +58,12 @@ const parseContext = (value: unknown): EncryptionContext => {
   return entries as EncryptionContext;
 };
 
+/** Ends a dry run that has passed every check, before it has any effect. */
+const stopIfDryRun = (input: KmsInput): void => {
+  if (input['DryRun'] !== true) return;
+  throw new ServiceError('DryRunOperationException', 'the request would have succeeded');
+};
+
 export class LocalKms implements Service {
   readonly target = 'TrentService';
   readonly #options: LocalKmsOptions;
@@ -166,7 +172,9 @@ export class LocalKms implements Service {
     const to = parseContext(input['DestinationEncryptionContext']);
     this.#authorize(caller, 'ReEncryptFrom', from);
     target.#authorize(caller, 'ReEncryptTo', to);
-    const blob = target.encrypt(this.#decrypt(requireText(input, 'CiphertextBlob'), from), to);
+    const plain = this.#decrypt(requireText(input, 'CiphertextBlob'), from);
+    stopIfDryRun(input);
+    const blob = target.encrypt(plain, to);
     return { KeyId: target.#options.keyId, SourceKeyId: this.#options.keyId, CiphertextBlob: blob };
   }
 
@@ -196,6 +204,7 @@ export class LocalKms implements Service {
         'a grant without EncryptionContextEquals is not served here',
       );
     }
+    stopIfDryRun(input);
     const existing = this.#grants.find(
       ({ name, grantee, operations, context }) =>
         canonicalJson({ name, grantee, operations, context }) === canonicalJson(requested),

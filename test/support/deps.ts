@@ -12,6 +12,7 @@ import { BatonError } from '../../core/errors.ts';
 import { addSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
 import type { Pause } from '../../core/failover/pause.ts';
 import type { Quarantine } from '../../core/failover/quarantine.ts';
+import type { ClientInfo } from '../../core/guard/client.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import {
@@ -70,6 +71,7 @@ export class FakeWorld {
   replaced: string[] = [];
   readonly limits = new FakeLimits();
   slashed: string | undefined;
+  clients = new Map<string, ClientInfo>();
   quarantines = new Map<string, Quarantine>();
   approvals = new Map<string, ApprovalRecord>();
   /** The chain baselines taken when an attestation was requested. */
@@ -202,6 +204,7 @@ export class FakeWorld {
         this.#up('reports');
         return this.reports.get(node);
       },
+      readClient: async (_, node) => this.clients.get(node),
       readPause: async () => this.#give('pause', this.paused),
       readQuarantine: async (_, node) => this.#give('quarantine', this.quarantines.get(node)),
       writeQuarantine: async (_, node, record) => {
@@ -283,6 +286,10 @@ export class FakeWorld {
         result: async () => this.rejoinResult,
       },
       keys: {
+        checkRelease: async () => {
+          if (!this.down.has('kms')) return;
+          throw new BatonError('KeyServiceFailed', 'KMS gives no answer', { fix: 'Wait.' });
+        },
         releaseTo: async ({ node, term }) => {
           this.#up('kms');
           this.released.push({ node, term });

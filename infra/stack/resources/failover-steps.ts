@@ -97,9 +97,14 @@ export const failoverSteps = {
         'pause#*',
         'breaker#*',
         'approval#*',
+        'quarantine#*',
+        'watch#*',
+        'fence-test#*',
         'table',
       ]),
       logVotes,
+      // Frees the slot of a failover that its last check refused.
+      countStarts,
       // Can raise the term and remove the previous term's sealed key, but cannot change `holder`.
       writeLease(['candidate', 'evidence', 'sealed', 'call']),
       describeTable,

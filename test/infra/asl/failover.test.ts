@@ -51,6 +51,7 @@ test('the candidate signs', async () => {
     'Assessed',
     'RequestApproval',
     'Approved',
+    'CheckRelease',
     'TakeTerm',
     'Taken',
     'Fence',
@@ -74,7 +75,7 @@ test('the candidate signs', async () => {
 
 test('a plan that needs no approval takes the term immediately', async () => {
   const { states } = await execute({ Assess: [{ ...proceed, approvalRequired: false }] });
-  expect(states.slice(0, 4)).toEqual(['Planned', 'Assess', 'Assessed', 'TakeTerm']);
+  expect(states.slice(0, 5)).toEqual(['Planned', 'Assess', 'Assessed', 'CheckRelease', 'TakeTerm']);
 });
 
 describe('a planned move', () => {
@@ -146,13 +147,16 @@ describe('a move that waits until nothing is due', () => {
   test("passes the previous result back to Assess, and Fence's wait starts at zero", async () => {
     const { result, states, calls, tookMs } = await execute(script);
     expect(result.status).toBe('SUCCEEDED');
-    expect(states.slice(5, 13)).toEqual([
+    expect(states.slice(5, 16)).toEqual([
+      'CheckRelease',
       'TakeTerm',
       'Taken',
       'AwaitQuiet',
+      'CheckRelease',
       'TakeTerm',
       'Taken',
       'AwaitQuiet',
+      'CheckRelease',
       'TakeTerm',
       'Taken',
     ]);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describeStateFailure } from '../../../core/view/format.ts';
 import {
   assess,
+  checkRelease,
   executionInput,
   fence,
   reinstate,
@@ -50,6 +51,7 @@ const inputs = {
   Assess: assess.input,
   RequestApproval: requestApproval.input,
   RequestAttestation: requestApproval.input,
+  CheckRelease: checkRelease.input,
   TakeTerm: takeTerm.input,
   Fence: fence.input,
   ReleaseKey: releaseKey.input,
@@ -121,6 +123,7 @@ export const exhausted = (options: Record<string, unknown>): Step => ({
 export const happy: Script = {
   Assess: [proceed],
   RequestApproval: [approved],
+  CheckRelease: [{ sentence: 'It would work.' }],
   TakeTerm: [{ state: 'taken', ...driven, holder: amber, candidate: birch, sentence: 'Took.' }],
   Fence: [
     { state: 'pending', pass: 2, waitedMs: 3_000, sentence: 'Not yet.' },

@@ -249,6 +249,16 @@ const recordWatchOnly = async (onCall: OnCall): Promise<void> => {
   world.scheduler.end();
 };
 
+/** The holder relinquishes, but the only accepted proof cannot be had, so it is reinstated. */
+const recordReinstatement = async (onCall: OnCall): Promise<void> => {
+  const scenario = { ...getScenario('switchover'), evidence: ['stopped'] };
+  const world = new World({ seed: 1, scenario, onCall });
+  boot(world);
+  world.takeAway('ssm', 60_000, 'errors');
+  world.scheduler.after(4_200, 'fault', () => world.scenario.begin(world));
+  await runFor(world, 60_000);
+};
+
 const [likelySeed, maxSeeds] = [24, 2_000];
 
 /**
@@ -369,6 +379,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
     await simulate({ ...swarmOptions(seed), onCall: recorder.onCall });
   }
   await recordWatchOnly(recorder.onCall);
+  await recordReinstatement(recorder.onCall);
   await runWithoutRepair(
     { seed: 1, scenario: concurrentRequests, onCall: recorder.onCall },
     200_000,

@@ -21,7 +21,7 @@ import * as contract from '../../../functions/contract.ts';
 import { fence } from '../../../functions/failover/fence.ts';
 import { reinstate } from '../../../functions/failover/reinstate.ts';
 import { rejoin } from '../../../functions/failover/rejoin.ts';
-import { releaseKey } from '../../../functions/failover/release-key.ts';
+import { releaseOrCheck } from '../../../functions/failover/release-key.ts';
 import { requestApproval } from '../../../functions/failover/request-approval.ts';
 import { settle } from '../../../functions/failover/settle.ts';
 import { LastReports } from '../../../functions/cache/last-reports.ts';
@@ -85,7 +85,7 @@ const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
     defineHandler('RequestApproval', contract.requestApproval, requestApproval),
     defineHandler('TakeTerm', contract.takeTerm, takeTerm),
     defineHandler('Fence', contract.fence, fence),
-    defineHandler('ReleaseKey', contract.releaseKey, releaseKey),
+    defineHandler('ReleaseKey', contract.releaseKeyFunction, releaseOrCheck),
     defineHandler('Verify', contract.verify, verify),
     defineHandler('Settle', contract.settle, settle),
     defineHandler('Rejoin', contract.rejoin, rejoin),

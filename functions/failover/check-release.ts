@@ -1,0 +1,50 @@
+import { getPrecheckScope } from '../../core/failover/precheck.ts';
+import { BatonError } from '../../core/errors.ts';
+import { nextTerm } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { requireConfig } from '../queries/validator.ts';
+import type { checkRelease as contract } from '../contract.ts';
+import type { Task } from '../middleware/handler.ts';
+
+/** A failover waits for this check, so a hanging KMS must not hold it for long. */
+const kmsTimeoutMs = durationMs(4_000);
+
+/**
+ * Rehearses the release as a KMS dry run, which returns no key and creates no grant. It runs in the
+ * function ReleaseKey, so it tests the role that will release, and no other role needs KMS rights.
+ * TakeTerm decides what a failure means for the move.
+ */
+export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' | 'keys'> = async (
+  { check: plan },
+  deps,
+  signal,
+) => {
+  const [{ config }, lease, vault] = await Promise.all([
+    requireConfig(deps, plan.validator, signal),
+    deps.lease.read(plan.validator, signal),
+    deps.records.readVault(plan.validator, signal),
+  ]);
+  const candidate = config.nodes.find(({ id }) => id === plan.candidate);
+  const scope = getPrecheckScope(plan, lease);
+  // TakeTerm refuses a plan whose candidate has left the configuration.
+  if (!candidate || scope === 'none') {
+    return { sentence: 'This move does not depend on a check of the release.' };
+  }
+  if (!vault) {
+    throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, {
+      fix: `baton seal ${config.id} --key-file FILE`,
+    });
+  }
+  await deps.keys.checkRelease(
+    {
+      vault,
+      validator: config.id,
+      node: candidate.id,
+      term: nextTerm(plan.term),
+      principal: candidate.principal,
+      toleratesLoss: scope === 'automatic',
+    },
+    AbortSignal.any([signal, deps.clock.timeout(kmsTimeoutMs)]),
+  );
+  return { sentence: `KMS would release the key to ${candidate.name}.` };
+};
