@@ -33,7 +33,7 @@ describe('a starting guard', () => {
       async (harness) => {
         await harness.during(18_500);
         expect(signs(harness)).toBe(false);
-        expect(harness.stored).toEqual(report);
+        expect(harness.stored).toMatchObject(report);
         await harness.during(2_000);
         expect(signs(harness)).toBe(true);
         expect(harness.driver.log).not.toContain('forget');
@@ -49,8 +49,8 @@ describe('a starting guard', () => {
       }
       expect(harness.opens).toBe(0);
       expect(harness.stored).toMatchObject({ writer: other });
-      expect(harness.rivalMarks.length).toBeGreaterThan(3);
-      expect(harness.rivalMarks.length).toBeLessThan(8);
+      expect(harness.rivalMarks.length).toBeGreaterThan(30);
+      expect(harness.rivalMarks.length).toBeLessThanOrEqual(121);
     });
   });
   test('does not displace a live standby that reports rarely', async () => {
@@ -71,7 +71,7 @@ describe('a starting guard', () => {
     await withGuard({ stored: stored(), memory: new TestMemory(undefined) }, async (harness) => {
       harness.lease = fencing();
       await harness.during(5_000);
-      expect(harness.stored).toEqual(stored());
+      expect(harness.stored).toEqual({ ...stored(), rival: harness.rivalMarks.at(-1) });
     });
   });
   test('on a copied disk never opens the declared term, and reports no last duty', async () => {

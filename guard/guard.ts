@@ -17,6 +17,7 @@ import {
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
+import { KeptKey } from './kept-key.ts';
 import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
 import {
   buildDeclaration,
@@ -48,6 +49,7 @@ export class Guard {
   readonly #actions: ActionQueue;
   readonly #pacer: Pacer;
   readonly #wakeSchedule = new WakeSchedule();
+  readonly #keptKey = new KeptKey();
   #hold: HoldState;
   #isOpen = false;
   #relinquishingTerm: number = 0;
@@ -73,6 +75,13 @@ export class Guard {
     if (this.#options.reporter.explainUnproven() !== null) return false;
     if (this.#options.config.onControlPlaneLoss === 'hold') return this.#hold.term !== null;
     return maySign(this.#hold, this.#options.clock.monotonicMs());
+  }
+
+  /** Also true for a holder whose gate has closed at its deadline, and that waits to reopen it. */
+  get #isHolder(): boolean {
+    const { lease } = this.#pacer;
+    const { node, term, relinquished } = this.#hold;
+    return this.#isOpen || term !== null || (lease?.holder === node && lease.term > relinquished);
   }
 
   #view(): GuardView {
@@ -102,7 +111,7 @@ export class Guard {
 
   /**
    * Runs until the signal aborts, then closes the gate, demotes the validator and wipes the key. It
-   * relinquishes nothing on exit.
+   * relinquishes nothing on exit, so that the next guard can continue the term.
    */
   async run(signal: AbortSignal): Promise<void> {
     const { reporter, config } = this.#options;
@@ -131,11 +140,19 @@ export class Guard {
       stopLoops.abort();
       this.#driver.closeGate();
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
+      this.#keptKey.wipe();
     }
     await this.#actions.drain();
     await this.#driver.demote(this.#options.clock.timeout(durationMs(config.timing.stopMs * 2)));
     this.#isOpen = false;
+    await this.#recordClosed().catch(logAndReturn('Confirming the stop', undefined));
     await running;
+  }
+
+  /** The record is a proof for the next guard, so it needs the same checks as a relinquish. */
+  async #recordClosed(): Promise<void> {
+    await this.#options.unit?.confirmStop();
+    this.#options.reporter.recordClosed();
   }
 
   async #readLoop(signal: AbortSignal): Promise<void> {
@@ -144,7 +161,7 @@ export class Guard {
       this.#options.onCycle?.('read');
       await this.#options.clock
         .sleep(
-          this.#pacer.getReadDelayMs(this.#readFailed),
+          this.#pacer.getReadDelayMs(this.#isHolder, this.#readFailed),
           AbortSignal.any([signal, this.#pacer.woken]),
         )
         .catch(() => undefined);
@@ -171,8 +188,14 @@ export class Guard {
     } catch (error) {
       if (signal.aborted) return;
       this.#readFailed = true;
+      this.#pacer.onFailure();
       this.#log(`The lease cannot be read (${(error as Error).name}).`);
       this.#enforceDeadline(signal);
+      // Under policy `hold` the last read stays valid, so a restarted validator gets its key back.
+      if (this.#keptKey.term !== null && this.#hold.term === null) {
+        const lastRead = { sentMs, lease: this.#pacer.lease };
+        this.#applyStep(onRead(this.#hold, lastRead, config.timing), signal);
+      }
     }
   }
 
@@ -200,6 +223,8 @@ export class Guard {
   #applyStep(step: HoldStep, signal: AbortSignal): void {
     this.#hold = step.state;
     const unprovenReason = this.#options.reporter.explainUnproven();
+    const hasLostTerm = step.action !== 'ignore' && step.state.term !== this.#keptKey.term;
+    if (hasLostTerm || unprovenReason !== null) this.#keptKey.wipe();
     if (unprovenReason !== null && step.action === 'open') {
       // The lease names this node, but a copy of the machine may run a guard under the same name.
       this.#hold = { ...step.state, term: null, deadlineMs: null };
@@ -273,16 +298,21 @@ export class Guard {
       }
       const isReopening = lastReport?.armedTerm === term && this.#declaredTerm !== term;
       if (!isReopening) this.#declaredTerm = term;
-      const key = await this.#options.openKey(lease, signal);
+      const keptKey = this.#keptKey.copy(term);
+      const key = keptKey ?? (await this.#options.openKey(lease, signal));
       try {
         this.#options.persistTerm?.(term);
         this.#driver.prepare(startingWatermark, term);
-        // The table must have this guard's declaration for the term before the first signature.
-        await this.#report({ ...declaration, signing: false });
+        // The table must have this guard's declaration for the term before the first signature. A
+        // key is kept only after that.
+        if (keptKey === null) await this.#report({ ...declaration, signing: false });
         if (this.#hold.term !== term || !this.#maySignNow()) {
           this.#dropTerm(term);
           return;
         }
+        // A guard that is the signer has the key anyway, whatever its node does.
+        if (config.onControlPlaneLoss === 'hold' && this.#options.unit)
+          this.#keptKey.keep(term, key);
         const handover = lease.sealed?.handover;
         await this.#driver.activate(
           {
@@ -418,7 +448,7 @@ export class Guard {
         clock.monotonicMs(),
       );
       if (wakesWatch) this.#pacer.wake();
-      const holds = this.#isOpen || this.#hold.term !== null;
+      const holds = this.#isHolder;
       const needsProof =
         (reporter.isAwaitingTakeover || this.#pacer.isAwake(holds)) &&
         reporter.explainUnproven() !== null;
@@ -431,6 +461,7 @@ export class Guard {
         lastState = state;
         lastMs = clock.monotonicMs();
         failed = !(await this.#tryReport(signal));
+        if (failed && !reporter.isAwaitingTakeover) this.#pacer.onFailure();
       }
       // After the report, which Watch reads first. A lost signal only costs time.
       if (wakesWatch && reporter.lastReport) {

@@ -33,6 +33,7 @@ import {
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
+import { identifyBoot } from './machine-identity.ts';
 import { MemberGuard } from './member-guard.ts';
 import { createMemberKeyOpener } from './member-key.ts';
 import { MemberTable } from './member-table.ts';
@@ -149,7 +150,11 @@ const createSharedParts = (
     config,
     clock: systemClock,
     writer: randomHex(16),
-    memory: new WriterFile({ stateDir: config.paths.stateDir, place: getLockScope() }),
+    memory: new WriterFile({
+      stateDir: config.paths.stateDir,
+      place: getLockScope(),
+      boot: identifyBoot(thisMachine),
+    }),
     deleteWatermark: () => {
       state.remove();
       invalidateTermRecord(config.paths.stateDir);

@@ -1,4 +1,5 @@
 import {
+  alertMs,
   isAlert,
   isPeekUnchanged,
   mayPeek,
@@ -11,7 +12,7 @@ import {
 } from '../core/guard/pace.ts';
 import type { NodeId } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
-import type { Clock, DurationMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type DurationMs, type MonotonicMs } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
 
 export interface PacerOptions {
@@ -27,6 +28,7 @@ export class Pacer {
   #pace: Pace = initialPace;
   #lease: Lease | undefined;
   #peeks = 0;
+  #lastFailureMs: MonotonicMs | null = null;
   #reportRequested = new AbortController();
   #woken = new AbortController();
 
@@ -89,12 +91,28 @@ export class Pacer {
     return holds || this.#alert;
   }
 
-  getReadDelayMs(failed: boolean): DurationMs {
-    return getReadDelayMs({ alert: this.#alert, failed }, this.#options.config.timing);
+  /** A read or a report has failed. */
+  onFailure(): void {
+    this.#lastFailureMs = this.#options.clock.monotonicMs();
+  }
+
+  /**
+   * A holder stays at the pace of its retries for a while after a failure. In a brownout, that fits
+   * more attempts before each deadline.
+   */
+  #isRetrying(holds: boolean): boolean {
+    if (!holds || this.#lastFailureMs === null) return false;
+    return elapsedMs(this.#lastFailureMs, this.#options.clock.monotonicMs()) < alertMs;
+  }
+
+  getReadDelayMs(holds: boolean, failed: boolean): DurationMs {
+    const state = { alert: this.#alert, failed: failed || this.#isRetrying(holds) };
+    return getReadDelayMs(state, this.#options.config.timing);
   }
 
   getReportIntervalMs(holds: boolean, failed: boolean): DurationMs {
-    return getReportIntervalMs({ alert: this.#alert, holds, failed }, this.#options.config.timing);
+    const state = { alert: this.#alert, holds, failed: failed || this.#isRetrying(holds) };
+    return getReportIntervalMs(state, this.#options.config.timing);
   }
 
   /** Aborts when a wake-up signal requests a report. */

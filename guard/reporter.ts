@@ -3,6 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import { appendProtocols } from '../core/guard/builds.ts';
 import { formatDistress, type Distress } from '../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../core/guard/pace.ts';
+import { encodeTakeoverWait, getTakeoverWait, waitSignalMs } from '../core/guard/takeover-wait.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
   assumePromisesAtStart,
@@ -11,10 +12,8 @@ import {
 } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import {
-  isFromThisDisk,
-  hasEnded,
+  getRemainingWaitMs,
   isProvenWriter,
-  isStatedEnded,
   hasLostRecord,
   findLostTerm,
   createWriterState,
@@ -25,6 +24,7 @@ import {
   onSent,
   buildReportCondition,
   checkTakeover,
+  type TakeoverInput,
   type WriterTiming,
   type ReportCondition,
   type WriteReply,
@@ -32,6 +32,7 @@ import {
 } from '../core/safety/sole-writer.ts';
 import { findAbandonedTerm } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts';
+import { hasEnded, isFromThisDisk, isStatedEnded } from '../core/safety/writer-record.ts';
 import type { GuardConfig } from './config.ts';
 import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import type { HomeTable } from './table-file.ts';
@@ -59,8 +60,8 @@ export interface ReporterOptions {
     condition: ReportCondition,
     signal?: AbortSignal,
   ) => Promise<WriteReply>;
-  /** Notifies the guard that wrote this report that it has a rival. */
-  readonly markRival: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<unknown>;
+  /** Adds `rival` to this report. Resolves with false if the report has changed. */
+  readonly markRival: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<boolean>;
   readonly memory: WriterStore;
   /** Deletes a watermark that is older than the node's last report. */
   readonly deleteWatermark: () => void;
@@ -109,6 +110,7 @@ export class Reporter {
   #writeQueue: Promise<void> = Promise.resolve();
   #promises: Promises | null = null;
   #rival: { readonly id: string; readonly atMs: MonotonicMs } | null = null;
+  #waitSignal: { readonly beat: number; readonly atMs: MonotonicMs } | null = null;
   #home: HomeTable | null = null;
   /** This guard never opens the gate for a term up to this one. */
   #abandonedTerm = 0;
@@ -168,22 +170,35 @@ export class Reporter {
 
   #hasPreviousEnded(): boolean {
     const { memory } = this.#options;
+    const report = this.lastReport;
     return (
-      this.lastReport !== undefined &&
-      (hasEnded(this.lastReport, memory.last, memory.place) ||
-        isStatedEnded(this.lastReport, memory.statedEnded))
+      report !== undefined &&
+      (hasEnded(report, memory.find(report.writer), memory) ||
+        isStatedEnded(report, memory.statedEnded))
     );
   }
 
-  #checkTakeover(): string | null {
+  get #takeoverInput(): TakeoverInput {
     const { config, clock } = this.#options;
-    return checkTakeover(this.#state, {
+    return {
       nowMs: clock.monotonicMs(),
       timing: config.timing,
       idleReportMs: maxReportIntervalMs,
       lease: this.lease,
       ended: this.#hasPreviousEnded(),
-    });
+    };
+  }
+
+  #checkTakeover(): string | null {
+    return checkTakeover(this.#state, this.#takeoverInput);
+  }
+
+  /**
+   * Lets the next guard on this disk take over at once, even after a reboot. Call it last, after
+   * verifying that nothing can sign.
+   */
+  recordClosed(): void {
+    this.#options.memory.saveClosed(this.#state.me);
   }
 
   /** True if the disk's record of the last duty may be missing signatures that this node made. */
@@ -243,16 +258,20 @@ export class Reporter {
   async #write(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const { clock, memory, deleteWatermark, config, confirmStop } = this.#options;
     const reason = this.#checkTakeover();
-    if (reason !== null) throw this.#toRefusalError(reason);
+    if (reason !== null) {
+      await this.#signalWait().catch(logAndReturn('Signalling that this guard waits', undefined));
+      throw this.#toRefusalError(reason);
+    }
     if (changes.signing === true) this.distress = null;
+    const record = memory.find(this.lastReport?.writer);
     // Delete the watermark first, then report it as lost.
     const lost = this.isAwaitingTakeover
-      ? findLostTerm(this.lastReport, memory.last, this.#abandonedTerm)
+      ? findLostTerm(this.lastReport, record, this.#abandonedTerm)
       : {};
     // A term that is given up at start counts as proof like any other, so the stop must be
     // confirmed.
     if (lost.relinquished && confirmStop) await confirmStop();
-    if (lost.relinquished && this.lastReport && !isFromThisDisk(this.lastReport, memory.last))
+    if (lost.relinquished && this.lastReport && !isFromThisDisk(this.lastReport, record))
       deleteWatermark();
     const next = this.#buildReport({ ...lost, ...changes });
     const condition = buildReportCondition(this.#state);
@@ -260,9 +279,9 @@ export class Reporter {
       ? { before: this.lastReport, ended: this.#hasPreviousEnded(), timing: config.timing }
       : null;
     const sentMs = clock.monotonicMs();
-    // The previous guard's record is needed until this one has taken over.
-    if (!this.isAwaitingTakeover)
-      memory.save({ writer: next.writer, acked: next.after, sent: next.sequence });
+    const progress = { writer: next.writer, acked: next.after, sent: next.sequence };
+    if (takeover) memory.saveTakeover(progress);
+    else memory.save(progress);
     this.#state = onSent(this.#state, next.sequence);
     const reply = await this.#options.write(next, condition, signal ?? this.#options.timeout());
     if (reply.outcome === 'unknown') throw new Error('it is not known who wrote this report');
@@ -274,11 +293,31 @@ export class Reporter {
     if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.monotonicMs());
     memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
     void this.#home?.commit();
-    // A rival named in a restored table is out of date.
-    const copied = takeover !== null && this.#home?.moved === true;
-    if (reply.rival !== null && reply.rival !== this.#state.me && !copied) {
-      this.#rival = { id: reply.rival, atMs: clock.monotonicMs() };
-    }
+    // A rival named in a restored table is out of date, and so is the wait that has just ended.
+    const { rival } = reply;
+    if (rival === null || rival === this.#state.me) return;
+    if (takeover && (this.#home?.moved === true || getTakeoverWait({ rival }))) return;
+    this.#rival = { id: rival, atMs: clock.monotonicMs() };
+  }
+
+  /** Shows Fence that this guard is alive, and the previous guard, if it lives, that it has a rival. */
+  async #signalWait(): Promise<void> {
+    const { clock, markRival, read, timeout } = this.#options;
+    const { me, seen } = this.#state;
+    const atMs = clock.monotonicMs();
+    if (!this.isAwaitingTakeover || !seen?.report) return;
+    if (this.#waitSignal && elapsedMs(this.#waitSignal.atMs, atMs) < waitSignalMs) return;
+    const beat = (this.#waitSignal?.beat ?? 0) + 1;
+    this.#waitSignal = { beat, atMs };
+    const remainingMs = getRemainingWaitMs(seen, this.#takeoverInput);
+    const rival = encodeTakeoverWait(me, { beat, remainingMs });
+    if (!(await markRival(seen.report, rival, timeout())))
+      this.#onReportChanged(await read(timeout()));
+  }
+
+  #onReportChanged(stored: NodeReport | undefined): void {
+    this.#state = onRefused(this.#state, stored, this.#options.clock.monotonicMs());
+    if (this.#state.tableRolledBack) this.#options.onTableRolledBack?.();
   }
 
   #toRefusalError(reason: string): BatonError {
@@ -293,10 +332,9 @@ export class Reporter {
    * whose last write was delayed.
    */
   async #onWriteRefused(stored: NodeReport | undefined): Promise<never> {
-    const { clock, markRival, timeout } = this.#options;
-    this.#state = onRefused(this.#state, stored, clock.monotonicMs());
-    if (this.#state.tableRolledBack) this.#options.onTableRolledBack?.();
-    else if (stored) {
+    const { markRival, timeout } = this.#options;
+    this.#onReportChanged(stored);
+    if (stored && !this.#state.tableRolledBack) {
       await markRival(stored, this.#state.me, timeout()).catch(
         logAndReturn('Notifying the other guard', undefined),
       );

@@ -65,7 +65,7 @@ const runGuard = async (
     deleteWatermark: () => {
       state.remove();
     },
-    markRival: async () => undefined,
+    markRival: async () => true,
     diskFreeBytes: () => 1,
     pause: (signal) => clock.sleep(durationMs(500), signal),
     timeout: () => clock.timeout(config.timing.readTimeoutMs),

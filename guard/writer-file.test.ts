@@ -24,6 +24,20 @@ test('the saved record and its lock scope are available to the next guard on thi
   );
 });
 
+test('the next guard finds the boot of a takeover, and whether that guard has closed', () => {
+  const stateDir = folder();
+  const boot = { machine: 'i-1', id: 'boot 1' };
+  const find = () => new WriterFile({ stateDir, place: 'boot 2' }).find(writer);
+  const file = new WriterFile({ stateDir, place: 'boot 1', boot });
+  file.saveTakeover({ writer, acked: 6, sent: 7 });
+  expect(find()).toEqual({ writer, acked: 6, sent: 7, place: 'boot 1', boot, closed: false });
+  file.save({ writer, acked: 9, sent: 9 });
+  file.saveClosed(writer);
+  expect(find()).toEqual({ writer, acked: 9, sent: 9, place: 'boot 1', boot, closed: true });
+  writeFileSync(join(stateDir, 'takeovers.json'), '[{');
+  expect(find()).toEqual({ writer, acked: 9, sent: 9, place: 'boot 1' });
+});
+
 test('reads the writer id that an operator stated to have exited', () => {
   const stateDir = folder();
   expect(new WriterFile({ stateDir, place: null }).statedEnded).toBe(null);

@@ -1,14 +1,23 @@
 import { readFileSync, readlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import * as z from 'zod';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
-import type { WriterRecord } from '../core/safety/sole-writer.ts';
+import {
+  findWriterRecord,
+  withClosed,
+  withTakeover,
+  type Boot,
+  type Location,
+  type WriterRecord,
+  type WriterRecords,
+} from '../core/safety/writer-record.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import { logFailure } from '../adapters/os/failure-log.ts';
 
 /**
- * This machine's record of the last guard that reported from it. It is on the same disk as the
- * watermark, so that a restored snapshot rolls both back together.
+ * This machine's records of the guards that reported from it. They are on the same disk as the
+ * watermark, so that a restored snapshot rolls all back together. There are two files, because
+ * earlier guards parse `writer.json` strictly.
  */
 
 const number = z.number().int().min(0);
@@ -19,16 +28,24 @@ const writerRecord = z.strictObject({
   sent: number,
 });
 
-export interface WriterStore {
-  readonly last: WriterRecord | null;
-  /**
-   * The lock scope (`getLockScope`), or null if it is unknown. Then it never proves that a guard
-   * has exited.
-   */
-  readonly place: string | null;
+const takeoverRecords = z.array(
+  z.object({
+    ...writerRecord.shape,
+    boot: z.object({ machine: z.string(), id: z.string() }).nullable(),
+    closed: z.boolean(),
+  }),
+);
+
+type Progress = Pick<WriterRecord, 'writer' | 'acked' | 'sent'>;
+
+export interface WriterStore extends Location {
   /** The writer that an operator has stated, on this machine, to have exited. */
   readonly statedEnded: string | null;
-  save(record: Omit<WriterRecord, 'place'>): void;
+  find(writer: string | undefined): WriterRecord | null;
+  /** For a guard that has not taken over yet. It keeps the previous guard's record. */
+  saveTakeover(progress: Progress): void;
+  save(progress: Progress): void;
+  saveClosed(writer: string): void;
 }
 
 /**
@@ -46,30 +63,58 @@ export const getLockScope = (): string | null => {
 
 export class WriterFile implements WriterStore {
   readonly place: string | null;
+  readonly boot: Boot | null;
   readonly statedEnded: string | null;
-  readonly #file: string;
+  readonly #stateDir: string;
   readonly #disk: Disk;
-  #last: WriterRecord | null = null;
+  #records: WriterRecords;
 
-  constructor(options: { stateDir: string; place: string | null; disk?: Disk }) {
+  constructor(options: {
+    stateDir: string;
+    place: string | null;
+    boot?: Boot | null;
+    disk?: Disk;
+  }) {
     this.place = options.place;
-    this.#file = join(options.stateDir, 'writer.json');
+    this.boot = options.boot ?? null;
+    this.#stateDir = options.stateDir;
     this.#disk = options.disk ?? realDisk;
-    this.#disk.mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
-    this.statedEnded = this.#readStatedEnded(options.stateDir);
+    this.#disk.mkdirSync(options.stateDir, { recursive: true, mode: 0o700 });
+    this.statedEnded = this.#readStatedEnded();
+    this.#records = {
+      last: this.#read('writer.json', writerRecord),
+      takeovers: this.#read('takeovers.json', takeoverRecords) ?? [],
+    };
+  }
+
+  #read<T>(name: string, schema: z.ZodType<T>): T | null {
+    const file = join(this.#stateDir, name);
     try {
-      this.#last = writerRecord.parse(JSON.parse(this.#disk.readFileSync(this.#file, 'utf8')));
+      return schema.parse(JSON.parse(this.#disk.readFileSync(file, 'utf8')));
     } catch (error) {
       // Without a readable record the guard proves nothing, and only waits longer.
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
-        logFailure(`Reading ${this.#file}`, error);
-      }
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') logFailure(`Reading ${file}`, error);
+      return null;
     }
   }
 
-  #readStatedEnded(stateDir: string): string | null {
+  #write(name: string, value: unknown): void {
+    const file = join(this.#stateDir, name);
     try {
-      return this.#disk.readFileSync(join(stateDir, 'ended'), 'utf8').trim();
+      const text = JSON.stringify(value);
+      replaceDurably(
+        { file, temporary: `${file}.tmp`, text, description: 'the writer' },
+        this.#disk,
+      );
+    } catch (error) {
+      // A full disk must not keep the guard from reporting it. The next guard then waits longer.
+      logFailure(`Writing ${file}`, error);
+    }
+  }
+
+  #readStatedEnded(): string | null {
+    try {
+      return this.#disk.readFileSync(join(this.#stateDir, 'ended'), 'utf8').trim();
     } catch {
       // The file exists only after an operator has written it.
       return null;
@@ -77,20 +122,26 @@ export class WriterFile implements WriterStore {
   }
 
   get last(): WriterRecord | null {
-    return this.#last;
+    return this.#records.last;
   }
 
-  save(record: Omit<WriterRecord, 'place'>): void {
-    this.#last = { ...record, place: this.place ?? '' };
-    try {
-      const text = JSON.stringify(this.#last);
-      replaceDurably(
-        { file: this.#file, temporary: `${this.#file}.tmp`, text, description: 'the writer' },
-        this.#disk,
-      );
-    } catch (error) {
-      // A full disk must not keep the guard from reporting it. The next guard then waits longer.
-      logFailure(`Writing ${this.#file}`, error);
-    }
+  find(writer: string | undefined): WriterRecord | null {
+    return findWriterRecord(this.#records, writer);
+  }
+
+  saveTakeover(progress: Progress): void {
+    const record = { ...progress, place: this.place ?? '', boot: this.boot, closed: false };
+    this.#records = withTakeover(this.#records, record);
+    this.#write('takeovers.json', this.#records.takeovers);
+  }
+
+  save(progress: Progress): void {
+    this.#records = { ...this.#records, last: { ...progress, place: this.place ?? '' } };
+    this.#write('writer.json', this.#records.last);
+  }
+
+  saveClosed(writer: string): void {
+    this.#records = withClosed(this.#records, writer);
+    this.#write('takeovers.json', this.#records.takeovers);
   }
 }

@@ -3,10 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, makeLease, makeReport, t } from '../../test/support/core.ts';
 import type { NodeReport } from './report.ts';
 import {
-  isFromThisDisk,
-  hasEnded,
+  getRemainingWaitMs,
   isProvenWriter,
-  isStatedEnded,
   hasLostRecord,
   findLostTerm,
   createWriterState,
@@ -47,7 +45,7 @@ const ack = (state: WriterState, report: NodeReport, sentMs: number): WriterStat
 describe('a starting guard', () => {
   test('may write if there is no report, but not before it has read', () => {
     expect(checkTakeover(createWriterState(me), nowAt(0))).toBe(
-      'What this node said last is not known yet.',
+      "This node's last report has not been read yet.",
     );
     expect(checkTakeover(seenAt(0, undefined), nowAt(0))).toBe(null);
   });
@@ -55,7 +53,7 @@ describe('a starting guard', () => {
     const state = seenAt(1_000, stored());
     // 15,000 × 1.05 ÷ 0.95 + 2,000.
     expect(checkTakeover(state, nowAt(1_000 + 18_578))).toBe(
-      'Waits until the guard that wrote before is surely closed: its report must stand still for 18579 ms.',
+      "The previous guard may still run on another machine. This one takes over once that guard's report has not changed for 18579 ms.",
     );
     expect(checkTakeover(state, nowAt(1_000 + 18_579))).toBe(null);
   });
@@ -83,11 +81,11 @@ describe('a starting guard', () => {
       const requiredMs = longer ? 35_158 : 18_579;
       const state = seenAt(0, stored(options));
       expect(checkTakeover(state, nowAt(requiredMs - 1))).toContain(
-        `stand still for ${requiredMs} ms`,
+        `not changed for ${requiredMs} ms`,
       );
       expect(checkTakeover(state, nowAt(requiredMs))).toBe(null);
       expect(checkTakeover(state, nowAt(18_578, { idleReportMs: durationMs(1_000) }))).toContain(
-        'stand still for 18579 ms',
+        'not changed for 18579 ms',
       );
       expect(checkTakeover(state, nowAt(18_579, { idleReportMs: durationMs(1_000) }))).toBe(null);
     },
@@ -107,21 +105,44 @@ describe('a starting guard', () => {
       seen: { sinceMs: 9_000 },
     });
   });
+  test('knows how much longer it must wait', () => {
+    const getWait = (report: NodeReport | undefined, input: TakeoverInput) =>
+      getRemainingWaitMs({ report, sinceMs: at(1_000) }, input);
+    expect(getWait(stored(), nowAt(11_000))).toBe(8_579);
+    expect(getWait(stored(), nowAt(60_000))).toBe(0);
+    expect(getWait(undefined, nowAt(1_000))).toBe(0);
+    expect(getWait(stored({ armed: false }), nowAt(1_000))).toBeNull();
+    expect(getWait(stored({ armed: false }), nowAt(1_000, { ended: true }))).toBe(0);
+  });
   test('takes over immediately from a guard that has exited on this machine', () => {
     expect(checkTakeover(seenAt(0, stored()), nowAt(0, { ended: true }))).toBe(null);
   });
-  test('does not take over from a silent guard that signs through outages, until another node has held a later term', () => {
+  test('does not take over from a silent guard that signs through outages, until its node is fenced in a later term', () => {
     const state = seenAt(0, stored({ armed: false, armedTerm: t(3) }));
     const checkWith = (lease: TakeoverInput['lease']) =>
       checkTakeover(state, nowAt(1e9, { lease }));
     const later = makeLease({ holder: birch, term: t(4) });
     expect(checkWith(undefined)).toContain('NodeUnproven');
     expect(checkWith(makeLease({ holder: amber, term: t(4) }))).toContain(
-      `until another node has held a term after 3, or a person states the end of ${other} here`,
+      'until a failover has fenced this node',
     );
     expect(checkWith({ ...later, phase: 'FENCING' })).toContain('NodeUnproven');
     expect(checkWith({ ...later, term: t(3) })).toContain('NodeUnproven');
     expect(checkWith(later)).toBe(null);
+    const evidence = {
+      kind: 'stopped',
+      node: amber,
+      term: t(4),
+      by: 's',
+      atMs: 0,
+      how: 'h',
+    } as const;
+    const fenced = makeLease({ term: t(4), phase: 'FENCED', evidence });
+    expect(checkWith(fenced)).toBe(null);
+    expect(checkWith({ ...fenced, term: t(3) })).toContain('NodeUnproven');
+    expect(checkWith({ ...fenced, evidence: { ...evidence, node: birch } })).toContain(
+      'NodeUnproven',
+    );
     expect(checkWith({ ...later, phase: 'RELEASED' })).toBe(null);
     expect(
       checkTakeover(
@@ -139,47 +160,6 @@ describe('a starting guard', () => {
 
 describe('the writer record on disk', () => {
   const remembered = { writer: other, acked: 7, sent: 7, place: 'boot 1' };
-  test.each<[string, NodeReport, typeof remembered | null, string | null, boolean, boolean]>([
-    ['the very report, here', stored(), remembered, 'boot 1', true, true],
-    [
-      'a report that was sent and not acknowledged',
-      stored({ sequence: 8, after: 7 }),
-      { ...remembered, sent: 8 },
-      'boot 1',
-      false,
-      true,
-    ],
-    ['one that never arrived', stored(), { ...remembered, sent: 8 }, 'boot 1', true, true],
-    ['nothing', stored(), null, 'boot 1', false, false],
-    ['another boot', stored(), remembered, 'boot 2', false, true],
-    ['an unknown lock scope', stored(), remembered, null, false, true],
-    [
-      'an earlier report: a copy continued from there',
-      stored({ sequence: 8, after: 7 }),
-      remembered,
-      'boot 1',
-      false,
-      false,
-    ],
-    [
-      'a later report: the table was restored',
-      stored({ sequence: 6 }),
-      remembered,
-      'boot 1',
-      false,
-      false,
-    ],
-    ['another writer', stored({ writer: me }), remembered, 'boot 1', false, false],
-  ])('%s', (_, report, last, place, ended, isSameDisk) => {
-    expect(hasEnded(report, last, place)).toBe(ended);
-    expect(isFromThisDisk(report, last)).toBe(isSameDisk);
-  });
-  test("an operator's statement applies to one writer id", () => {
-    expect(isStatedEnded(stored(), other)).toBe(true);
-    expect(isStatedEnded(stored(), me)).toBe(false);
-    expect(isStatedEnded(stored(), null)).toBe(false);
-    expect(isStatedEnded(makeReport(), null)).toBe(false);
-  });
   test('if the disk does not match the report, the declared term is given up and its last duty is unknown', () => {
     const lost = { relinquished: { term: 1, watermark: null } };
     expect(findLostTerm(stored(), null)).toEqual(lost);
@@ -379,8 +359,8 @@ describe('the writer state', () => {
         }),
         nowAt(60_000),
       );
-    expect(reasonFor(other)).toContain(`a person states the end of ${other} here.`);
-    expect(reasonFor(undefined)).toContain('a person states the end of it here.');
+    expect(reasonFor(other)).toContain(`declares the end of ${other} here`);
+    expect(reasonFor(undefined)).toContain('declares the end of that guard here');
   });
   test('a mismatched disk gives up the declared term, unless it was already relinquished', () => {
     const findLost = (relinquished: number | null) =>

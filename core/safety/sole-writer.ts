@@ -3,6 +3,7 @@ import type { Lease } from './lease.ts';
 import type { NodeReport } from './report.ts';
 import { addMs, durationMs, elapsedMs, type DurationMs, type MonotonicMs } from './time.ts';
 import { lapseMs, type Timing } from './timing.ts';
+import { isFromThisDisk, type WriterRecord } from './writer-record.ts';
 
 /**
  * Ensures that only one guard acts for a node, even if the node's identity was copied to other
@@ -10,9 +11,10 @@ import { lapseMs, type Timing } from './timing.ts';
  *
  *     new ── takes over ──▶ writer ── a write is refused ──▶ displaced
  *
- * A new guard takes over once the previous writer has exited, or has been silent for longer than it
- * could hold a term. Each write is conditional on the report that it replaces. Two machines resumed
- * from one memory image share the writer id and every counter, but the table refuses one of them.
+ * A new guard takes over once the previous writer has ended (writer-record.ts), or has been silent
+ * for longer than it could hold a term. Each write is conditional on the report that it replaces.
+ * Two machines resumed from one memory image share the writer id and every counter, but the table
+ * refuses one of them.
  */
 
 /**
@@ -111,64 +113,24 @@ export const onReportRead = (
   return { ...state, seen: { report, sinceMs: unchanged ? previous.sinceMs : nowMs } };
 };
 
-/** What this machine's disk records about the last guard that reported from it. */
-export interface WriterRecord {
-  readonly writer: string;
-  /**
-   * The sequence number of its last acknowledged report. `sent` is the last one that it was about
-   * to send, and is on disk before that report leaves.
-   */
-  readonly acked: number;
-  readonly sent: number;
-  /** The boot and the network namespace, within which only one guard can hold the lock. */
-  readonly place: string;
-}
-
-/**
- * True if the report was written from this disk. A guard on a copy of the disk would have sent
- * higher sequence numbers.
- */
-export const isFromThisDisk = (report: NodeReport, record: WriterRecord | null): boolean =>
-  record !== null &&
-  record.writer === report.writer &&
-  record.acked <= report.sequence &&
-  report.sequence <= record.sent;
-
-/**
- * True if the report's writer has provably exited: it ran in the boot and namespace where this
- * guard now holds the lock. The report must be the last one acknowledged here, because two clones
- * of one memory image could each have sent the next one.
- */
-export const hasEnded = (
-  report: NodeReport,
-  record: WriterRecord | null,
-  lockScope: string | null,
-): boolean =>
-  record !== null &&
-  record.place === lockScope &&
-  record.writer === report.writer &&
-  record.acked === report.sequence;
-
-/**
- * True if an operator has stated that the report's writer has exited. Writer ids are random, so a
- * statement applies to one guard process only.
- */
-export const isStatedEnded = ({ writer }: NodeReport, statedWriter: string | null): boolean =>
-  writer === statedWriter;
-
 /** True if the report's writer declared a term and has not relinquished it. */
 const mayHoldTerm = ({ armedTerm, relinquished }: NodeReport): boolean =>
   (armedTerm ?? 0) > (relinquished?.term ?? 0);
 
+/** True if a later term has a proof against this node, or has gone to another one after it. */
+const isFencedSince = ({ node, armedTerm }: NodeReport, lease: Lease | undefined): boolean => {
+  if (lease === undefined || lease.term <= (armedTerm ?? 0) || lease.phase === 'FENCING')
+    return false;
+  return lease.phase === 'FENCED' ? lease.evidence?.node === node : lease.holder !== node;
+};
+
 /**
- * A guard that is unarmed, or relies on peer promises, keeps signing without the table. Its term is
- * certainly over only when another node holds a later one.
+ * A guard that is unarmed, or relies on peer promises, keeps signing without the table. Its silence
+ * proves nothing until its node has been fenced.
  */
 const maySignWithoutTable = (report: NodeReport, lease: Lease | undefined): boolean => {
-  const { armedTerm = 0, armed, asks } = report;
-  if ((armed && asks === undefined) || !mayHoldTerm(report)) return false;
-  const settled = lease?.phase === 'HELD' || lease?.phase === 'RELEASED';
-  return !(settled && lease.holder !== report.node && lease.term > armedTerm);
+  const stopsByItself = report.armed && report.asks === undefined;
+  return !stopsByItself && mayHoldTerm(report) && !isFencedSince(report, lease);
 };
 
 /**
@@ -195,10 +157,24 @@ export interface TakeoverInput {
   readonly ended: boolean;
 }
 
+/**
+ * How much longer a new guard must wait for the writer of the report that it has seen. Null if
+ * waiting does not help.
+ */
+export const getRemainingWaitMs = (
+  { report, sinceMs }: NonNullable<WriterState['seen']>,
+  input: TakeoverInput,
+): DurationMs | null => {
+  if (report === undefined || input.ended) return durationMs(0);
+  if (maySignWithoutTable(report, input.lease)) return null;
+  const silentMs = elapsedMs(sinceMs, input.nowMs);
+  return durationMs(Math.max(0, requiredSilenceMs(report, input) - silentMs));
+};
+
 /** Returns why this guard may not write its report yet, or null if it may. */
 export const checkTakeover = (
   { mode, seen, tableRolledBack }: WriterState,
-  { nowMs, timing, idleReportMs, lease, ended }: TakeoverInput,
+  input: TakeoverInput,
 ): string | null => {
   if (mode === 'writer') return null;
   if (tableRolledBack) {
@@ -207,16 +183,15 @@ export const checkTakeover = (
   if (mode === 'displaced') {
     return 'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.';
   }
-  if (seen === null) return 'What this node said last is not known yet.';
-  const { report, sinceMs } = seen;
-  if (report === undefined || ended) return null;
-  const requiredMs = requiredSilenceMs(report, { timing, idleReportMs });
-  if (elapsedMs(sinceMs, nowMs) < requiredMs) {
-    return `Waits until the guard that wrote before is surely closed: its report must stand still for ${requiredMs} ms.`;
+  if (seen === null) return "This node's last report has not been read yet.";
+  const { report } = seen;
+  const remainingMs = getRemainingWaitMs(seen, input);
+  if (report === undefined || remainingMs === 0) return null;
+  if (remainingMs !== null) {
+    return `The previous guard may still run on another machine. This one takes over once that guard's report has not changed for ${requiredSilenceMs(report, input)} ms.`;
   }
-  if (!maySignWithoutTable(report, lease)) return null;
-  const until = `until another node has held a term after ${report.armedTerm}, or a person states the end of ${report.writer ?? 'it'} here`;
-  return `NodeUnproven: the guard before signs on through an outage and has not provably ended: closed ${until}.`;
+  const until = `until a failover has fenced this node, or an operator declares the end of ${report.writer ?? 'that guard'} here`;
+  return `NodeUnproven: the previous guard signs without AWS, and may still run on another machine. This one stays closed ${until} (docs/runbooks/GuardSilent.md).`;
 };
 
 export const buildReportCondition = ({ me, seen }: WriterState): ReportCondition => ({

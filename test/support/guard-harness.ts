@@ -1,9 +1,17 @@
 import type { Activation, Driver, Handover, Health } from '../../chains/driver.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { meetsReportCondition, type WriterRecord } from '../../core/safety/sole-writer.ts';
+import { meetsReportCondition } from '../../core/safety/sole-writer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
+import {
+  findWriterRecord,
+  withClosed,
+  withTakeover,
+  type Boot,
+  type WriterRecord,
+  type WriterRecords,
+} from '../../core/safety/writer-record.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { Guard } from '../../guard/guard.ts';
 import type { GuardOptions } from '../../guard/options.ts';
@@ -127,8 +135,9 @@ class TestDriver implements Driver {
  * stored report has just exited.
  */
 export class TestMemory implements WriterStore {
-  last: WriterRecord | null;
-  readonly place: string | null;
+  records: WriterRecords;
+  place: string | null;
+  boot: Boot | null = null;
   readonly statedEnded: string | null;
   constructor(
     stored: NodeReport | undefined,
@@ -136,13 +145,24 @@ export class TestMemory implements WriterStore {
   ) {
     this.statedEnded = options.stated ?? null;
     this.place = options.place === undefined ? 'here' : options.place;
-    this.last =
+    const last =
       stored?.writer === undefined
         ? null
         : { writer: stored.writer, acked: stored.sequence, sent: stored.sequence, place: 'here' };
+    this.records = { last, takeovers: [] };
   }
-  save(options: Omit<WriterRecord, 'place'>): void {
-    this.last = { ...options, place: this.place ?? '' };
+  find(writer: string | undefined): WriterRecord | null {
+    return findWriterRecord(this.records, writer);
+  }
+  saveTakeover(progress: Omit<WriterRecord, 'place'>): void {
+    const record = { ...progress, place: this.place ?? '', boot: this.boot };
+    this.records = withTakeover(this.records, record);
+  }
+  save(progress: Omit<WriterRecord, 'place'>): void {
+    this.records = { ...this.records, last: { ...progress, place: this.place ?? '' } };
+  }
+  saveClosed(writer: string): void {
+    this.records = withClosed(this.records, writer);
   }
 }
 
@@ -224,8 +244,13 @@ export const withGuard = async (
       driver.log.push('forget');
       driver.lost = true;
     },
-    markRival: async (_report, rival) => {
+    markRival: async (report, rival) => {
+      if (!harness.reachable || !harness.writable) throw new Error('no table');
+      const { stored } = harness;
+      if (stored?.writer !== report.writer || stored?.sequence !== report.sequence) return false;
       harness.rivalMarks.push(rival);
+      harness.stored = { ...report, rival };
+      return true;
     },
     confirmStop: options.unit?.confirmStop,
     diskFreeBytes: () => 1,
@@ -286,6 +311,7 @@ export const withGuard = async (
       return harness.peeked === undefined ? harness.lease : harness.peeked;
     },
     openKey: async () => {
+      if (!harness.reachable) throw new Error('no KMS');
       harness.opens += 1;
       driver.log.push('key');
       return Buffer.alloc(32, 1);

@@ -1,7 +1,5 @@
 import type { NodeReport } from '../../../core/safety/report.ts';
 import {
-  hasEnded,
-  isProvenWriter,
   findLostTerm,
   createWriterState,
   nextSequence,
@@ -12,16 +10,36 @@ import {
   buildReportCondition,
   meetsReportCondition,
   checkTakeover,
-  type WriterTiming,
-  type ReportCondition,
-  type WriterRecord,
   type WriterState,
 } from '../../../core/safety/sole-writer.ts';
 import { durationMs, monotonicMs, type MonotonicMs } from '../../../core/safety/time.ts';
+import {
+  findWriterRecord,
+  hasEnded,
+  withTakeover,
+  type WriterRecord,
+} from '../../../core/safety/writer-record.ts';
 import { makeReport } from '../../support/core.ts';
+import { fencedLease, machineSteps } from './clone-machines.ts';
+import {
+  canSign,
+  getLocation,
+  getWriterTiming,
+  names,
+  now,
+  toWriterId,
+  withLate,
+  withMachine,
+  type CloneScope,
+  type CloneWorld,
+  type Guard,
+  type Machine,
+  type SentReport,
+} from './clone-world.ts';
 import type { Model, Step } from './explorer.ts';
 import { lapsedMs, timing } from './fence/world.ts';
-import { replaceAt } from './intern.ts';
+
+export type { CloneScope };
 
 /**
  * One node identity on two machines, within one term that it holds. The second machine is a clone
@@ -29,78 +47,8 @@ import { replaceAt } from './intern.ts';
  * reports arrive late, responses are lost, and one clock is slow while the other is fast.
  */
 
-export interface CloneScope {
-  readonly copy: 'disk' | 'memory';
-  /** Whether the guards stop when the table does not respond. */
-  readonly armed: boolean;
-  /** The highest sequence number. `starts` limits how many guards are started. */
-  readonly reports: number;
-  readonly starts: number;
-  /** The ticks after which only one of two memory clones may still be able to sign. */
-  readonly meetMs: number;
-  readonly broken: 'clock' | null;
-}
-
-interface SentReport {
-  readonly report: NodeReport;
-  readonly over: ReportCondition;
-}
-
-interface Guard {
-  readonly state: WriterState;
-  /**
-   * The ticks that its clock may still miss since it sent the last acknowledged report. `haste` is
-   * the ticks that it may count twice while it waits.
-   */
-  readonly slack: number;
-  readonly haste: number;
-  /** The write whose response it is waiting for. */
-  readonly waits: (SentReport & { readonly sentMs: MonotonicMs; readonly slack: number }) | null;
-}
-
-interface Machine {
-  /** Its boot id, or null before the clone is made. */
-  readonly place: number | null;
-  readonly guard: Guard | null;
-  readonly memory: WriterRecord | null;
-  /** True if the other machine has signed and reported since their disks diverged. */
-  readonly behind: boolean;
-}
-
-interface CloneWorld {
-  readonly item: NodeReport;
-  readonly machines: readonly [Machine, Machine];
-  /** Writes that no guard waits for any more, but that may still arrive. */
-  readonly late: readonly SentReport[];
-  /** The last sequence number sent before the clone was made. */
-  readonly common: number;
-  readonly starts: number;
-  readonly boots: number;
-  /** The ticks since the memory clone was resumed, up to `meetMs`. */
-  readonly apartMs: number | null;
-}
-
-const now = monotonicMs(0);
 /** All greater ages are equivalent. */
 const oldestMs = lapsedMs + 1;
-const names = ['the machine', 'its copy'] as const;
-const maxLate = 1;
-
-const toWriterId = (index: number): string => String(index).repeat(32);
-
-const getWriterTiming = (scope: CloneScope): WriterTiming => ({
-  leaseMs: timing.leaseMs,
-  stopMs: timing.stopMs,
-  timed: scope.armed,
-});
-
-const isProven = (guard: Guard | null, scope: CloneScope): boolean =>
-  guard !== null && isProvenWriter(guard.state, now, getWriterTiming(scope));
-
-/** A term that was given up is never opened again. */
-const canSign = (guard: Guard | null, scope: CloneScope): boolean =>
-  isProven(guard, scope) && guard?.state.seen?.report?.relinquished === undefined;
-
 const ageInstant = (at: MonotonicMs, ticks: number): MonotonicMs =>
   monotonicMs(Math.max(-oldestMs, at - ticks));
 
@@ -119,78 +67,8 @@ const ageGuard = (guard: Guard, ticks: { ack: number; seen: number }): Guard => 
   };
 };
 
-const getLockScope = (machine: Machine): string => String(machine.place);
-const withMachine = (world: CloneWorld, index: number, changes: Partial<Machine>): CloneWorld => {
-  const machine = { ...(world.machines[index] as Machine), ...changes };
-  return {
-    ...world,
-    machines: replaceAt(world.machines, index, machine) as unknown as CloneWorld['machines'],
-  };
-};
-
-const withLate = (world: CloneWorld, sent: SentReport | null): CloneWorld =>
-  sent === null ? world : { ...world, late: [...world.late, sent].slice(-maxLate) };
-
 const describeWrite = ({ report }: SentReport): string =>
   `report ${report.sequence} of guard ${report.writer?.slice(0, 1) ?? '-'}`;
-
-const copySteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => {
-  const [first, second] = world.machines;
-  if (second.place !== null) return [];
-  const copy: Machine = { ...first, behind: false };
-  const common = first.memory?.sent ?? 0;
-  if (scope.copy === 'memory') {
-    return [
-      {
-        describe: () => 'The machine is set going a second time, from its memory as it is now.',
-        to: { ...withMachine(world, 1, copy), apartMs: 0, common },
-      },
-    ];
-  }
-  const boots = world.boots + 1;
-  return [
-    {
-      describe: () => 'A copy of its disk boots as another machine.',
-      to: { ...withMachine(world, 1, { ...copy, place: boots, guard: null }), boots, common },
-    },
-  ];
-};
-
-const lifecycleSteps = (
-  world: CloneWorld,
-  scope: CloneScope,
-  index: number,
-): Step<CloneWorld>[] => {
-  const machine = world.machines[index];
-  const name = names[index] ?? '';
-  if (!machine || machine.place === null) return [];
-  const { guard } = machine;
-  if (guard) {
-    const dead = withLate(withMachine(world, index, { guard: null }), guard.waits);
-    const boots = world.boots + 1;
-    return [
-      { describe: () => `The guard of ${name} dies.`, to: dead },
-      ...(boots > scope.starts
-        ? []
-        : [
-            {
-              describe: () => `Of ${name}, the power is lost and comes back.`,
-              to: { ...withMachine(dead, index, { place: boots }), boots },
-            },
-          ]),
-    ];
-  }
-  if (world.starts >= scope.starts) return [];
-  const starts = world.starts + 1;
-  const state = onReportRead(createWriterState(toWriterId(starts)), world.item, now);
-  const fresh: Guard = { state, slack: 0, haste: 1, waits: null };
-  return [
-    {
-      describe: () => `The guard of ${name} starts, and reads its item.`,
-      to: { ...withMachine(world, index, { guard: fresh }), starts },
-    },
-  ];
-};
 
 const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<CloneWorld>[] => {
   const machine = world.machines[index];
@@ -198,7 +76,9 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   if (!guard || guard.waits) return [];
   const { state } = guard;
   const seen = state.seen?.report;
-  const ended = seen !== undefined && hasEnded(seen, machine.memory, getLockScope(machine));
+  const here = getLocation(machine, index, scope);
+  const previous = findWriterRecord(machine.records, seen?.writer);
+  const ended = seen !== undefined && hasEnded(seen, previous, here);
   const sequence = nextSequence(state);
   if (
     sequence > scope.reports ||
@@ -206,7 +86,7 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
       nowMs: now,
       timing,
       idleReportMs: durationMs(0),
-      lease: undefined,
+      lease: world.fenced ? fencedLease : undefined,
       ended,
     }) !== null
   ) {
@@ -214,7 +94,7 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
   }
   const { relinquished } = {
     ...seen,
-    ...(state.mode === 'new' ? findLostTerm(seen, machine.memory) : {}),
+    ...(state.mode === 'new' ? findLostTerm(seen, previous) : {}),
   };
   const lost = relinquished ? { relinquished } : {};
   const report = makeReport({
@@ -226,18 +106,14 @@ const sendSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<Cl
     ...lost,
   });
   const waits = { report, over: buildReportCondition(state), sentMs: now, slack: 1 };
-  const memory =
+  const record = { writer: state.me, acked: report.after ?? 0, sent: sequence, place: here.place };
+  const records =
     state.mode === 'new'
-      ? machine.memory
-      : {
-          writer: state.me,
-          acked: report.after ?? 0,
-          sent: sequence,
-          place: getLockScope(machine),
-        };
+      ? withTakeover(machine.records, { ...record, boot: here.boot })
+      : { ...machine.records, last: record };
   const to = withMachine(world, index, {
     guard: { ...guard, state: onSent(state, sequence), waits },
-    memory,
+    records,
   });
   return [
     { describe: () => `The guard of ${names[index] ?? ''} sends ${describeWrite(waits)}.`, to },
@@ -254,17 +130,18 @@ const acknowledge = (
   const machine = world.machines[index] as Machine;
   const { report, sentMs, slack } = sent;
   const state = onAcknowledged(guard.state, report, { ...getWriterTiming(scope), sentMs });
-  const memory = {
-    writer: state.me,
-    acked: report.sequence,
-    sent: report.sequence,
-    place: getLockScope(machine),
-  };
+  const { place } = getLocation(machine, index, scope);
+  const last = { writer: state.me, acked: report.sequence, sent: report.sequence, place };
   const next = withMachine(world, index, {
     guard: { ...guard, state, slack, waits: null },
-    memory,
+    records: { ...machine.records, last },
   });
-  return report.relinquished === undefined && report.sequence > world.common
+  // The first report of a memory clone falls within the time in which both may sign.
+  const hasDiverged =
+    scope.copy === 'memory'
+      ? (report.after ?? 0) > world.common.acked
+      : report.sequence > world.common.sent;
+  return report.relinquished === undefined && hasDiverged
     ? withMachine(next, 1 - index, { behind: true })
     : next;
 };
@@ -343,6 +220,7 @@ const tickSteps = (world: CloneWorld, scope: CloneScope): Step<CloneWorld>[] => 
   };
   const normalTick = all as unknown as CloneWorld;
   const steps: Step<CloneWorld>[] = [{ describe: () => 'A tick passes.', to: normalTick }];
+  if (scope.exactClocks) return steps;
   for (const [index, { guard }] of world.machines.entries()) {
     if (!guard) continue;
     const name = names[index] ?? '';
@@ -392,11 +270,15 @@ const encodeGuard = ({ state, slack, haste, waits }: Guard): string =>
     waits ? `${encodeWrite(waits)}@${waits.sentMs}/${waits.slack}` : '',
   ].join(',');
 
-const encodeMachine = ({ place: at, guard, memory, behind }: Machine): string =>
+const encodeRecord = ({ writer, acked, sent, place, closed }: WriterRecord): string =>
+  [writer.slice(0, 1), acked, sent, place, closed ? 'closed' : ''].join('.');
+
+const encodeMachine = ({ place: at, guard, records, behind }: Machine): string =>
   [
     at,
     guard ? encodeGuard(guard) : '',
-    memory ? `${memory.writer.slice(0, 1)}.${memory.acked}.${memory.sent}.${memory.place}` : '',
+    records.last ? encodeRecord(records.last) : '',
+    records.takeovers.map(encodeRecord).join('+'),
     behind,
   ].join(';');
 
@@ -416,18 +298,25 @@ const createWorld = (scope: CloneScope): CloneWorld => {
       sentMs: now,
     },
   );
-  const memory = { writer: toWriterId(1), acked: 1, sent: 1, place: '1' };
+  const { place, boot } = getLocation({ place: 1 }, 0, scope);
+  const last = { writer: toWriterId(1), acked: 1, sent: 1, place };
+  const records = { last, takeovers: [{ ...last, acked: 0, boot }] };
   const first: Machine = {
     place: 1,
     guard: { state, slack: 1, haste: 0, waits: null },
-    memory,
+    records,
     behind: false,
   };
   return {
     item,
-    machines: [first, { place: null, guard: null, memory: null, behind: false }],
+    machines: [
+      first,
+      { place: null, guard: null, records: { last: null, takeovers: [] }, behind: false },
+    ],
     late: [],
-    common: 0,
+    common: { acked: 0, sent: 0 },
+    fenced: false,
+    hibernated: null,
     starts: 1,
     boots: 1,
     apartMs: null,
@@ -441,10 +330,9 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
     ...[0, 1].flatMap((index) => [
       ...sendSteps(world, scope, index),
       ...tableSteps(world, scope, index),
-      ...lifecycleSteps(world, scope, index),
     ]),
     ...lateSteps(world),
-    ...copySteps(world, scope),
+    ...machineSteps(world, scope),
     ...tickSteps(world, scope),
   ],
   wrong: ({ machines, apartMs }) => {
@@ -453,12 +341,14 @@ export const cloneModel = (name: string, scope: CloneScope): Model<CloneWorld> =
       ? 'The machine and its copy can both sign.'
       : null;
   },
-  encode: ({ item, machines, late, common, starts, boots, apartMs }) =>
+  encode: ({ item, machines, late, common, fenced, hibernated, starts, boots, apartMs }) =>
     [
       encodeReport(item),
       machines.map(encodeMachine).join('|'),
       late.map(encodeWrite).join('+'),
-      common,
+      scope.copy === 'memory' ? common.acked : common.sent,
+      fenced,
+      hibernated ? encodeGuard(hibernated) : '',
       starts,
       boots,
       apartMs,

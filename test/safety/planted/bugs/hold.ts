@@ -71,8 +71,8 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/sole-writer.ts',
-        'if (elapsedMs(sinceMs, nowMs) < requiredMs)',
-        'if (requiredMs < 0)',
+        'const silentMs = elapsedMs(sinceMs, input.nowMs);',
+        'const silentMs = Infinity;',
       ),
     ],
     catchers: [quick('clone'), test('core/safety/sole-writer.test.ts')],
@@ -122,10 +122,34 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/sole-writer.ts',
-        'if (!maySignWithoutTable(report, lease)) return null;',
-        'if (!maySignWithoutTable(report, lease) || !ended) return null;',
+        'if (maySignWithoutTable(report, input.lease)) return null;',
+        '',
       ),
     ],
     catchers: [quick('clone-unarmed'), test('guard/clone.slow.test.ts')],
+  },
+  {
+    name: 'any-new-boot-ends-the-previous-guard',
+    story: 'A new boot id counts as a reboot, although a copy of the disk has one too.',
+    edits: [
+      edit(
+        'core/safety/writer-record.ts',
+        'before?.machine === now.machine && before.id !== now.id',
+        'before?.id !== now.id',
+      ),
+    ],
+    catchers: [test('core/safety/writer-record.test.ts'), test('guard/outage.test.ts')],
+  },
+  {
+    name: 'closed-without-confirming-the-stop',
+    story: 'An exiting guard records that it has closed, although a container may still sign.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        'await this.#options.unit?.confirmStop();\n    this.#options.reporter.recordClosed();',
+        'this.#options.reporter.recordClosed();',
+      ),
+    ],
+    catchers: [test('guard/outage.test.ts')],
   },
 ];
