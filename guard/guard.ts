@@ -1,6 +1,5 @@
-import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
-import type { Driver, Health } from '../chains/driver.ts';
-import { formatDistress, healthUnknown, type DistressCode } from '../core/guard/distress.ts';
+import { logAndReturn } from '../adapters/os/failure-log.ts';
+import type { Driver } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
@@ -14,11 +13,10 @@ import {
   type HoldState,
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
-import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import { durationMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
 import { KeptKey } from './kept-key.ts';
-import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
 import {
   buildDeclaration,
   readHandover,
@@ -27,6 +25,7 @@ import {
 } from './options.ts';
 import { Pacer } from './pacer.ts';
 import type { GuardView } from './peers/peers.ts';
+import { runReportLoop } from './report-loop.ts';
 import { isAcknowledged, type ReportFields } from './reporter.ts';
 
 /**
@@ -35,8 +34,6 @@ import { isAcknowledged, type ReportFields } from './reporter.ts';
  */
 
 const defaultDeadlineTickMs = durationMs(25);
-const healthTimeoutMs = durationMs(2_000);
-const healthPollMs = 500;
 /** A daemon may take a long time to become ready. */
 const maxActionMs = 60_000;
 
@@ -48,7 +45,6 @@ export class Guard {
   readonly #driver: Driver;
   readonly #actions: ActionQueue;
   readonly #pacer: Pacer;
-  readonly #wakeSchedule = new WakeSchedule();
   readonly #keptKey = new KeptKey();
   #hold: HoldState;
   #isOpen = false;
@@ -381,25 +377,6 @@ export class Guard {
     }
   }
 
-  /**
-   * Reports distress while the lease names this node for a term that its guard gave up at start,
-   * because its files were older than its last report.
-   */
-  #updateLostTermDistress(): void {
-    const { reporter, config } = this.#options;
-    const { lease, lostRecord, lastReport } = reporter;
-    const isHolderOfLostTerm =
-      lostRecord &&
-      lease?.holder === config.node &&
-      lease.phase === 'HELD' &&
-      lease.term === lastReport?.armedTerm;
-    const code: DistressCode = 'RecordLost';
-    if (isHolderOfLostTerm) {
-      const message = `this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
-      reporter.distress = { code, message };
-    } else if (reporter.distress?.code === code) reporter.distress = null;
-  }
-
   async #report(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
     const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
@@ -427,52 +404,20 @@ export class Guard {
     });
   }
 
-  async #reportLoop(signal: AbortSignal): Promise<void> {
-    const { clock, reporter } = this.#options;
-    let lastMs = clock.monotonicMs();
-    let lastState = '';
-    let failed = false;
-    while (!signal.aborted) {
-      const health: Health = await this.#driver
-        .health(this.#isOpen, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
-        .catch((error: unknown) => {
-          if (!signal.aborted) logFailure('The health check', error);
-          return { synced: false, height: null, distress: healthUnknown };
-        });
-      reporter.health = health;
-      if (health.stalled === true) this.#reopen();
-      const wakeReason = getWakeReason(health, this.#isOpen);
-      const wakesWatch = this.#wakeSchedule.isDue(
-        wakeReason,
-        this.#pacer.lease?.call,
-        clock.monotonicMs(),
-      );
-      if (wakesWatch) this.#pacer.wake();
-      const holds = this.#isHolder;
-      const needsProof =
-        (reporter.isAwaitingTakeover || this.#pacer.isAwake(holds)) &&
-        reporter.explainUnproven() !== null;
-      this.#updateLostTermDistress();
-      const state = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
-      const intervalMs = this.#pacer.getReportIntervalMs(holds, failed);
-      const isDue =
-        health.wantsReport === true || elapsedMs(lastMs, clock.monotonicMs()) >= intervalMs;
-      if (this.#pacer.takeReportRequest() || needsProof || state !== lastState || isDue) {
-        lastState = state;
-        lastMs = clock.monotonicMs();
-        failed = !(await this.#tryReport(signal));
-        if (failed && !reporter.isAwaitingTakeover) this.#pacer.onFailure();
-      }
-      // After the report, which Watch reads first. A lost signal only costs time.
-      if (wakesWatch && reporter.lastReport) {
-        this.#options
-          .wakeWatch?.(reporter.lastReport)
-          .catch(logAndReturn('Waking Watch', undefined));
-      }
-      this.#options.onCycle?.('report');
-      const pauseMs = durationMs(Math.min(healthPollMs, intervalMs / 2));
-      const wakeUp = AbortSignal.any([signal, this.#pacer.reportRequested]);
-      await clock.sleep(pauseMs, wakeUp).catch(() => undefined);
-    }
+  #reportLoop(signal: AbortSignal): Promise<void> {
+    return runReportLoop(
+      {
+        options: this.#options,
+        driver: this.#driver,
+        pacer: this.#pacer,
+        isOpen: () => this.#isOpen,
+        isHolder: () => this.#isHolder,
+        reopen: () => {
+          this.#reopen();
+        },
+        tryReport: () => this.#tryReport(signal),
+      },
+      signal,
+    );
   }
 }
