@@ -69,7 +69,7 @@ export class Guard {
   // still does.
   #maySignNow(): boolean {
     if (this.#options.reporter.explainUnproven() !== null) return false;
-    if (this.#options.config.onControlPlaneLoss === 'hold') return this.#hold.term !== null;
+    if (this.#options.reporter.isUnarmed) return this.#hold.term !== null;
     return maySign(this.#hold, this.#options.clock.monotonicMs());
   }
 
@@ -272,8 +272,8 @@ export class Guard {
   async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
     const { config, reporter, peers } = this.#options;
     try {
-      const declaration = buildDeclaration(term, config, peers?.peerIds);
       const { lastReport } = reporter;
+      const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
       if (lastReport?.armedTerm === term) {
         if (isDeclarationChanged(lastReport, declaration)) {
           throw new Error(
@@ -307,8 +307,7 @@ export class Guard {
           return;
         }
         // A guard that is the signer has the key anyway, whatever its node does.
-        if (config.onControlPlaneLoss === 'hold' && this.#options.unit)
-          this.#keptKey.keep(term, key);
+        if (reporter.isUnarmed && this.#options.unit) this.#keptKey.keep(term, key);
         const handover = lease.sealed?.handover;
         await this.#driver.activate(
           {

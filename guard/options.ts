@@ -42,14 +42,17 @@ export interface GuardOptions {
   readonly deadlineTickMs?: DurationMs;
 }
 
-/** What a guard declares about itself for a whole term, before it opens the gate. */
+/**
+ * What a guard declares about itself for a whole term, before it opens the gate. A term that was
+ * declared armed stays armed, so a change from `stop` to `hold` takes effect with the next one.
+ */
 export const buildDeclaration = (
   term: Term,
   { onControlPlaneLoss, timing }: GuardConfig,
-  peers?: ReportFields['asks'],
+  { peers, lastReport }: { peers: ReportFields['asks']; lastReport: NodeReport | undefined },
 ) => ({
   armedTerm: term,
-  armed: onControlPlaneLoss !== 'hold',
+  armed: onControlPlaneLoss !== 'hold' || (lastReport?.armedTerm === term && lastReport.armed),
   leaseMs: timing.leaseMs,
   // An explicit undefined clears the peers of an earlier term.
   asks: onControlPlaneLoss === 'ask' ? (peers ?? []) : undefined,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { getTakeoverWait } from '../core/guard/takeover-wait.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { amber, fencing, makeReport, t } from '../test/support/core.ts';
+import { amber, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** A holder's guard through outages of AWS, and its successor after a crash or a reboot. */
@@ -43,6 +43,25 @@ describe('under policy stop', () => {
       });
     },
   );
+});
+
+test('a change from stop to hold keeps the holder signing, and takes effect with the next term', async () => {
+  const stored = makeReport({ writer: 'b'.repeat(32), sequence: 7, after: 6, armed: true });
+  await withGuard({ config: hold, stored, unit, deadlineTickMs }, async (harness) => {
+    const signsThroughOutage = async (): Promise<boolean> => {
+      await harness.during(4_000);
+      expect(signs(harness)).toBe(true);
+      harness.reachable = false;
+      await harness.during(15_000);
+      harness.reachable = true;
+      return signs(harness);
+    };
+    expect(await signsThroughOutage()).toBe(false);
+    expect(harness.stored).toMatchObject({ armed: true, armedTerm: 1 });
+    harness.lease = makeLease({ term: t(2), releasedTerm: t(2) });
+    expect(await signsThroughOutage()).toBe(true);
+    expect(harness.stored).toMatchObject({ armed: false, armedTerm: 2 });
+  });
 });
 
 describe('a validator that restarts during an outage', () => {

@@ -129,9 +129,15 @@ export class Reporter {
     return this.#state.seen?.report;
   }
 
+  /** True if the policy is `hold` and the table knows it, so that nobody relies on a deadline. */
+  get isUnarmed(): boolean {
+    return this.#options.config.onControlPlaneLoss === 'hold' && this.lastReport?.armed === false;
+  }
+
   get #writerTiming(): WriterTiming {
     const { timing, onControlPlaneLoss } = this.#options.config;
-    return { leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed: onControlPlaneLoss === 'stop' };
+    const timed = onControlPlaneLoss !== 'ask' && !this.isUnarmed;
+    return { leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed };
   }
 
   get writer(): Pick<WriterState, 'mode' | 'ackedMs'> {

@@ -51,9 +51,9 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'hold-reports-armed',
     story:
-      'A guard with policy hold reports that it is armed, although it signs through an outage.',
-    edits: [edit('guard/options.ts', "armed: onControlPlaneLoss !== 'hold',", 'armed: true,')],
-    catchers: [test('guard/guard.test.ts')],
+      'A guard with policy hold signs through an outage, although its term was declared armed.',
+    edits: [edit('guard/reporter.ts', ' && this.lastReport?.armed === false', '')],
+    catchers: [test('guard/outage.test.ts')],
   },
   {
     name: 'opens-without-its-watermark',
