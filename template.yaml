@@ -1398,7 +1398,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, approval#*, fence#*, watch#*#silent#home ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, approval#*, approvals#*, fence#*, watch#*#home ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreIntent
                 Effect: Allow
@@ -2289,6 +2289,24 @@ Resources:
                   - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
                   - !Sub ${HomeStateMachineArn}
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - !If
+                - Home
+                - Sid: SendThisDocument
+                  Effect: Allow
+                  Action: ssm:SendCommand
+                  Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
+                - !Ref AWS::NoValue
+              - !If
+                - Home
+                - Sid: ToMachinesOfThisStack
+                  Effect: Allow
+                  Action: ssm:SendCommand
+                  Resource:
+                    - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                    - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
+                  Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
+                - !Ref AWS::NoValue
+              - !If [ Home, { Sid: FindPing, Effect: Allow, Action: ssm:ListCommands, Resource: '*' }, !Ref AWS::NoValue ]
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
@@ -2735,6 +2753,13 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ survey#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: NoteNeighbours
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#*#neighbours ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow

@@ -34,4 +34,5 @@ validators:
       quorum: 1
       evidence: [relinquished, stopped, powered-off]
       onControlPlaneLoss: hold   # keep signing while AWS is down; the same value goes into each guard's file
+      powerOn: true          # start a machine again after Baton has cut its power
       # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; needs the stack parameter DrillsEnabled

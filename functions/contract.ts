@@ -84,6 +84,15 @@ export const requestApproval = {
       seconds: z.number().int().min(1),
       token,
     }),
+    // Approves only a power cut that also stops these validators. No task waits for the answer.
+    z.strictObject({
+      purpose: z.literal('power'),
+      plan,
+      planHash,
+      term,
+      node: nodeId,
+      neighbours: z.array(validatorId).min(1),
+    }),
   ]),
   output: z.strictObject({ approvalId: z.string(), sentence }),
   answer: z.strictObject({
@@ -143,6 +152,8 @@ export const fence = {
   input: z.strictObject({
     ...termFields,
     holder: nodeId,
+    /** Earlier definitions omit it. */
+    plan: plan.optional(),
     planHash,
     pass,
     waitedMs,
@@ -157,7 +168,14 @@ export const fence = {
       waitedMs,
       sentence,
     }),
-    z.strictObject({ state: z.literal('pending'), pass, waitedMs, sentence }),
+    z.strictObject({
+      state: z.literal('pending'),
+      /** If set, request approval for a power cut that also stops these validators. */
+      neighbours: z.array(validatorId).optional(),
+      pass,
+      waitedMs,
+      sentence,
+    }),
     z.strictObject({
       state: z.literal('exhausted'),
       attestable: z.boolean(),

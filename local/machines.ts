@@ -23,6 +23,8 @@ export interface LocalMachine {
   ): Promise<ScriptResult>;
   /** Cuts the power. Resolves when nothing on the machine is running. */
   powerOff(): Promise<void>;
+  /** Powers it on, and starts its enabled units. Absent if a test never starts it. */
+  boot?(): Promise<void>;
   /** `terminated` is permanent. */
   state(): 'running' | 'stopped' | 'terminated';
 }

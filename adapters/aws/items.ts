@@ -41,6 +41,8 @@ export const itemKeys = {
   client: (validator: string, node: string) => `node#${validator}#${node}#client`,
   config: (validator: string) => `config#${validator}`,
   configBefore: (validator: string) => `config#${validator}#before`,
+  /** Under `config#`, where custodians of every release may write. */
+  neighbours: (validator: string) => `config#${validator}#neighbours`,
   /** The votes that earlier terms recorded. */
   signed: (validator: string) => `signed#${validator}`,
   /** No validator has the empty id, and custodians of every release may write under `config#`. */
@@ -59,6 +61,8 @@ export const itemKeys = {
   /** One per fence command of a term. The first has no number. */
   fence: (validator: string, term: number, attempt = 0) =>
     `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,
+  fenceProgress: (validator: string, term: number) => `fence#${validator}#${term}#progress`,
+  powerCut: (validator: string, node: string) => `fence#${validator}#cut#${node}`,
   watch: (validator: string, vantage: string) => `watch#${validator}#${vantage}`,
   watcher: (vantage: string) => `watcher#${vantage}`,
   history: (validator: string) => `history#${validator}`,

@@ -3,7 +3,13 @@ import { BatonError } from '../../core/errors.ts';
 import { attempt, type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import { getNoteShard, surveyNote, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { toReportRef, reportRef, type ReportRef } from '../../core/watch/holder-health.ts';
+import {
+  toReportRef,
+  reportRef,
+  silence,
+  type ReportRef,
+  type Silence,
+} from '../../core/watch/holder-health.ts';
 import { outage, type Outage } from '../../core/watch/outage.ts';
 import { fromItem, itemKeys, putItem, readItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
@@ -80,17 +86,17 @@ export class Journal {
   }
 
   /** Records that this report did not change although its guard was woken. */
-  async recordSilence(report: ReportRef, vantage: string, signal?: AbortSignal): Promise<void> {
-    const pk = itemKeys.silence(report.validator, vantage);
-    await putItem(this.#table, pk, toReportRef(report), null, signal);
+  async recordSilence(note: Silence, vantage: string, signal?: AbortSignal): Promise<void> {
+    const pk = itemKeys.silence(note.validator, vantage);
+    await putItem(this.#table, pk, note, null, signal);
   }
 
   readSilence(
     validator: ValidatorId,
     vantage: string,
     signal?: AbortSignal,
-  ): Promise<ReportRef | undefined> {
-    return readParsed(this.#table, itemKeys.silence(validator, vantage), reportRef, signal);
+  ): Promise<Silence | undefined> {
+    return readParsed(this.#table, itemKeys.silence(validator, vantage), silence, signal);
   }
 
   /** By validator. The result may include validators that were not requested. */

@@ -1,5 +1,6 @@
 import {
   DescribeInstancesCommand,
+  StartInstancesCommand,
   StopInstancesCommand,
   type EC2Client,
 } from '@aws-sdk/client-ec2';
@@ -81,6 +82,26 @@ export class Power {
           fix: `aws ec2 stop-instances --force --instance-ids ${node}${formatSiteHint(site)}`,
         },
       );
+    }
+  }
+
+  /** @throws BatonError PowerFailed. The instance may still start. */
+  async on(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<void> {
+    try {
+      await this.#clientAt(site).send(
+        new StartInstancesCommand({ InstanceIds: [node] }),
+        withSignal(signal),
+      );
+    } catch (cause) {
+      const { name } = cause as Error;
+      const command = `aws ec2 start-instances --instance-ids ${node}${formatSiteHint(site)}`;
+      const permission = site
+        ? "The site's Rejoin role lacks ec2:StartInstances if its stack is older than this release. Deploy reach.yaml there again (docs/upgrade.md)."
+        : 'Check that the instance has the tag baton, and that no boundary denies ec2:StartInstances.';
+      throw new BatonError('PowerFailed', `EC2 did not start ${node}: ${name}`, {
+        cause,
+        fix: name === 'UnauthorizedOperation' ? `${permission} Meanwhile: ${command}` : command,
+      });
     }
   }
 

@@ -4,6 +4,7 @@ import { controlRecords } from './control-records.ts';
 import { failoverRecords } from './failover-records.ts';
 import type { Table } from './items.ts';
 import { Journal } from './journal.ts';
+import { MachineRecords } from './machine-records.ts';
 import { nodeRecords } from './node-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Vaults, type Vault } from './vault.ts';
@@ -20,6 +21,7 @@ export const createRecords = (table: Table) => {
     ...failoverRecords(table),
     ...watchRecords(table),
     journal: new Journal(table),
+    machines: new MachineRecords(table),
     votes: new VoteLog(table),
     past: new PastConfigs(table),
     vaults,

@@ -173,6 +173,7 @@ describe('the result', () => {
   test.each(['Pending', 'InProgress', 'Delayed'])('%s is pending', async (status) => {
     expect(await getResult(invocation(status, { StandardOutputContent: '{"ok":true}' }))).toEqual({
       outcome: 'pending',
+      ...(status !== 'InProgress' && { isQueued: true }),
     });
   });
   test('a command that SSM does not know yet is pending', async () => {

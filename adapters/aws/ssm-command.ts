@@ -18,7 +18,8 @@ import { withSignal } from './signal.ts';
  */
 export type CommandResult =
   | { readonly outcome: 'done'; readonly output: unknown }
-  | { readonly outcome: 'pending' }
+  /** `isQueued` is set if SSM says that the agent has not received it. */
+  | { readonly outcome: 'pending'; readonly isQueued?: true }
   /** The document ran and failed. `code` is the error code that it printed. */
   | { readonly outcome: 'failed'; readonly reason: string; readonly code?: string }
   | { readonly outcome: 'unknown'; readonly reason: string };
@@ -41,8 +42,9 @@ interface CommandTarget {
 
 const maxPages = 5;
 const pageSize = 50;
+const queuedStatuses: readonly string[] = ['Pending', 'Delayed'];
 // A command that is being cancelled may still succeed.
-const pendingStatuses: readonly string[] = ['Pending', 'InProgress', 'Delayed', 'Cancelling'];
+const sentStatuses: readonly string[] = ['InProgress', 'Cancelling'];
 
 const lastLine = (text: string): string => {
   const trimmed = text.trimEnd();
@@ -178,7 +180,8 @@ export class Command {
       if (invocation.InstanceId !== request.node || invocation.CommandId !== request.commandId) {
         return { outcome: 'unknown', reason: 'the answer is of another command or node' };
       }
-      if (pendingStatuses.includes(status)) return { outcome: 'pending' };
+      if (queuedStatuses.includes(status)) return { outcome: 'pending', isQueued: true };
+      if (sentStatuses.includes(status)) return { outcome: 'pending' };
       const outputLine = lastLine(invocation.StandardOutputContent ?? '');
       // SSM also reports Failed for a command that was never delivered or does not apply to the
       // machine. Only the details distinguish that from a command that ran.

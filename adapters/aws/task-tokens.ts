@@ -5,6 +5,7 @@ import {
 } from '@aws-sdk/client-sfn';
 import { logAndReturn } from '../os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
+import { noToken } from '../../core/safety/approval.ts';
 import { withSignal } from './signal.ts';
 
 const taskClosedErrors = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
@@ -26,6 +27,7 @@ export class DecisionSender {
     answer: Record<string, unknown>,
     signal?: AbortSignal,
   ): Promise<void> {
+    if (token === noToken) return;
     try {
       await this.#client.send(
         new SendTaskSuccessCommand({ taskToken: token, output: JSON.stringify(answer) }),
@@ -65,6 +67,7 @@ export class TaskCanceller {
    * task still times out.
    */
   async sendReplaced(token: string, replacedBy: string, signal?: AbortSignal): Promise<void> {
+    if (token === noToken) return;
     const command = new SendTaskFailureCommand({
       taskToken: token,
       error: 'Replaced',

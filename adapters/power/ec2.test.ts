@@ -33,6 +33,7 @@ const ec2With = (options: {
       if (response instanceof Error) throw response;
       return response;
     },
+    on: async (node) => void heard.push(`on ${node}`),
     describe: async (node) => {
       heard.push(`look ${node}`);
       const view = next(options.views);
@@ -178,4 +179,33 @@ describe('the state stopped', () => {
     await ec2Switch(power, clock).off(request, signal);
     expect((await pollProof(power)).outcome).toBe('none');
   });
+});
+
+test.each<[string, string | Error, boolean]>([
+  ['running', 'stopping', true],
+  ['running', refusal, true],
+  ['running', 'stopped', false],
+  ['stopping', 'stopping', false],
+  ['stopped', 'stopped', false],
+])(
+  'an instance described as %s, whose order returns %s, was on: %s',
+  async (view, answer, wasOn) => {
+    const { power } = ec2With({ answers: [answer], views: [view] });
+    await ec2Switch(power, clock)
+      .off(request, signal)
+      .catch(() => false);
+    expect(await ec2Switch(power, clock).wasOn(request, signal)).toBe(wasOn);
+    expect(await ec2Switch(power, clock).wasOn({ ...request, term: t(3) }, signal)).toBe(false);
+  },
+);
+
+test.each([
+  ['stopped', 'started'],
+  ['stopping', 'busy'],
+  ['running', 'running'],
+  ['terminated', 'gone'],
+])('powering on an instance that is %s gives %s', async (view, result) => {
+  const { power, heard } = ec2With({ answers: [], views: [view] });
+  expect(await ec2Switch(power, clock).on(request, signal)).toBe(result);
+  expect(heard.includes(`on ${amber}`)).toBe(result === 'started');
 });

@@ -10,6 +10,7 @@ import type { PowerSwitch } from './switch.ts';
 export interface Ec2Power {
   /** @returns the instance state in EC2's response to the stop request. */
   off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string>;
+  on(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<void>;
   describe(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState>;
   test(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<PowerTest>;
 }
@@ -24,6 +25,8 @@ interface Order {
   readonly response: string | Error;
   /** True if it was sent because EC2 described the instance as stopped. */
   readonly confirms: boolean;
+  /** True if an order in this term met the instance running. */
+  readonly wasOn: boolean;
 }
 
 /** If `stopped` would prove nothing, cutting the power would only cost signatures. */
@@ -62,6 +65,7 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
   const order = async (
     request: PowerRequest,
     signal: AbortSignal,
+    describedState: string,
     confirms = false,
   ): Promise<string | Error> => {
     const last = lastOrders.get(request.node);
@@ -73,7 +77,12 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
     const response = await power
       .off(request.node, signal, site)
       .catch((error: unknown) => error as Error);
-    lastOrders.set(request.node, { termKey: toTermKey(request), atMs, response, confirms });
+    const termKey = toTermKey(request);
+    // The description may be stale, but the response is not.
+    const wasOn =
+      (last?.termKey === termKey && last.wasOn) ||
+      (['running', 'pending'].includes(describedState) && response !== 'stopped');
+    lastOrders.set(request.node, { termKey, atMs, response, confirms, wasOn });
     return response;
   };
   return {
@@ -82,9 +91,22 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       // A terminated instance accepts no order, and has no power to cut.
       if (state === 'terminated') return true;
       if (hibernates) throw hibernationError(request);
-      const response = await order(request, signal);
+      const response = await order(request, signal, state);
       if (response instanceof Error) throw response;
       return true;
+    },
+    wasOn: async (request) => {
+      const last = lastOrders.get(request.node);
+      return last?.termKey === toTermKey(request) && last.wasOn;
+    },
+    on: async ({ node }, signal) => {
+      const { state } = await power.describe(node, signal, site);
+      if (state === 'terminated' || state === 'shutting-down') return 'gone';
+      if (state === 'running' || state === 'pending') return 'running';
+      if (state === 'stopping') return 'busy';
+      // If the state is unknown, the order's own error names the cause.
+      await power.on(node, signal, site);
+      return 'started';
     },
     state: async (request, signal) => {
       const { node } = request;
@@ -93,7 +115,7 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
       const lastResponse = last?.termKey === toTermKey(request) ? last.response : null;
       const response =
         described.state === 'stopped' && lastResponse !== 'stopped'
-          ? await order(request, signal, true)
+          ? await order(request, signal, described.state, true)
           : lastResponse;
       return {
         kind: 'ec2',

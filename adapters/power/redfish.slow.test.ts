@@ -553,3 +553,21 @@ describe('the fence test', () => {
     expect((await runTest()).how).not.toContain('PowerRestorePolicy');
   });
 });
+
+describe('powering on', () => {
+  test.each([
+    ['Off', 'started'],
+    ['PoweringOff', 'busy'],
+    ['On', 'running'],
+  ])('a system that is %s gives %s', async (state, result) => {
+    bmc.states = [state];
+    expect(await client().on(powerRequest(), never)).toBe(result);
+    expect(bmc.states).toEqual(result === 'started' ? ['PoweringOn', 'On'] : [state]);
+  });
+  test('never starts another machine behind the same address', async () => {
+    bmc.states = ['Off'];
+    const other = powerRequest({ uuid: uuid.replace(/^./, 'f') });
+    await expect(client().on(other, never)).rejects.toMatchObject({ code: 'PowerFailed' });
+    expect(bmc.states).toEqual(['Off']);
+  });
+});

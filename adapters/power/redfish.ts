@@ -12,7 +12,7 @@ import {
   type RedfishOptions,
   type RedfishRequest,
 } from './redfish-session.ts';
-import { OrderTracker, type PowerTarget, type PowerSwitch } from './switch.ts';
+import { OrderTracker, type PowerOnResult, type PowerTarget, type PowerSwitch } from './switch.ts';
 import { parseJson, PowerError } from './errors.ts';
 
 /**
@@ -21,6 +21,9 @@ import { parseJson, PowerError } from './errors.ts';
  */
 
 const confirmOffDelayMs = durationMs(1_000);
+
+/** 202 means that the controller started a task. The power state shows its result. */
+const acceptedStatuses: readonly number[] = [200, 202, 204];
 
 const names = z.array(z.string().max(40)).max(40);
 /** The fields of a ComputerSystem that Baton uses. A controller may return more. */
@@ -108,13 +111,14 @@ const fetchResetTypes = async (
 };
 
 /**
- * The reset URL, if it can cut the power immediately. A controller need not list its reset types.
- * Without a list, ForceOff is tried, and the power state shows whether it worked.
+ * The reset URL, if it offers this reset type. A controller need not list its reset types.
+ * Without a list, the type is tried, and the power state shows whether it worked.
  * @throws PowerError.
  */
 const findResetTarget = async (
   { power, request }: Connection,
   system: ComputerSystem,
+  resetType: 'ForceOff' | 'On' = 'ForceOff',
 ): Promise<{ target: string; listed: boolean }> => {
   const reset = system.Actions['#ComputerSystem.Reset'];
   const expectedTarget = `${systemPath(power)}/Actions/ComputerSystem.Reset`;
@@ -125,8 +129,8 @@ const findResetTarget = async (
     reset['ResetType@Redfish.AllowableValues'] ??
     (await fetchResetTypes(request, reset['@Redfish.ActionInfo']));
   const listed = allowed !== null && allowed !== undefined && allowed.length > 0;
-  if (listed && !allowed.includes('ForceOff')) {
-    throw new PowerError('PowerUnusable', 'it offers no ForceOff');
+  if (listed && !allowed.includes(resetType)) {
+    throw new PowerError('PowerUnusable', `it offers no ${resetType}`);
   }
   return { target: reset.target, listed };
 };
@@ -209,9 +213,8 @@ export class Redfish implements PowerSwitch<RedfishPower> {
         if (system.PowerState === 'Off' && this.#orders.wasAccepted(request)) return;
         const { target } = await findResetTarget(connection, system);
         const reply = await connection.request('POST', target, { ResetType: 'ForceOff' });
-        // 202 means that the controller started a task. The power state shows its result.
         const isAlreadyOff = system.PowerState === 'Off' && isAlreadyOffError(reply);
-        if (![200, 202, 204].includes(reply.status) && !isAlreadyOff) {
+        if (!acceptedStatuses.includes(reply.status) && !isAlreadyOff) {
           throw toStatusError(reply.status, 'the order');
         }
         this.#orders.recordOrder(request);
@@ -225,6 +228,37 @@ export class Redfish implements PowerSwitch<RedfishPower> {
           cause,
           fix: `baton fence-test ${request.validator}`,
         },
+      );
+    }
+  }
+
+  wasOn(request: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<boolean> {
+    return this.#orders.wasOn(request, signal);
+  }
+
+  async on(
+    { node, power }: PowerRequest<RedfishPower>,
+    signal: AbortSignal,
+  ): Promise<PowerOnResult> {
+    const start = async (connection: Connection): Promise<PowerOnResult> => {
+      const system = await fetchSystem(connection);
+      if (system.PowerState === 'PoweringOff') return 'busy';
+      if (!knownStates.includes(system.PowerState)) {
+        throw new PowerError('PowerUnusable', 'it knows no state of its power');
+      }
+      if (system.PowerState !== 'Off') return 'running';
+      const { target } = await findResetTarget(connection, system, 'On');
+      const { status } = await connection.request('POST', target, { ResetType: 'On' });
+      if (!acceptedStatuses.includes(status)) throw toStatusError(status, 'the order');
+      return 'started';
+    };
+    try {
+      return await this.#withConnection(power, signal, start, false);
+    } catch (cause) {
+      throw new BatonError(
+        'PowerFailed',
+        `Redfish did not power ${node} on: ${(cause as Error).message}`,
+        { cause, fix: `Check the controller at ${power.url}.` },
       );
     }
   }

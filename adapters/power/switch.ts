@@ -4,6 +4,9 @@ import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 
+/** `busy` means that the machine is still stopping. `gone` means that it was terminated. */
+export type PowerOnResult = 'started' | 'running' | 'busy' | 'gone';
+
 /** The interface of everything that can cut a node's power. */
 export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
   /**
@@ -12,6 +15,13 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
    * @throws BatonError PowerFailed. The power may have been cut anyway.
    */
   off(target: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
+  /** Whether `off` found the machine powered on in this term. Never rejects. */
+  wasOn(target: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
+  /**
+   * Orders the power on, if the machine is off.
+   * @throws BatonError PowerFailed. The machine may start anyway.
+   */
+  on(target: PowerRequest<P>, signal: AbortSignal): Promise<PowerOnResult>;
   /**
    * The reported power state, and which machine it refers to. Never rejects: an error gives
    * `unknown`.

@@ -291,3 +291,29 @@ describe('the fence test', () => {
     expect((await tested()).code).toBe('PowerSecretMissing');
   });
 });
+
+describe('powering on', () => {
+  test('sends fence.on once, for a machine that is off', async () => {
+    hook.state = 'off';
+    expect(await client().on(powerRequest(), never)).toBe('started');
+    expect(await client().on(powerRequest(), never)).toBe('running');
+    expect(hook.received.map(({ type }) => type)).toEqual([
+      'fence.state',
+      'fence.on',
+      'fence.state',
+    ]);
+  });
+  test('names the request that an older receiver lacks', async () => {
+    hook.state = 'off';
+    hook.send = ({ type }) => (type === 'fence.on' ? { status: 400 } : {});
+    await expect(client().on(powerRequest(), never)).rejects.toMatchObject({
+      code: 'PowerFailed',
+      fix: expect.stringContaining('fence.on') as string,
+    });
+  });
+  test.each(['on', 'off'])('knows whether the cut found the machine %s', async (state) => {
+    hook.state = state;
+    await client().off(powerRequest(), never);
+    expect(await client().wasOn(powerRequest(), never)).toBe(state === 'on');
+  });
+});

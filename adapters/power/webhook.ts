@@ -15,6 +15,7 @@ import { call, getAddressScope, type Reply } from './call.ts';
 import {
   requestTimeoutMs,
   OrderTracker,
+  type PowerOnResult,
   type PowerSwitch,
   type ReadSecret,
   type PowerOnLog,
@@ -52,7 +53,7 @@ export const fenceResponse = z.strictObject({
 });
 export type FenceResponse = z.output<typeof fenceResponse>;
 
-export type FenceRequestType = 'fence.off' | 'fence.state' | 'fence.test';
+export type FenceRequestType = 'fence.off' | 'fence.on' | 'fence.state' | 'fence.test';
 
 const singleHeader = (header: string | string[] | undefined): string =>
   typeof header === 'string' ? header : '';
@@ -202,6 +203,33 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
           cause,
           fix: `baton fence-test ${target.validator}`,
         },
+      );
+    }
+  }
+
+  wasOn(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<boolean> {
+    return this.#orders.wasOn(target, signal);
+  }
+
+  async on(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerOnResult> {
+    const send = async (type: FenceRequestType): Promise<FenceResponse['state']> => {
+      const { requested, response } = await this.#send(type, target, signal);
+      if (isAbout(requested, response)) return response.state;
+      throw new PowerError('PowerOtherMachine', 'its answer is about something else');
+    };
+    try {
+      const state = await send('fence.state');
+      if (state === 'unknown') {
+        throw new PowerError('PowerUnusable', 'it does not know the state of the power');
+      }
+      if (state === 'on') return 'running';
+      await send('fence.on');
+      return 'started';
+    } catch (cause) {
+      throw new BatonError(
+        'PowerFailed',
+        `the webhook did not power ${target.node} on: ${(cause as Error).message}`,
+        { cause, fix: 'Check that the webhook handles the request fence.on: docs/fences.md.' },
       );
     }
   }

@@ -41,7 +41,7 @@ const concurrency = 20;
 
 const number = (name: string): number => Number(process.env[name]);
 
-/** Executions and notifications are faked, because those services are not being measured. */
+/** Executions, notifications and commands are faked, because those services are not being measured. */
 const deps: Pick<Deps, WatchDeps> = {
   lastHeads: new LastHeads(),
   ...{
@@ -55,6 +55,7 @@ const deps: Pick<Deps, WatchDeps> = {
   ...{
     workflow: { start: async () => true } as unknown as Deps['workflow'],
     notify: { send: async () => true },
+    inspectCommand: { sendOnce: async () => 'ping', result: async () => ({ outcome: 'pending' }) },
     metrics: make.metrics(),
   },
 };

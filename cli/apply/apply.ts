@@ -1,3 +1,5 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
@@ -27,6 +29,7 @@ import {
 } from './write.ts';
 
 const minStatementLength = 20;
+const maxConcurrentReads = 20;
 
 export interface ApplyOptions {
   readonly yes?: boolean;
@@ -98,6 +101,19 @@ const confirmChanges = async (
     context.output.progress(line);
   }
   return options.yes || (await context.confirm('Write this?'));
+};
+
+/** Every validator's configuration, as it will be once the file is applied. */
+const readFleetAfter = async (
+  context: Context,
+  { changes, kept }: Changes,
+): Promise<ValidatorConfig[]> => {
+  const others = await mapConcurrently(kept, maxConcurrentReads, (id) =>
+    context.records
+      .readConfig(id)
+      .catch(logAndReturn(`Reading the configuration of ${id}`, undefined)),
+  );
+  return [...changes, ...others].flatMap((entry) => entry?.config ?? []);
 };
 
 const findFarWatermarks = async (
@@ -210,6 +226,8 @@ export const apply = async (
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
   const watermarks = await readStartingWatermarks(context, newKeys);
   requirePlan((await diffFile(context, file)).id, id, file);
+  // Before the configurations, so that Fence never meets a neighbour that it does not know.
+  await context.records.machines.addNeighbours(await readFleetAfter(context, stored));
   const written: string[] = [];
   for (const change of pending) {
     const admission = admitted.get(change.config.id);

@@ -26,6 +26,7 @@ import {
 } from './check-validator.ts';
 import { readClients, readDeployed, readMachines, observe } from './read.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
+import { checkSharedMachines } from './check-shared-machines.ts';
 import { checkWatchers } from './check-watchers.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -173,7 +174,13 @@ export const runChecks = async (
   // The fleet-wide checks need every validator's configuration.
   const configs = readings.flatMap(({ config }) => observedValue(config) ?? []);
   const fleetFindings =
-    only === undefined ? [checkWatchers(deployed, configs), checkSharedKeys(configs)] : [];
+    only === undefined
+      ? [
+          checkWatchers(deployed, configs),
+          checkSharedKeys(configs),
+          ...checkSharedMachines(configs),
+        ]
+      : [];
   return [
     ...checkFleet(stack, nowMs),
     ...checkDeployment(deployed, nowMs),

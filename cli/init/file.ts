@@ -7,6 +7,7 @@ import { BatonError } from '../../core/errors.ts';
 import { parseYamlDocument, parseYaml } from '../shared/yaml.ts';
 import type { InitAnswers } from './answers.ts';
 import { withOutagePolicy } from './outage-policy.ts';
+import { withPowerOn } from './power-on.ts';
 
 /** Builds the text of validators.yaml from the answers. */
 
@@ -31,6 +32,10 @@ const formatWithComments = (document: Document): string => {
   return document.toString(format);
 };
 
+type Answered = Readonly<Record<string, unknown>>;
+
+const withProposals = (validator: Answered): Answered => withPowerOn(withOutagePolicy(validator));
+
 export interface Draft {
   readonly text: string;
   readonly file: ValidatorsFile;
@@ -51,7 +56,7 @@ export const createDraft = (answers: InitAnswers, file: string): Draft => {
   }
   return toDraft(
     formatWithComments(
-      new Document({ version: 1, validators: [withOutagePolicy(answers.validator)] }),
+      new Document({ version: 1, validators: [withProposals(answers.validator)] }),
     ),
     file,
   );
@@ -81,7 +86,7 @@ export const addToDraft = (text: string, answers: InitAnswers, file: string): Dr
   const document = parseYamlDocument(text, file);
   if ('node' in answers) addNode(document, answers.node, before);
   else if (isSeq(document.get('validators'))) {
-    document.addIn(['validators'], document.createNode(withOutagePolicy(answers.validator)));
+    document.addIn(['validators'], document.createNode(withProposals(answers.validator)));
   }
   const after = toDraft(document.toString(format), file);
   const isUnchanged = (id: string, index: number): boolean => {

@@ -77,6 +77,8 @@ export const policy = z.strictObject({
     .strictObject({ lapsed: assumption, attested: assumption, slack: assumption })
     .prefault({}),
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
+  /** Powers a machine on again after Baton has cut its power, so that it becomes a standby. */
+  powerOn: z.boolean().optional(),
   /** The circuit breaker: more failovers than this within a day need an operator. */
   maxPerDay: z.number().int().min(1).max(100).prefault(3),
   /** A standby further behind the head than this is not ready. In blocks or slots. */

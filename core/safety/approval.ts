@@ -27,7 +27,7 @@ export const approvalRecord = z.strictObject({
   validator: validatorId,
   execution: executionName,
   planHash: z.string().length(64),
-  /** For an attestation: the fenced term and the node it is about. */
+  /** For an attestation, or the approval of a power cut: the fenced term and its node. */
   term: term.optional(),
   node: nodeId.optional(),
   requester: z.string().min(1).max(2_048),
@@ -43,11 +43,16 @@ export const approvalRecord = z.strictObject({
   version: z.number().int().min(1),
   /** The kinds of evidence that the plan accepts, for the Slack message. */
   accepts: z.array(z.enum(evidenceKinds)).optional(),
+  /** The other validators that a power cut may stop. `sentence` names them to the approvers. */
+  neighbours: z.array(validatorId).optional(),
 });
 export type ApprovalRecord = z.infer<typeof approvalRecord>;
 
+/** The token of a request that no task waits for, because Fence polls the record. */
+export const noToken = 'none';
+
 /** The record without its task token. Messages may be built only from this. */
-export const displayRecord = approvalRecord.omit({ token: true });
+export const displayRecord = approvalRecord.omit({ token: true, neighbours: true });
 export type DisplayRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */

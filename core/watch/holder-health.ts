@@ -13,20 +13,26 @@ import { isHolderDown, isBlockedByWatermark } from './halted-chain.ts';
  * - `dead`: systemd cannot keep its node running. One missed duty is enough.
  * - `down`: it reports distress, or is not signing. K of N probes decide, at the chain's pace.
  * - `silent`: it has not responded to the wake-up signal. Like `down`, and the fence does not wait
- * for it.
+ * for it to relinquish.
  */
 export type HolderHealth = 'well' | 'dead' | 'down' | 'silent' | 'unknown';
 
-/**
- * Identifies one report. A guard's wake-up signal for Watch contains one, and so does Watch's note
- * of a silent holder.
- */
+/** Identifies one report. A guard's wake-up signal for Watch contains one. */
 export const reportRef = z.object({
   validator: validatorId,
   node: nodeId,
   sequence: z.number().int().min(0),
 });
 export type ReportRef = z.infer<typeof reportRef>;
+
+/** Watch's note that the holder's guard did not respond to a wake-up signal. */
+export const silence = reportRef.extend({
+  /** The report's `rival` before the signal. A guard that waits to take over keeps changing it. */
+  rival: z.string().optional(),
+  /** A command that changes nothing, sent early enough for a live SSM agent to have finished it. */
+  ping: z.object({ commandId: z.string(), atMs: z.number() }).optional(),
+});
+export type Silence = z.infer<typeof silence>;
 
 export const toReportRef = ({ validator, node, sequence }: ReportRef): ReportRef => ({
   validator,

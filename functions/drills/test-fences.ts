@@ -15,7 +15,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { runDocument } from '../failover/run-document.ts';
-import { getPowerSwitch } from '../failover/seek-proof.ts';
+import { getPowerSwitch } from '../../adapters/power/select.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 

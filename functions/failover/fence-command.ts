@@ -1,4 +1,5 @@
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
+import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
@@ -33,6 +34,11 @@ export interface SentCommands {
    * next invocation.
    */
   readonly ends: Map<number, string>;
+  /**
+   * What SSM last showed for the newest command, if that says anything about the agent: it has not
+   * been delivered, or it has run and failed.
+   */
+  latest?: 'queued' | 'failed' | undefined;
   /** The most recent failure to send a command. */
   refused?: { readonly waitedMs: number; readonly reason: string };
 }
@@ -100,16 +106,22 @@ const send = async (
   await records.writeFenceIntent(lease.validator, lease.term, sent[attempt], signal, attempt);
 };
 
+const toLatest = (result: CommandResult): SentCommands['latest'] => {
+  if (result.outcome === 'failed') return 'failed';
+  return result.outcome === 'pending' && result.isQueued ? 'queued' : undefined;
+};
+
 /**
  * Returns the proof from one command, or the reason that there is none. Caches the reason once the
  * command has ended.
  */
 const checkCommand = async (
   context: FenceCommandContext,
-  { sent, ends }: SentCommands,
+  commands: SentCommands,
   attempt: number,
 ): Promise<Proof> => {
   const { deps, lease, report, signal } = context;
+  const { sent, ends } = commands;
   const endReason = ends.get(attempt);
   if (endReason !== undefined) return noProof(endReason);
   const { nonce = '', commandId } = sent[attempt] ?? {};
@@ -118,6 +130,7 @@ const checkCommand = async (
     { commandId, node: lease.holder, site: findNodeSite(context.config, lease.holder) },
     signal,
   );
+  if (attempt === sent.length - 1) commands.latest = toLatest(result);
   if (result.outcome === 'pending') return noProof('the command is on its way');
   const proof =
     result.outcome === 'done'

@@ -69,6 +69,7 @@ describe('fence', () => {
     const world = createWorld();
     Object.assign(world.config.timing, timing);
     world.journal.silence = makeReport(recorded);
+    world.commandResult = { outcome: 'pending', isQueued: true };
     const passing = fence(input, world.deps(), never, remaining);
     await world.clock.run(world.clock.sleep(durationMs(100)));
     expect(world.sent.length > 0).toBe(sentImmediately);
@@ -332,8 +333,7 @@ describe('a power switch outside EC2', () => {
     }
   });
   test('that responds slowly delays no other proof, and is cancelled', async () => {
-    const world = remote();
-    world.reports.set(amber, makeReport({ relinquished: { term: t(2), watermark: null } }));
+    const world = remote(['stopped', 'powered-off']);
     let ended = false;
     const deps = withPower(world, {
       off: async (_, signal) => {
@@ -344,8 +344,12 @@ describe('a power switch outside EC2', () => {
         return false;
       },
     });
-    expect(await call(world, fence, input, deps)).toMatchObject(fencedBy('relinquished'));
-    expect(world.clock.monotonicMs()).toBe(0);
+    deps.fenceCommand.result = async () => {
+      await world.clock.sleep(durationMs(100));
+      return { outcome: 'done', output: makeFenceOutput({ nonce: deriveFenceNonce(fencing()) }) };
+    };
+    expect(await call(world, fence, input, deps)).toMatchObject(fencedBy('stopped'));
+    expect(world.clock.monotonicMs()).toBe(100);
     expect(ended).toBe(true);
   });
 });

@@ -13,7 +13,8 @@ import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { fence as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { seekProof, type Pass } from './seek-proof.ts';
+import type { FenceDeps, Pass } from './proof-search.ts';
+import { seekProof } from './seek-proof.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** How long one pass polls before it returns to the state machine. */
@@ -37,6 +38,8 @@ const latePollMs = durationMs(1_000);
  */
 const earlyPollMs = 50;
 const earlyMs = 500;
+/** How long past the deadline the workflow may try to request the approval of a cut. */
+const maxRequestMs = 30_000;
 
 const getPollMs = (
   { fencePollMs, fenceDeadlineMs }: Timing,
@@ -67,27 +70,33 @@ const getLapseDueMs = (
   return dueMs <= timing.fenceDeadlineMs ? dueMs : Infinity;
 };
 
+/** The time after which the fence gives up. */
+const getDeadlineMs = (
+  { policy, timing }: ValidatorConfig,
+  { progress, stopping }: Pass,
+  isAttested: boolean,
+): number => {
+  // If the policy accepts attestation, request it at the normal deadline instead of waiting for
+  // EC2.
+  const waitsForEc2 = stopping === true && (!policy.evidence.includes('attested') || isAttested);
+  // A cut that had to wait for a neighbour or an approval still gets its full time.
+  const fromMs = progress.blockedMs === undefined ? 0 : (progress.cutMs ?? 0);
+  return fromMs + timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
+};
+
 /** Seeks proof that the holder cannot sign, and records the first proof in the lease. */
-const runPass: Task<
-  typeof contract,
-  | 'clock'
-  | 'metrics'
-  | 'records'
-  | 'lease'
-  | 'approvals'
-  | 'fenceCommand'
-  | 'power'
-  | 'remotePower'
-  | 'tableCheck'
-> = async (input, deps, signal) => {
+const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps, signal) => {
   const { clock, records } = deps;
   const startedMs = clock.monotonicMs();
-  const [initialLease, { config }, silence] = await Promise.all([
+  const [initialLease, { config }, silence, stored] = await Promise.all([
     requireOwnedLease(deps, input, signal),
     requireConfig(deps, input.validator, signal),
     records.journal
       .readSilence(input.validator, homeVantage, signal)
       .catch(logAndReturn('Reading whether the holder is silent', undefined)),
+    records.machines
+      .readProgress(input.validator, input.term, signal)
+      .catch(logAndReturn('Reading the progress of the fence', undefined)),
   ]);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
@@ -98,8 +107,14 @@ const runPass: Task<
   let lastReport: NodeReport | undefined;
   let lease = initialLease;
   let reason = '';
-  const pass: Pass = { ordered: false, silence };
-  const search = { deps, config, attestation, pass, signal };
+  const pass: Pass = {
+    ordered: false,
+    silence,
+    // An execution that takes over a term counts its own time.
+    progress: stored?.claim === input.claim ? stored : { claim: input.claim, heartbeats: {} },
+  };
+  const { plan, planHash } = input;
+  const search = { deps, config, plan, planHash, attestation, pass, signal };
   for (let poll = 0; poll < maxPolls; poll += 1) {
     if (poll > 0) lease = await requireOwnedLease(deps, input, signal);
     if (lease.phase !== 'FENCING') {
@@ -140,25 +155,30 @@ const runPass: Task<
     );
   }
 
-  const attestable = config.policy.evidence.includes('attested');
-  // If the policy accepts attestation, request it at the normal deadline instead of waiting for
-  // EC2.
-  const waitsForEc2 = pass.stopping === true && (!attestable || input.approvalId !== null);
-  const deadlineMs = config.timing.fenceDeadlineMs * (waitsForEc2 ? deadlinesWhileStopping : 1);
-  if (waitedMs() < deadlineMs) {
-    return { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` };
+  await records.machines
+    .writeProgress(input.validator, input.term, pass.progress, signal)
+    .catch(logAndReturn('Recording the progress of the fence', undefined));
+  const { obstacle } = pass;
+  const deadlineMs = getDeadlineMs(config, pass, input.approvalId !== null);
+  const pending = { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` } as const;
+  if (obstacle?.kind === 'approval-pending') return pending;
+  // If the request keeps failing, the fence still ends.
+  if (obstacle?.kind === 'approval-needed' && waitedMs() < deadlineMs + maxRequestMs) {
+    return { ...pending, neighbours: obstacle.neighbours };
   }
-  const holderAlive =
+  if (waitedMs() < deadlineMs) return pending;
+  const isSpared = obstacle?.kind === 'holder-signs';
+  const isReporting =
     firstReport !== undefined &&
     lastReport !== undefined &&
     lastReport.sequence > firstReport.sequence;
   return {
     state: 'exhausted',
-    attestable,
+    attestable: config.policy.evidence.includes('attested') && !isSpared,
     attestSeconds: Math.ceil(config.policy.approvalMs / 1_000),
-    holderAlive,
+    holderAlive: isReporting || isSpared,
     ...progress(),
-    sentence: `No accepted proof within ${deadlineMs / 1_000} s. ${reason}`,
+    sentence: `No accepted proof within ${Math.round(deadlineMs / 1_000)} s. ${reason}`,
   };
 };
 

@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
+import { hashJson } from '../../core/canonical.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { describeSharing } from '../../core/failover/neighbours.ts';
+import { noToken, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
@@ -28,6 +30,10 @@ const describeRequest = (
     const node = nodeLabel(config, input.node);
     return `Nothing proves that ${node} cannot sign for ${plan.validator}. State what you did so that it cannot.`;
   }
+  if (input.purpose === 'power') {
+    const node = getNodeName({ config }, input.node);
+    return `${describeSharing(node, input.neighbours)} Cut it anyway? Nothing else proves that ${node} cannot sign for ${plan.validator}.`;
+  }
   const reason = `Why: ${plan.cause.reason}`;
   if (plan.lower) {
     return `Let ${getNodeName({ config }, plan.holder)} sign for ${plan.validator} from a lower floor. ${describeLoweringRisk(plan.lower)} ${reason}`;
@@ -35,20 +41,45 @@ const describeRequest = (
   if (plan.candidate === plan.holder) {
     return `Give ${getNodeName({ config }, plan.holder)} a new term for ${plan.validator}. ${reason}`;
   }
-  return `Stop ${getNodeName({ config }, plan.holder)}, then let ${getNodeName({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
+  const holder = getNodeName({ config }, plan.holder);
+  return `Stop ${holder}, then let ${getNodeName({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
 };
 
 /**
- * Stores the approval request and notifies the approvers. The id is a hash of the task token, so a
- * retry of the same task finds its own record.
+ * The fields that depend on what is requested. The id is derived from the input, so a retry of the
+ * same task finds its own record.
  */
+const identifyRequest = (
+  input: z.output<typeof contract.input>,
+): Pick<
+  ApprovalRecord,
+  'id' | 'purpose' | 'planHash' | 'token' | 'term' | 'node' | 'neighbours'
+> => {
+  if (input.purpose === 'power') {
+    const { term, node, neighbours } = input;
+    // A hash of its own, so that a late `baton approve` of the plan does not approve the cut.
+    const planHash = hashJson([input.planHash, term, neighbours]);
+    const id = planHash.slice(0, 32);
+    return { id, purpose: 'approval', planHash, token: noToken, term, node, neighbours };
+  }
+  const { purpose, planHash, token } = input;
+  const id = createHash('sha256').update(`${purpose}/${token}`).digest('hex').slice(0, 32);
+  return input.purpose === 'attestation'
+    ? { id, purpose, planHash, token, term: input.term, node: input.node }
+    : { id, purpose, planHash, token };
+};
+
+/** Stores the approval request and notifies the approvers. */
 export const requestApproval: Task<
   typeof contract,
   ApprovalRequestDeps | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine'
 > = async (input, deps, signal) => {
-  const { plan, planHash, purpose } = input;
+  const { plan } = input;
   const { config } = await requireConfig(deps, plan.validator, signal);
-  const id = createHash('sha256').update(`${purpose}/${input.token}`).digest('hex').slice(0, 32);
+  const identity = identifyRequest(input);
+  const { id, purpose } = identity;
+  const seconds =
+    input.purpose === 'power' ? Math.ceil(config.policy.approvalMs / 1_000) : input.seconds;
   const approvers = purpose === 'approval' ? plan.approval.approvers : config.policy.approvers;
   if (approvers.length === 0) {
     throw new BatonError(
@@ -63,23 +94,19 @@ export const requestApproval: Task<
   const description = describeRequest(config, input);
   const nowMs = deps.clock.epochMs();
   const record: ApprovalRecord = {
-    id,
-    purpose,
+    ...identity,
     validator: plan.validator,
     execution: plan.execution,
-    planHash,
     requester: plan.cause.by,
     approvers: [...approvers],
     quorum: purpose === 'approval' ? plan.approval.quorum : config.policy.quorum,
     state: 'pending',
     decisions: [],
     createdAtMs: nowMs,
-    expiresAtMs: nowMs + input.seconds * 1_000,
+    expiresAtMs: nowMs + seconds * 1_000,
     accepts: plan.accepts,
     sentence: description.slice(0, 2_000),
-    token: input.token,
     version: 1,
-    ...(purpose === 'attestation' ? { term: input.term, node: input.node } : {}),
   };
   const [isOpen, status] = await Promise.all([
     openApprovalRequest(deps, plan, record, signal),
@@ -123,7 +150,7 @@ export const requestApproval: Task<
   }
   return {
     approvalId: id,
-    sentence: `Waiting up to ${input.seconds} s for the ${purpose}${sent || posted ? '' : '; the message could not be sent'}.`,
+    sentence: `Waiting up to ${seconds} s for the ${purpose}${sent || posted ? '' : '; the message could not be sent'}.`,
   };
 };
 

@@ -1,10 +1,4 @@
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getPowerConfig, type PowerConfig } from '../../core/config/power.ts';
-import { type NamedSite, findNodeSite } from '../../core/config/site.ts';
-import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
-import type { Lease } from '../../core/safety/lease.ts';
-import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import {
   acceptsEvidence,
   proveAttested,
@@ -12,14 +6,12 @@ import {
   proveRelinquished,
   type Proof,
 } from '../../core/safety/proofs.ts';
-import type { NodeReport } from '../../core/safety/report.ts';
 import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { isSameReport, type ReportRef } from '../../core/watch/holder-health.ts';
-import { ec2Switch } from '../../adapters/power/ec2.ts';
-import type { PowerSwitch } from '../../adapters/power/switch.ts';
-import type { Deps } from '../middleware/deps.ts';
-import { readSentCommands, stopByCommand, type SentCommands } from './fence-command.ts';
+import { isSameReport } from '../../core/watch/holder-health.ts';
+import { seekPowerOff } from './cut-power.ts';
+import { readSentCommands, stopByCommand } from './fence-command.ts';
+import { noProof, type ProofSearch } from './proof-search.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
@@ -27,79 +19,23 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
  * stops the others and is never a proof.
  */
 
-export type FenceDeps =
-  'clock' | 'records' | 'fenceCommand' | 'power' | 'remotePower' | 'tableCheck';
-
-/** The state of one Fence invocation. */
-export interface Pass {
-  /**
-   * The power-off order was accepted. It is sent once per pass; after that only the power state is
-   * polled.
-   */
-  ordered: boolean;
-  /** The fence commands of this term, loaded on first use. */
-  commands?: SentCommands;
-  /** The holder's report that Watch saw unchanged after a wake-up signal. */
-  readonly silence?: ReportRef | undefined;
-  /** EC2 is still stopping the machine. */
-  stopping?: boolean;
-}
-
-export interface ProofSearch {
-  readonly deps: Pick<Deps, FenceDeps>;
-  readonly config: ValidatorConfig;
-  readonly lease: Lease;
-  readonly report: NodeReport | undefined;
-  /** A lower bound on the time since TakeTerm was acknowledged. */
-  readonly waitedMs: number;
-  readonly attestation: ApprovalRecord | undefined;
-  readonly pass: Pass;
-  readonly signal: AbortSignal;
-}
-
-const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
-
 const defaults = timing.parse({});
 
 /**
- * These delays give the guard time to relinquish. They are skipped for a silent guard, which will
- * not relinquish, unless the operator configured a longer delay than the default.
+ * The guard gets `softFenceMs` to relinquish. That is skipped if its report has not moved since
+ * Watch woke it, unless the operator configured a longer delay than the default.
  */
-const waitsForGuard = (
-  { config, waitedMs, pass, report }: ProofSearch,
-  wait: 'softFenceMs' | 'powerOffAfterMs',
-): boolean => {
-  const isSkipped = isSameReport(report, pass.silence) && config.timing[wait] <= defaults[wait];
-  return !isSkipped && waitedMs < config.timing[wait];
+const waitsForGuard = (search: ProofSearch): boolean => {
+  const { softFenceMs } = search.config.timing;
+  const isSkipped =
+    isSameReport(search.report, search.pass.silence) && softFenceMs <= defaults.softFenceMs;
+  return !isSkipped && search.waitedMs < softFenceMs;
 };
 
 const seekStop = async (search: ProofSearch): Promise<Proof> => {
-  if (waitsForGuard(search, 'softFenceMs')) return noProof('the guard is asked first');
+  if (waitsForGuard(search)) return noProof('the guard is asked first');
   search.pass.commands ??= await readSentCommands(search);
   return stopByCommand(search, search.pass.commands);
-};
-
-const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
-  const { deps, config, lease, report, pass, signal } = search;
-  const node = config.nodes.find(({ id }) => id === lease.holder);
-  const power = node && getPowerConfig(node);
-  if (!power) return noProof('its power cannot be switched');
-  if (waitsForGuard(search, 'powerOffAfterMs')) return noProof('gentler fences are tried first');
-  const request = { validator: lease.validator, node: lease.holder, term: lease.term, power };
-  const powerSwitch = getPowerSwitch(deps, power, findNodeSite(config, lease.holder));
-  pass.ordered = pass.ordered || (await powerSwitch.off(request, signal));
-  const { ordered } = pass;
-  const powerState = await powerSwitch.state(request, signal);
-  pass.stopping =
-    powerState.kind === 'ec2' &&
-    [powerState.instance.state, powerState.stopResponse].includes('stopping');
-  return provePoweredOff(lease, {
-    request,
-    ordered,
-    reading: powerState,
-    report,
-    atMs: deps.clock.epochMs(),
-  });
 };
 
 /**
@@ -195,13 +131,3 @@ export const seekProof = async (
     controller.abort();
   }
 };
-
-/**
- * The switch for a node's power configuration. Each kind of switch is used only for nodes
- * configured with it.
- */
-export const getPowerSwitch = (
-  { clock, power, remotePower }: Pick<Deps, 'clock' | 'power' | 'remotePower'>,
-  { kind }: PowerConfig,
-  site?: NamedSite,
-): PowerSwitch => (kind === 'ec2' ? ec2Switch(power, clock, site) : remotePower[kind]);

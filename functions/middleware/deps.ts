@@ -41,7 +41,7 @@ export interface Deps {
   readonly fenceCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly rejoinCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly keys: Pick<Keys, 'releaseTo' | 'checkRelease'>;
-  readonly power: Pick<Power, 'off' | 'describe' | 'state' | 'test'>;
+  readonly power: Pick<Power, 'off' | 'on' | 'describe' | 'state' | 'test'>;
   /** Power switches for machines outside EC2. */
   readonly remotePower: RemoteSwitches;
   readonly inspectCommand: Pick<Command, 'sendOnce' | 'result'>;

@@ -15,7 +15,8 @@ const variables = {
   BATON_STATE_MACHINE: arn,
   BATON_FENCE_DOCUMENT: z.string().min(3),
   BATON_REJOIN_DOCUMENT: z.string().min(3),
-  BATON_INSPECT_DOCUMENT: z.string().min(3),
+  /** Empty in a vantage stack, which sends no commands. */
+  BATON_INSPECT_DOCUMENT: z.string().prefault(''),
   /** The Parameter Store path of the power switches' secrets. */
   BATON_POWER_PATH: z.string().regex(/^\/[\w.-]{1,128}\/power\/$/),
   BATON_TOPIC: arn,

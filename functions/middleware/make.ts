@@ -131,6 +131,13 @@ export const remotePower = (): RemoteSwitches => {
 };
 export const inspectCommand = (): Command =>
   command(readEnv('BATON_INSPECT_DOCUMENT'), 'fence-test');
+/** Reaches only the stack's own account and Region, and so needs no STS client. */
+export const localInspectCommand = (): Command =>
+  new Command({
+    client: clients.ssm(),
+    document: readEnv('BATON_INSPECT_DOCUMENT'),
+    deliverySeconds,
+  });
 export const fenceTests = (): FenceTests => new FenceTests(table());
 let cachedWorkflow: Workflow | undefined;
 export const workflow = (): Workflow =>

@@ -2,9 +2,10 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { getHolderHealth, type HolderHealth } from '../../core/watch/holder-health.ts';
+import { getHolderHealth, toReportRef, type HolderHealth } from '../../core/watch/holder-health.ts';
 import { evaluateSample, computeVerdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { AgentPing } from './agent-ping.ts';
 import {
   probeAgain,
   emptyProbeHistory,
@@ -20,7 +21,10 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
  * for a few blocks is still evaluated at the normal pace.
  */
 
-type FastProbeDeps = Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease' | 'chains'>;
+type FastProbeDeps = Pick<
+  Deps,
+  'clock' | 'randomHex' | 'records' | 'lease' | 'chains' | 'inspectCommand'
+>;
 
 /** After this time the fast probe ends. A later suspicion starts a new one. */
 const maxDurationMs = 30_000;
@@ -97,6 +101,7 @@ export const runFastProbe = async (
   loop.run(deps, config, loopSignal).catch((error: unknown) => {
     if (!loopSignal.aborted) logFailure(`Probing the chain of ${validator}`, error);
   });
+  const ping = new AgentPing(deps, { config, node: lease.holder, vantage });
   let isSilenceRecorded = false;
   let lastChecked: FastProbeLoop['last'] = null;
   try {
@@ -107,8 +112,10 @@ export const runFastProbe = async (
       if (!report || sinceCallMs > maxDurationMs || report.floor > lease.term) return null;
       const holderState = getHolderHealth({ before, now: report, sinceCallMs }, config.timing);
       if (holderState === 'well') return null;
+      if (report.sequence === before.sequence) ping.sendIfDue(sinceCallMs, loopSignal);
       if (holderState === 'silent' && !isSilenceRecorded) {
-        await records.journal.recordSilence(report, vantage, signal);
+        const note = { ...toReportRef(report), rival: before.rival, ping: ping.getIfOverdue() };
+        await records.journal.recordSilence(note, vantage, signal);
         isSilenceRecorded = true;
       }
       if (holderState === 'unknown' || loop.last === null) continue;

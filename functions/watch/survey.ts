@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { formatSurveySummary, computeTotals, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readFleetFacts } from '../queries/snapshot.ts';
@@ -59,6 +60,13 @@ export const survey: Task<
   const [recordingError] = await Promise.all([
     recording,
     pollGuards(deps, { readings, remainingMs, spareMs }, signal),
+    // `baton apply` of an earlier release does not record who shares a machine.
+    records.machines
+      .addNeighbours(
+        readings.flatMap(({ config }) => config ?? []),
+        pagingSignal,
+      )
+      .catch(logAndReturn('Recording which validators share a machine', undefined)),
   ]);
   const nowMs = clock.epochMs();
   const evaluations = readings.map((reading) => evaluateReading(reading, nowMs));

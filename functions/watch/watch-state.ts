@@ -19,6 +19,7 @@ export type WatchDeps =
   | 'workflow'
   | 'notify'
   | 'chains'
+  | 'inspectCommand'
   | 'metrics'
   | 'lastHeads';
 

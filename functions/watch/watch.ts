@@ -143,6 +143,7 @@ export const handler = createHandler({ name: 'Watch', ...contract }, watch, {
   workflow: make.workflow,
   notify: make.notify,
   chains: make.chains,
+  inspectCommand: make.localInspectCommand,
   metrics: make.metrics,
   lastHeads: () => lastHeads,
 });

@@ -32,6 +32,10 @@ const setUp = async (
       log.push('off');
       state = 'stopped';
     },
+    boot: async () => {
+      log.push('boot');
+      state = 'running';
+    },
     state: () => state,
   };
   const machines = { get: (id: string) => (id === amber ? machine : undefined) };
@@ -183,6 +187,27 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toMatchObject({
       works: true,
       how: expect.stringContaining('Its Auto Scaling group validators terminates it') as string,
+    });
+  });
+});
+
+describe('a start order', () => {
+  test('boots a stopped instance', async () => {
+    const { log, power } = await setUp({}, { state: 'stopped' });
+    await power.on(amber);
+    expect([log, await power.state(amber)]).toEqual([['boot'], 'running']);
+  });
+  test('is refused for a terminated instance', async () => {
+    const { power } = await setUp({}, { state: 'terminated' });
+    await expect(power.on(amber)).rejects.toThrow('IncorrectInstanceState');
+  });
+  test('that a site role may not give says how to update the role', async () => {
+    const denial = Object.assign(new Error('no'), { name: 'UnauthorizedOperation' });
+    const client = { send: () => Promise.reject(denial) } as unknown as EC2Client;
+    await expect(
+      new Power({ client }).on(amber, signal, { region: 'eu-west-1' }),
+    ).rejects.toMatchObject({
+      fix: expect.stringMatching(/reach\.yaml.*start-instances.*--region eu-west-1/) as string,
     });
   });
 });

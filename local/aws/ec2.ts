@@ -41,6 +41,8 @@ export interface Instances {
   has(id: string): boolean;
   /** Starts to stop the instance. The states in the result are never stale. */
   stop(id: string): { previous: InstanceState; current: InstanceState };
+  /** Starts to boot the instance, if it is stopped. */
+  start(id: string): { previous: InstanceState; current: InstanceState };
   /** What DescribeInstances shows, which may be stale. */
   view(id: string): Launched & Partial<MachineRecord> & { state: InstanceState };
 }
@@ -101,7 +103,18 @@ const describeInstance = (id: string, view: ReturnType<Instances['view']>): obje
   };
 };
 
-/** StopInstances and DescribeInstances, in the shapes of the SDK. */
+const startInstance = (instances: Instances, id: string): object => {
+  const { previous, current } = instances.start(id);
+  if (previous === 'stopping' || previous === 'terminated') {
+    throw new ServiceError(
+      'IncorrectInstanceState',
+      `The instance '${id}' is not in a state from which it can be started.`,
+    );
+  }
+  return { InstanceId: id, PreviousState: { Name: previous }, CurrentState: { Name: current } };
+};
+
+/** StartInstances, StopInstances and DescribeInstances, in the shapes of the SDK. */
 export const serveInstances = (
   instances: Instances,
   action: string,
@@ -113,6 +126,9 @@ export const serveInstances = (
     return {
       Reservations: ids.map((id) => ({ Instances: [describeInstance(id, instances.view(id))] })),
     };
+  }
+  if (action === 'StartInstances') {
+    return { StartingInstances: ids.map((id) => startInstance(instances, id)) };
   }
   if (action !== 'StopInstances') {
     throw new ServiceError('InvalidAction', `ec2:${action} is not served here`);
@@ -135,6 +151,7 @@ export const serveInstances = (
 const xmlNames: Readonly<Record<string, string>> = {
   Reservations: 'reservationSet',
   Instances: 'instancesSet',
+  StartingInstances: 'instancesSet',
   StoppingInstances: 'instancesSet',
   SpotInstanceRequests: 'spotInstanceRequestSet',
   State: 'instanceState',
@@ -155,7 +172,8 @@ const toXml = (value: unknown): string => {
 
 class LocalEc2 implements Instances {
   readonly #options: Ec2Options;
-  readonly #stopping = new Set<string>();
+  /** The instances that are stopping or starting. */
+  readonly #changing = new Map<string, 'stopping' | 'pending'>();
   readonly #ordered = new Set<string>();
   /** Each state change, with the time when it was first observed. */
   readonly #history = new Map<
@@ -177,7 +195,7 @@ class LocalEc2 implements Instances {
 
   #getState(id: string): InstanceState {
     const machine = this.#options.machines.get(id);
-    const state = this.#stopping.has(id) ? 'stopping' : (machine?.state() ?? 'terminated');
+    const state = this.#changing.get(id) ?? machine?.state() ?? 'terminated';
     const history = this.#history.get(id) ?? [];
     this.#history.set(id, history);
     if (history.at(-1)?.state !== state)
@@ -198,10 +216,10 @@ class LocalEc2 implements Instances {
     const refusal = findStopError(id, previous, this.#getLaunched(id));
     if (refusal) throw refusal;
     if (previous === 'running') {
-      this.#stopping.add(id);
+      this.#changing.set(id, 'stopping');
       this.#ordered.add(id);
       const settled = (): void => {
-        this.#stopping.delete(id);
+        this.#changing.delete(id);
         this.#getState(id);
       };
       void this.#options.machines
@@ -209,6 +227,21 @@ class LocalEc2 implements Instances {
         ?.powerOff()
         .then(() => this.#options.clock.sleep(durationMs(this.#options.settleMs)))
         .then(settled, settled);
+    }
+    return { previous, current: this.#getState(id) };
+  }
+
+  start(id: string): ReturnType<Instances['start']> {
+    const previous = this.#getState(id);
+    const machine = this.#options.machines.get(id);
+    if (previous === 'stopped') {
+      if (!machine?.boot) throw new ServiceError('InsufficientInstanceCapacity', 'It cannot boot.');
+      this.#changing.set(id, 'pending');
+      const settled = (): void => {
+        this.#changing.delete(id);
+        this.#getState(id);
+      };
+      void machine.boot().then(settled, settled);
     }
     return { previous, current: this.#getState(id) };
   }

@@ -1,8 +1,18 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  readdirSync,
+  mkdirSync,
+  readFileSync,
+  writeFileSync,
+  rmSync,
+} from 'node:fs';
 import { createConnection } from 'node:net';
 import { delimiter, join } from 'node:path';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { wipe } from '../../adapters/os/key-files.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { programFile } from '../../adapters/os/installation.ts';
 import type { LocalMachine, ScriptResult } from '../machines.ts';
@@ -38,6 +48,8 @@ export class NodeSandbox implements LocalMachine {
   readonly #options: SandboxOptions;
   readonly #links = new Map<string, Link>();
   #supervisor: ChildProcess | null = null;
+  /** The units that were started from outside, which start at boot. */
+  readonly #enabled = new Set<string>();
   #powered = false;
   #destroyed = false;
   #frozen = false;
@@ -113,7 +125,19 @@ export class NodeSandbox implements LocalMachine {
     this.#powered = true;
   }
 
+  /** Powers the machine on after a power cut. As with systemd, a masked unit stays down. */
+  async boot(): Promise<void> {
+    // On a real machine /run is in memory.
+    const keys = join(this.root, 'run', 'baton');
+    for (const folder of existsSync(keys) ? readdirSync(keys) : []) wipe(join(keys, folder));
+    await this.powerOn();
+    for (const unit of this.#enabled) {
+      await this.systemctl('start', unit).catch(logAndReturn(`Starting ${unit}`, undefined));
+    }
+  }
+
   systemctl(verb: 'start' | 'stop' | 'mask' | 'unmask', unit: string): Promise<void> {
+    if (verb === 'start') this.#enabled.add(unit);
     return this.#request(verb, unit, '');
   }
 

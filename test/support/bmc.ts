@@ -207,9 +207,10 @@ export class Bmc {
   }
 
   #resetBy({ ResetType }: Record<string, unknown>): Reply {
-    if (ResetType !== 'ForceOff') return failure(400, 'ActionParameterNotSupported');
+    if (ResetType !== 'ForceOff' && ResetType !== 'On')
+      return failure(400, 'ActionParameterNotSupported');
     if (this.resetStatus >= 300) return failure(this.resetStatus, this.resetReason);
-    this.states = [...this.afterOrder];
+    this.states = ResetType === 'On' ? ['PoweringOn', 'On'] : [...this.afterOrder];
     if (this.resetStatus !== 202) return { status: this.resetStatus };
     const task = '/redfish/v1/TaskService/Tasks/545';
     return {

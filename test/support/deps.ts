@@ -39,6 +39,7 @@ import { createFakeApprovals } from './fake-approvals.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, run, v } from './core.ts';
 import { FakeJournal } from './fake-journal.ts';
 import { FakeLimits } from './fake-limits.ts';
+import { createFakeMachines } from './fake-machines.ts';
 import { createFakeMetrics } from './fake-metrics.ts';
 import { FakeFences } from './remote-power.ts';
 import { FakeSlackClient } from './fake-slack-client.ts';
@@ -67,6 +68,7 @@ export class FakeWorld {
   paused: Pause | undefined;
   breaker: BreakerRecord = { suspicions: undefined, clearance: undefined };
   readonly journal = new FakeJournal();
+  readonly machines = createFakeMachines();
   /** Task tokens of the executions whose approval requests were replaced. */
   replaced: string[] = [];
   readonly limits = new FakeLimits();
@@ -183,6 +185,7 @@ export class FakeWorld {
     };
     const records: Partial<Records> = {
       votes: votes as VoteLog,
+      machines: this.machines,
       journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {
         this.#up('config');
@@ -301,6 +304,10 @@ export class FakeWorld {
           this.#up('ec2');
           this.powerOffs += 1;
           return this.powerState;
+        },
+        on: async () => {
+          this.#up('ec2');
+          this.powerState = 'pending';
         },
         describe: async () => ({
           state: this.powerState,

@@ -1,7 +1,7 @@
 import type { Journal } from '../../adapters/aws/journal.ts';
 import { type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
-import { toReportRef, type ReportRef } from '../../core/watch/holder-health.ts';
+import { toReportRef, type ReportRef, type Silence } from '../../core/watch/holder-health.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 
 /** An in-memory operator journal for handlers. */
@@ -10,7 +10,7 @@ export class FakeJournal {
   outages = new Map<string, Outage>();
   notes: ReadonlyMap<string, SurveyNote> = new Map();
   bell: ReportRef | undefined;
-  silence: ReportRef | undefined;
+  silence: Silence | undefined;
 
   make(mustBeUp: (service: string) => void): Journal {
     const served = async <T>(work: () => T): Promise<T> => {
@@ -26,7 +26,7 @@ export class FakeJournal {
         served(() => void this.outages.set(`${id}#${vantage}`, record)),
       sendWakeUp: (report) => served(() => void (this.bell = toReportRef(report))),
       readWakeUp: () => served(() => this.bell),
-      recordSilence: (report) => served(() => void (this.silence = toReportRef(report))),
+      recordSilence: (note) => served(() => void (this.silence = note)),
       readSilence: () => served(() => this.silence),
       readSurvey: () => served(() => new Map(this.notes)),
       writeSurvey: (all) => served(() => void (this.notes = all)),

@@ -87,6 +87,7 @@ export class PowerHook {
     const hookRequest = JSON.parse(text) as HookRequest;
     this.received.push(hookRequest);
     if (hookRequest.type === 'fence.off') this.state = this.afterOrder;
+    if (hookRequest.type === 'fence.on') this.state = 'on';
     const { validator, node, term, nonce, type } = hookRequest;
     const responseBody = {
       type: 'fence.answer',

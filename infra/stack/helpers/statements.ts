@@ -6,6 +6,7 @@ import {
   partitionArn,
   ref,
   stack,
+  stackName,
   stateMachineArn,
   sub,
   when,
@@ -99,6 +100,19 @@ export const sendDeadLetters = allow(
   'sqs:SendMessage',
   getArn('DeadLetterQueue'),
 );
+
+export type DocumentId = `${'Fence' | 'Rejoin' | 'Inspect'}Document`;
+
+/** IAM authorizes SendCommand twice: once for the document and once for the machine. */
+export const sendDocument = (id: DocumentId): Statement[] => [
+  allow('SendThisDocument', 'ssm:SendCommand', arn('ssm', 'document/${' + id + '}')),
+  allow(
+    'ToMachinesOfThisStack',
+    'ssm:SendCommand',
+    [arn('ec2', 'instance/*'), arn('ssm', 'managed-instance/*')],
+    { StringEquals: { 'ssm:resourceTag/baton': stackName } },
+  ),
+];
 
 export const parameterArn = (name: string): Intrinsic => arn('ssm', `parameter/${stack}/${name}`);
 

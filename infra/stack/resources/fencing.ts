@@ -18,7 +18,9 @@ import {
   putItems,
   readItems,
   sendDeadLetters,
+  sendDocument,
   writeLease,
+  type DocumentId,
 } from '../helpers/statements.ts';
 import { keepWarm, retryPolicy, schedule } from '../helpers/triggers.ts';
 
@@ -43,12 +45,8 @@ const ssmDocument = (name: string): Resource => ({
 const instances = arn('ec2', 'instance/*');
 const taggedForStack = { StringEquals: { 'ec2:ResourceTag/baton': stackName } };
 
-/** IAM authorizes SendCommand twice: once for the document and once for the machine. */
-const runDocument = (id: `${'Fence' | 'Rejoin' | 'Inspect'}Document`): Statement[] => [
-  allow('SendThisDocument', 'ssm:SendCommand', arn('ssm', 'document/${' + id + '}')),
-  allow('ToMachinesOfThisStack', 'ssm:SendCommand', [instances, arn('ssm', 'managed-instance/*')], {
-    StringEquals: { 'ssm:resourceTag/baton': stackName },
-  }),
+const runDocument = (id: DocumentId): Statement[] => [
+  ...sendDocument(id),
   // These two reads have no resource-level permissions.
   allow('FollowCommands', ['ssm:ListCommands', 'ssm:GetCommandInvocation'], '*'),
 ];
@@ -70,8 +68,16 @@ export const fencing = {
     memoryMb: 512,
     inPowerNetwork: true,
     statements: [
-      readItems(['lease#*', 'node#*', 'config#*', 'approval#*', 'fence#*', 'watch#*#silent#home']),
-      // Records each command before sending it.
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'approval#*',
+        'approvals#*',
+        'fence#*',
+        'watch#*#home',
+      ]),
+      // Records each command before sending it, and its own progress.
       putItems('StoreIntent', ['fence#*']),
       // Neither `holder` nor `sealed`: evidence alone does not move the right to sign.
       writeLease(['evidence']),

@@ -53,6 +53,7 @@ export const survey = {
       describeTable,
       // Remembers which reports it has seen and which problems it has paged about.
       putItems('KeepNotes', ['survey#*']),
+      putItems('NoteNeighbours', ['config#*#neighbours']),
       publishAlerts,
     ],
   }),

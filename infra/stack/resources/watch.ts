@@ -20,6 +20,7 @@ import {
   publishAlerts,
   readItems,
   sendDeadLetters,
+  sendDocument,
   startFailover,
   tripBreaker,
   wakeGuards,
@@ -105,6 +106,9 @@ export const watch = {
       { ...startFailover, Resource: when('Home', stateMachineArn, sub('${HomeStateMachineArn}')) },
       // Reports a verdict, or that a chain cannot be observed.
       publishAlerts,
+      // Pings the SSM agent of a silent holder. The document changes nothing.
+      ...sendDocument('InspectDocument').map((statement) => when('Home', statement)),
+      when('Home', allow('FindPing', 'ssm:ListCommands', '*')),
     ],
     // The Home… ARNs are empty in the home stack, which does not use them.
     roleMetadata: { 'cfn-lint': { config: { ignore_checks: ['W1031'] } } },

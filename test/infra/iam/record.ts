@@ -13,6 +13,7 @@ import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
 import { recordOperatorCalls, storeItem } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
+import { recordSharedMachineCalls } from './power.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
 import { recordSlackCalls } from './slack.ts';
@@ -104,7 +105,8 @@ const toRequestKey = (request: AccessRequest): string =>
   JSON.stringify(request).replaceAll(/[0-9a-f]{7,}|(?<!validator-)\d+/g, '0');
 
 const selectStacks = ({ home, away }: Stacks, call: Call): readonly Stack[] => {
-  if (call.actor !== 'Watch') return [home];
+  // Only the home watcher pings an SSM agent.
+  if (call.actor !== 'Watch' || call.service === 'ssm') return [home];
   const key = JSON.stringify(keysIn(call.input));
   if (/#(home|away)"/.test(key)) return [key.includes('#away"') ? away : home];
   return [home, away];
@@ -393,6 +395,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordConsoleCalls(recorder.onCall);
   await recordRelayCalls(recorder.onCall);
   await recordFenceCalls(recorder.onCall);
+  await recordSharedMachineCalls(recorder.onCall);
   recorder.addServices();
   return recorder;
 };

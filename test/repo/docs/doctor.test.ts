@@ -17,10 +17,12 @@ import {
   type ValidatorReading,
 } from '../../../cli/doctor/check-validator.ts';
 import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
+import { checkSharedMachines } from '../../../cli/doctor/check-shared-machines.ts';
 import type { StackFacts, ValidatorFacts } from '../../../cli/doctor/stack-reader.ts';
 import { checkWatchers } from '../../../cli/doctor/check-watchers.ts';
 import { exitCodes } from '../../../cli/shared/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
 
@@ -87,6 +89,7 @@ test('names every check, in order', () => {
     ...checkDeployment(deployed, epochMs(1)),
     checkWatchers(deployed, [config]),
     checkSharedKeys([config]),
+    ...checkSharedMachines([config, { ...config, id: validatorId.parse('hub-2') }]),
     ...checkValidatorReading(reading, { nowMs: epochMs(1), chains: registry }),
     ...checkValidatorReading(
       { ...reading, reports: { unknown: 'x' } },

@@ -1,3 +1,4 @@
+import { makeInspectOutput } from '../../support/remote-power.ts';
 import type { Machine } from './machine.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { watermarkFile, termFile } from './guard-run.ts';
@@ -120,6 +121,17 @@ const rejoin = (machine: Machine, parameters: Parameters, done: Done): void => {
   });
 };
 
+/** It changes nothing, and takes no lock. */
+const inspect = (machine: Machine, parameters: Parameters, done: Done): void => {
+  const agent = machine.program('agent');
+  const { Validator: validator, Nonce: nonce } = parameters;
+  machine.options.scheduler.after(300, `${machine.name} agent`, () => {
+    agent.deliver(() => {
+      done(0, toOutputLine(makeInspectOutput({ validator, nonce, unit })));
+    });
+  });
+};
+
 /** The validator's lock on each machine, which serializes commands. A power loss releases it. */
 const locks = new WeakMap<Machine, { readonly place: string; readonly waiting: (() => void)[] }>();
 
@@ -129,6 +141,10 @@ export const runDocument = (
   parameters: Parameters,
   done: Done,
 ): void => {
+  if (document === 'baton-inspect') {
+    inspect(machine, parameters, done);
+    return;
+  }
   const run = document === 'baton-fence' ? fence : rejoin;
   const known = locks.get(machine);
   const lock = known?.place === machine.place ? known : { place: machine.place, waiting: [] };

@@ -70,6 +70,12 @@ export class SimEc2 {
     return { previous, current: toState(machine.power) };
   }
 
+  #start(machine: Machine): ReturnType<Instances['start']> {
+    const previous = toState(machine.power);
+    if (machine.power === 'stopped') machine.boot();
+    return { previous, current: toState(machine.power) };
+  }
+
   /** An operator or EC2 hibernates the instance just before it is described. */
   #maybeHibernate(machine: Machine): void {
     if (
@@ -101,6 +107,7 @@ export class SimEc2 {
     const instances: Instances = {
       has: (id) => machines.has(id),
       stop: (id) => this.#stop(machines.get(id) as Machine),
+      start: (id) => this.#start(machines.get(id) as Machine),
       view: (id) => this.#view(machines.get(id) as Machine, staleMs),
     };
     return serveInstances(instances, action, input);

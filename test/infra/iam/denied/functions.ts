@@ -134,6 +134,7 @@ const calls: readonly Denied[] = [
   ...deniedTo(role('Watch'), {
     'watch presses a button': call('ssm:GetParameter', slackParameter),
     'watch starts another workflow': call('states:StartExecution', `${stateMachine}-other`),
+    'watch fences': call('ssm:SendCommand', document('baton-fence')),
     'watch stops an execution': call('states:StopExecution', execution),
     'watch approves what it started': call('execute-api:Invoke', answers),
   }),

@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { amber, birch, fencing, makeLease, makeReport, proof, t } from '../../test/support/core.ts';
+import { endClaim } from '../safety/lease.ts';
+import {
+  decidePowerOn,
+  maxPowerOnTries,
+  onPowerOnResult,
+  type PowerCut,
+  type PowerOnInput,
+} from './power-on.ts';
+
+const writer = 'a'.repeat(32);
+const cut: PowerCut = { term: t(2), atMs: 0, writer, failures: 0, isClosed: false };
+const moved: PowerOnInput = {
+  node: amber,
+  cut,
+  lease: makeLease({ holder: birch, term: t(2) }),
+  report: makeReport({ writer }),
+  neighbours: [],
+  isSuspended: false,
+  nowMs: 20_000,
+};
+const fenced = fencing({ phase: 'FENCED', evidence: proof({ atMs: 15_000 }) });
+
+test.each<[string, Partial<PowerOnInput>, string]>([
+  ['the key has moved on', {}, 'start'],
+  ['its own fence is still open', { lease: fencing(), nowMs: 1e9 }, 'wait'],
+  ['another node is being fenced', { lease: fencing({ holder: birch }) }, 'start'],
+  ['the key is about to move', { lease: fenced }, 'wait'],
+  ['no standby has taken the key', { lease: fenced, nowMs: 45_000 }, 'start'],
+  ['it has its term back', { lease: makeLease({ phase: 'RELEASED', term: t(3) }) }, 'start'],
+  [
+    'a neighbour is being fenced there',
+    { neighbours: [{ node: amber, lease: fencing() }] },
+    'wait',
+  ],
+  ['a neighbour is fenced there', { neighbours: [{ node: amber, lease: fenced }] }, 'start'],
+  [
+    'a neighbour is being fenced elsewhere',
+    { neighbours: [{ node: amber, lease: fencing({ holder: birch }) }] },
+    'start',
+  ],
+  ['failovers are paused or frozen', { isSuspended: true }, 'wait'],
+  ['an order has just failed', { cut: { ...cut, failures: 2 }, nowMs: 179_999 }, 'wait'],
+  ['the pause after a failure is over', { cut: { ...cut, failures: 2 }, nowMs: 180_000 }, 'start'],
+  ['an operator has started it since', { report: makeReport({ writer: 'b'.repeat(32) }) }, 'close'],
+  ['the lease has ended', { lease: { ...fenced, claim: endClaim }, nowMs: 1e9 }, 'close'],
+])('%s', (_, change, action) => {
+  expect(decidePowerOn({ ...moved, ...change }).action).toBe(action);
+});
+
+test.each([
+  ['started', 0, true],
+  ['gone', 0, true],
+  ['busy', 1e9, false],
+  ['running', 299_999, false],
+  ['running', 300_000, true],
+] as const)(
+  'a switch that reports %s after %i ms closes the record: %s',
+  (result, nowMs, isClosed) => {
+    expect(onPowerOnResult(cut, result, nowMs).isClosed).toBe(isClosed);
+  },
+);
+
+test('Baton gives up on a machine that does not start', () => {
+  let record = cut;
+  while (!record.isClosed) record = onPowerOnResult(record, 'failed', 0);
+  expect(record.failures).toBe(maxPowerOnTries);
+});

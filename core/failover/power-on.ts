@@ -1,0 +1,85 @@
+import * as z from 'zod';
+import { term, type NodeId } from '../safety/ids.ts';
+import { isEnded, type Lease } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+import type { Neighbour } from './neighbours.ts';
+
+/**
+ * When Baton powers a fenced machine on again (`policy.powerOn`). This cannot undo a fence: a
+ * machine loses its key with its power, and its guard reads the lease before it signs.
+ */
+
+/** Written when a power switch accepts the order to cut the power of a machine that was on. */
+export const powerCut = z.object({
+  term,
+  atMs: z.number(),
+  /** The guard process that had reported last. Another one shows that the machine has booted. */
+  writer: z.string().optional(),
+  /** How many orders to power it on have failed. */
+  failures: z.number().int().min(0),
+  /** Set once Baton leaves the machine alone, so that it stays off if an operator stops it. */
+  isClosed: z.boolean(),
+});
+export type PowerCut = z.infer<typeof powerCut>;
+
+/** With a pause that doubles from a minute, these take about two hours. */
+export const maxPowerOnTries = 8;
+const retryMs = 60_000;
+/** A switch may show a machine as running for a while after it has accepted the cut. */
+const stateLagMs = 300_000;
+/** A release follows its proof within seconds. After this time, no standby could take the key. */
+const releaseGraceMs = 30_000;
+
+export interface PowerOnInput {
+  readonly node: NodeId;
+  readonly cut: PowerCut;
+  readonly lease: Lease;
+  readonly report: NodeReport | undefined;
+  readonly neighbours: readonly Pick<Neighbour, 'node' | 'lease'>[];
+  /** The validator is paused, or the fleet is frozen. */
+  readonly isSuspended: boolean;
+  readonly nowMs: number;
+}
+
+export type PowerOnDecision =
+  { readonly action: 'start' } | { readonly action: 'wait' | 'close'; readonly reason: string };
+
+const isBeingFenced = ({ node, lease }: Pick<Neighbour, 'node' | 'lease'>): boolean =>
+  lease?.phase === 'FENCING' && lease.holder === node;
+
+export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
+  const { node, cut, lease, report } = input;
+  if (isEnded(lease)) return { action: 'close', reason: 'the lease has ended' };
+  if (report !== undefined && report.writer !== cut.writer) {
+    return { action: 'close', reason: 'it has been started since' };
+  }
+  if (input.isSuspended) return { action: 'wait', reason: 'failovers are paused or frozen' };
+  if (cut.failures > 0 && input.nowMs < cut.atMs + retryMs * (2 ** cut.failures - 1)) {
+    return { action: 'wait', reason: 'the last order to power it on failed' };
+  }
+  const fenced = [{ node, lease }, ...input.neighbours].find(isBeingFenced);
+  if (fenced) {
+    return { action: 'wait', reason: `the fence of ${fenced.lease?.validator} needs it to be off` };
+  }
+  const isReleaseDue =
+    lease.phase === 'FENCED' &&
+    lease.holder === node &&
+    input.nowMs - (lease.evidence?.atMs ?? cut.atMs) < releaseGraceMs;
+  return isReleaseDue
+    ? { action: 'wait', reason: 'the key has not moved yet' }
+    : { action: 'start' };
+};
+
+/** Baton starts a machine once for each cut. Returns the same record if nothing has changed. */
+export const onPowerOnResult = (
+  cut: PowerCut,
+  result: 'started' | 'running' | 'busy' | 'gone' | 'failed',
+  nowMs: number,
+): PowerCut => {
+  if (result === 'failed') {
+    const failures = cut.failures + 1;
+    return { ...cut, failures, isClosed: failures >= maxPowerOnTries };
+  }
+  const mayStillStop = result === 'busy' || (result === 'running' && nowMs < cut.atMs + stateLagMs);
+  return mayStillStop ? cut : { ...cut, isClosed: true };
+};

@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest';
+import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
+import { encodeTakeoverWait } from '../../core/guard/takeover-wait.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { amber, fencing, makeConfig, makeReport } from '../../test/support/core.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
+import { call, fenceInput } from '../../test/support/failover.ts';
+import { fence } from './fence.ts';
+
+/** When Fence cuts the power of a holder that Watch found silent, over all its passes. */
+
+interface Machine {
+  readonly ping?: CommandResult;
+  readonly pingAgeMs?: number;
+  readonly command?: CommandResult;
+  /** What a restarted guard signals each second, and until when. */
+  readonly waits?: { readonly remainingMs: number | null; readonly untilMs: number };
+}
+
+const getCutMs = async ({ ping, pingAgeMs = 3_000, command, waits }: Machine): Promise<number> => {
+  const world = new FakeWorld();
+  const { clock } = world;
+  world.config = makeConfig({ policy: { approvers: ['role/approver'] } });
+  world.lease = fencing();
+  const sent = ping && { commandId: 'ping', atMs: clock.epochMs() - pingAgeMs };
+  world.journal.silence = { ...makeReport(), ping: sent };
+  const deps = world.deps();
+  deps.fenceCommand.result = async ({ commandId }) =>
+    (commandId === 'ping' ? ping : command) ?? { outcome: 'pending' };
+  if (waits) {
+    const remainingMs = waits.remainingMs === null ? null : durationMs(waits.remainingMs);
+    deps.records.readReport = async () => {
+      const beat = Math.floor(Math.min(clock.monotonicMs(), waits.untilMs) / 1_000);
+      return makeReport({ rival: encodeTakeoverWait('a'.repeat(32), { beat, remainingMs }) });
+    };
+  }
+  let cutMs = Infinity;
+  deps.power.off = async () => {
+    cutMs = Math.min(cutMs, clock.monotonicMs());
+    return 'stopping';
+  };
+  let input = fenceInput;
+  while (cutMs === Infinity && input.waitedMs < 60_000) {
+    const { pass, waitedMs } = await call(world, fence, input, deps);
+    input = { ...input, pass, waitedMs };
+  }
+  return cutMs;
+};
+
+const inProgress: CommandResult = { outcome: 'pending' };
+const queued: CommandResult = { outcome: 'pending', isQueued: true };
+const done: CommandResult = { outcome: 'done', output: {} };
+const failed: CommandResult = { outcome: 'failed', reason: 'something still runs' };
+
+test.each<[string, Machine, number]>([
+  ['the agent has not finished the ping', { ping: inProgress }, 0],
+  ['the agent has finished the ping', { ping: done }, 28_750],
+  ['the ping has failed on the machine', { ping: failed }, 28_750],
+  ['the agent is alive, and cannot stop the validator', { ping: done, command: failed }, 250],
+  ['SSM does not show the ping', { ping: { outcome: 'unknown', reason: 'Throttled' } }, 10_000],
+  ['the ping is from before an approval', { ping: inProgress, pingAgeMs: 300_000 }, 10_000],
+  ['there is no ping, and the command is not delivered', { command: queued }, 2_000],
+  ['there is no ping, and the command may be running', {}, 10_000],
+  ['a guard waits', { ping: queued, waits: { remainingMs: 9_000, untilMs: Infinity } }, 28_750],
+  [
+    'a waiting guard dies',
+    { ping: queued, waits: { remainingMs: 9_000, untilMs: 12_000 } },
+    15_000,
+  ],
+  [
+    'a guard waits in vain',
+    { ping: queued, waits: { remainingMs: null, untilMs: Infinity } },
+    10_000,
+  ],
+])('%s', async (_, machine, cutMs) => {
+  expect(await getCutMs(machine)).toBe(cutMs);
+});
+
+test('the power stays on while it is unknown who shares the machine', async () => {
+  const world = new FakeWorld();
+  world.lease = fencing();
+  world.machines.readNeighbours = () => Promise.reject(new Error('no answer'));
+  await call(world, fence, { ...fenceInput, waitedMs: 60_000 });
+  expect(world.powerOffs).toBe(0);
+});
+
+test.each([
+  ['running', true],
+  ['stopped', false],
+])(
+  'the cut of an instance that is %s is recorded for powering on: %s',
+  async (state, isRecorded) => {
+    const world = new FakeWorld();
+    world.config = makeConfig({ policy: { approvers: ['role/approver'], powerOn: true } });
+    world.lease = fencing();
+    world.powerState = state;
+    await call(world, fence, { ...fenceInput, waitedMs: 60_000 });
+    expect((await world.machines.readCut(world.config.id, amber)) !== undefined).toBe(isRecorded);
+  },
+);

@@ -1,0 +1,112 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getPowerSwitch } from '../../adapters/power/select.ts';
+import { getPowerConfig } from '../../core/config/power.ts';
+import { findNodeSite } from '../../core/config/site.ts';
+import { trackHeartbeat } from '../../core/failover/fence-progress.ts';
+import {
+  checkCutApproval,
+  getNeighbourState,
+  memberSilenceMs,
+} from '../../core/failover/neighbours.ts';
+import { decidePowerCut } from '../../core/failover/power-cut.ts';
+import { provePoweredOff } from '../../core/safety/power-proof.ts';
+import type { Proof } from '../../core/safety/proofs.ts';
+import { readNeighbours } from '../queries/neighbours.ts';
+import { noProof, type ProofSearch } from './proof-search.ts';
+import { readSignsOfLife } from './signs-of-life.ts';
+
+/** Seeks the evidence `powered-off`, once nothing gentler is likely and no neighbour pays for it. */
+
+/**
+ * Neighbours on a lost machine turn out to have stopped within this time, so approvers are not
+ * asked sooner unless one is seen to be alive.
+ */
+const neighbourGraceMs = memberSilenceMs + 2_000;
+
+/** Returns why other validators on the machine prevent the cut, or null if none does. */
+const checkNeighbours = async (search: ProofSearch): Promise<string | null> => {
+  const { deps, config, lease, planHash, pass, waitedMs, signal } = search;
+  const active = (await readNeighbours(deps, config, lease.holder, signal)).flatMap((neighbour) => {
+    const heartbeat = neighbour.report && trackHeartbeat(pass.progress, neighbour.report, waitedMs);
+    const state = getNeighbourState(neighbour, heartbeat, waitedMs);
+    return state === 'stopped' ? [] : [{ id: neighbour.config.id, state }];
+  });
+  if (active.length === 0) return null;
+  const neighbours = [...new Set(active.map(({ id }) => id))];
+  const approval = checkCutApproval(await deps.approvals.findOpen(config.id, signal), {
+    lease,
+    planHash,
+    neighbours,
+    nowMs: deps.clock.epochMs(),
+  });
+  if (approval === 'approved') return null;
+
+  const blockedMs = (pass.progress.blockedMs ??= waitedMs);
+  const reason = `the cut would also stop ${neighbours.join(', ')}, which may still sign on this machine`;
+  if (approval === 'refused') return `${reason}, and it was not approved`;
+  if (config.policy.approvers.length === 0) return `${reason}, and policy.approvers is empty`;
+  const isRequestDue =
+    active.some(({ state }) => state === 'signing') ||
+    waitedMs >= Math.min(blockedMs + neighbourGraceMs, config.timing.fenceDeadlineMs);
+  if (approval === 'pending') pass.obstacle = { kind: 'approval-pending' };
+  else if (isRequestDue) pass.obstacle = { kind: 'approval-needed', neighbours };
+  return `${reason}, so it needs an approval`;
+};
+
+/** Returns why the power must stay on for now, or null if it may be cut. */
+const checkCut = async (search: ProofSearch): Promise<string | null> => {
+  const { pass } = search;
+  pass.obstacle = undefined;
+  if (pass.progress.cutMs === undefined) {
+    const decision = decidePowerCut(await readSignsOfLife(search));
+    if (decision.action === 'spare') pass.obstacle = { kind: 'holder-signs' };
+    if (decision.action !== 'cut') return decision.reason;
+  }
+  return checkNeighbours(search);
+};
+
+/** Lets Rejoin power the machine on again. Without the record it stays off, which is safe. */
+const recordCut = ({ deps, lease, report, signal }: ProofSearch): Promise<void> => {
+  const cut = {
+    term: lease.term,
+    atMs: deps.clock.epochMs(),
+    writer: report?.writer,
+    failures: 0,
+    isClosed: false,
+  };
+  return deps.records.machines
+    .writeCut(lease.validator, lease.holder, cut, signal)
+    .catch(logAndReturn('Recording the power cut', undefined));
+};
+
+export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
+  const { deps, config, lease, report, pass, signal } = search;
+  const node = config.nodes.find(({ id }) => id === lease.holder);
+  const power = node && getPowerConfig(node);
+  if (!power) return noProof('its power cannot be switched');
+  const request = { validator: lease.validator, node: lease.holder, term: lease.term, power };
+  const powerSwitch = getPowerSwitch(deps, power, findNodeSite(config, lease.holder));
+  if (!pass.ordered) {
+    const obstacle = await checkCut(search);
+    if (obstacle !== null) return noProof(obstacle);
+    // Another proof may have arrived during the checks.
+    signal.throwIfAborted();
+    pass.ordered = await powerSwitch.off(request, signal);
+    if (pass.ordered) pass.progress.cutMs ??= search.waitedMs;
+    if (pass.ordered && config.policy.powerOn && (await powerSwitch.wasOn(request, signal))) {
+      await recordCut(search);
+    }
+  }
+  const { ordered } = pass;
+  const powerState = await powerSwitch.state(request, signal);
+  pass.stopping =
+    powerState.kind === 'ec2' &&
+    [powerState.instance.state, powerState.stopResponse].includes('stopping');
+  return provePoweredOff(lease, {
+    request,
+    ordered,
+    reading: powerState,
+    report,
+    atMs: deps.clock.epochMs(),
+  });
+};

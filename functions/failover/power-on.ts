@@ -1,0 +1,63 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import { getPowerSwitch } from '../../adapters/power/select.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getPowerConfig } from '../../core/config/power.ts';
+import { findNodeSite } from '../../core/config/site.ts';
+import { BatonError } from '../../core/errors.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import { decidePowerOn, onPowerOnResult } from '../../core/failover/power-on.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { readFreeze } from '../queries/breaker.ts';
+import { readNeighbours } from '../queries/neighbours.ts';
+
+export type PowerOnDeps = 'clock' | 'records' | 'lease' | 'power' | 'remotePower';
+
+const outcomes = {
+  started: 'Baton has powered it on, and it rejoins once it works',
+  busy: 'it is still stopping, and Baton powers it on after that',
+  gone: 'its instance is terminated',
+  running: null,
+} as const;
+
+/**
+ * Powers the node on if Baton switched it off, the policy asks for that, and no fence needs it off.
+ * @returns why the node cannot rejoin yet, or null if Baton has nothing to do about its power.
+ */
+export const restorePower = async (
+  deps: Pick<Deps, PowerOnDeps>,
+  { config, lease, node }: { config: ValidatorConfig; lease: Lease; node: NodeId },
+  signal: AbortSignal,
+): Promise<string | null> => {
+  const { records, clock } = deps;
+  const nodeConfig = config.nodes.find(({ id }) => id === node);
+  const power = nodeConfig && getPowerConfig(nodeConfig);
+  if (config.policy.powerOn !== true || !power) return null;
+  const cut = await records.machines.readCut(config.id, node, signal);
+  if (cut === undefined || cut.isClosed) return null;
+  const [report, neighbours, pause, frozen] = await Promise.all([
+    records.readReport(config.id, node, signal),
+    readNeighbours(deps, config, node, signal),
+    records.readPause(config.id, signal),
+    readFreeze(deps, signal),
+  ]);
+  const nowMs = clock.epochMs();
+  const isSuspended = getActivePause(pause, nowMs) !== undefined || frozen !== null;
+  const decision = decidePowerOn({ node, cut, lease, report, neighbours, isSuspended, nowMs });
+  if (decision.action === 'wait') return `its power stays off for now, because ${decision.reason}`;
+  if (decision.action === 'close') {
+    await records.machines.writeCut(config.id, node, { ...cut, isClosed: true }, signal);
+    return null;
+  }
+  const result = await getPowerSwitch(deps, power, findNodeSite(config, node))
+    .on({ validator: config.id, node, term: cut.term, power }, signal)
+    .catch((error: unknown) => {
+      if (!(error instanceof BatonError)) throw error;
+      logFailure(`Powering ${node} on`, error);
+      return error;
+    });
+  const next = onPowerOnResult(cut, result instanceof BatonError ? 'failed' : result, nowMs);
+  if (next !== cut) await records.machines.writeCut(config.id, node, next, signal);
+  return result instanceof BatonError ? `${result.message}. ${result.fix}` : outcomes[result];
+};

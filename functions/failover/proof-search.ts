@@ -1,0 +1,64 @@
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { FenceProgress } from '../../core/failover/fence-progress.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { Proof } from '../../core/safety/proofs.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import type { Silence } from '../../core/watch/holder-health.ts';
+import type { Deps } from '../middleware/deps.ts';
+import type { SentCommands } from './fence-command.ts';
+
+export type FenceDeps =
+  | 'clock'
+  | 'records'
+  | 'lease'
+  | 'approvals'
+  | 'fenceCommand'
+  | 'power'
+  | 'remotePower'
+  | 'tableCheck';
+
+/** Why the power stays on although the gentler fences have had their time. */
+export type CutObstacle =
+  | { readonly kind: 'holder-signs' }
+  | { readonly kind: 'approval-needed'; readonly neighbours: ValidatorId[] }
+  | { readonly kind: 'approval-pending' };
+
+/** The state of one Fence invocation. */
+export interface Pass {
+  /**
+   * The power-off order was accepted. It is sent once per pass; after that only the power state is
+   * polled.
+   */
+  ordered: boolean;
+  /** The fence commands of this term, loaded on first use. */
+  commands?: SentCommands;
+  /** The holder's report that Watch saw unchanged after a wake-up signal. */
+  readonly silence?: Silence | undefined;
+  isPingFinished?: boolean;
+  readonly progress: FenceProgress;
+  /** As of the latest poll. */
+  obstacle?: CutObstacle | undefined;
+  /** EC2 is still stopping the machine. */
+  stopping?: boolean;
+}
+
+/** One poll of a Fence pass. */
+export interface ProofSearch {
+  readonly deps: Pick<Deps, FenceDeps>;
+  readonly config: ValidatorConfig;
+  /** Absent if an earlier release started the execution. */
+  readonly plan: Plan | undefined;
+  readonly planHash: string;
+  readonly lease: Lease;
+  readonly report: NodeReport | undefined;
+  /** A lower bound on the time since TakeTerm was acknowledged. */
+  readonly waitedMs: number;
+  readonly attestation: ApprovalRecord | undefined;
+  readonly pass: Pass;
+  readonly signal: AbortSignal;
+}
+
+export const noProof = (reason: string): Proof => ({ outcome: 'none', reason });

@@ -1,0 +1,91 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { hasSameHeartbeat, trackHeartbeat } from '../../core/failover/fence-progress.ts';
+import type { AgentLife, CutInput, GuardLife } from '../../core/failover/power-cut.ts';
+import { getTakeoverWait } from '../../core/guard/takeover-wait.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import type { ProofSearch } from './proof-search.ts';
+
+/** Collects what shows whether the holder's machine is alive, for `decidePowerCut`. */
+
+/** During a failover a guard reports every 2 s, and a waiting one signals every second. */
+const guardQuietMs = 3_000;
+/** Public samples show 0.3 to 0.8 s from SendCommand until the command begins. */
+const deliveryMs = 2_000;
+/** SSM gives up delivering the ping after this time, so it says nothing about the agent since. */
+const maxPingAgeMs = 30_000;
+/** A slow SSM must not delay the cut. */
+const pingReadMs = durationMs(1_000);
+
+/** True if Watch found the guard silent, and it has shown no life since. */
+const isHolderSilent = ({ report, pass: { silence } }: ProofSearch): boolean =>
+  report !== undefined && silence !== undefined && hasSameHeartbeat(report, silence);
+
+const getGuardLife = (search: ProofSearch): GuardLife => {
+  const { report, pass, waitedMs } = search;
+  if (report === undefined) return 'unknown';
+  const { hasChanged, sinceMs } = trackHeartbeat(pass.progress, report, waitedMs);
+  if (isHolderSilent(search)) return 'silent';
+  const waitsInVain = getTakeoverWait(report)?.remainingMs === null;
+  return hasChanged && waitedMs - sinceMs < guardQuietMs && !waitsInVain ? 'working' : 'unknown';
+};
+
+/** The state of the command that Watch sent when the guard did not respond. */
+const readPing = async ({
+  deps,
+  lease,
+  pass,
+  signal,
+}: ProofSearch): Promise<'finished' | 'unfinished' | 'none'> => {
+  if (pass.isPingFinished === true) return 'finished';
+  const ping = pass.silence?.node === lease.holder ? pass.silence.ping : undefined;
+  if (ping === undefined || deps.clock.epochMs() - ping.atMs > maxPingAgeMs) return 'none';
+  const { outcome } = await deps.fenceCommand.result(
+    { commandId: ping.commandId, node: lease.holder },
+    AbortSignal.any([signal, deps.clock.timeout(pingReadMs)]),
+  );
+  if (outcome === 'unknown') return 'none';
+  pass.isPingFinished = outcome !== 'pending';
+  return pass.isPingFinished ? 'finished' : 'unfinished';
+};
+
+const readAgentLife = async (search: ProofSearch): Promise<AgentLife> => {
+  const latest = search.pass.commands?.latest;
+  if (latest === 'failed') return 'failed';
+  const ping = await readPing(search);
+  if (ping === 'finished') return 'working';
+  const isUndelivered = latest === 'queued' && search.waitedMs >= deliveryMs;
+  return ping === 'unfinished' || isUndelivered ? 'silent' : 'unknown';
+};
+
+/**
+ * A holder that keeps signing without the table and has not seen this term is healthy, unless Watch
+ * has seen it miss a duty. Only an operator's failover, or Watch's verdict, is worth its power.
+ */
+const keepsSigning = async (search: ProofSearch): Promise<boolean> => {
+  const { deps, lease, report, plan, signal } = search;
+  const isUrgent = plan === undefined || plan.kind === 'failover';
+  if (isUrgent || report === undefined || report.floor >= lease.term) return false;
+  if (!report.signing || (report.armed && report.asks === undefined)) return false;
+  const watched = await deps.records
+    .readWatch(lease.validator, homeVantage, signal)
+    .catch(logAndReturn('Reading the verdict', undefined));
+  return watched?.state !== 'failing';
+};
+
+export const readSignsOfLife = async (search: ProofSearch): Promise<CutInput> => {
+  const { policy, timing } = search.config;
+  const [agent, isSigning] = await Promise.all([
+    acceptsEvidence(policy, 'stopped') ? readAgentLife(search) : null,
+    keepsSigning(search),
+  ]);
+  return {
+    timing,
+    waitedMs: search.waitedMs,
+    guard: acceptsEvidence(policy, 'relinquished') ? getGuardLife(search) : null,
+    agent,
+    isHolderSilent: isHolderSilent(search),
+    keepsSigning: isSigning,
+  };
+};
