@@ -60,6 +60,18 @@ export const assess = {
       code: z.string(),
       sentence,
       next: z.string(),
+      /** Set if the holder signs in a term that its execution left RELEASED. */
+      settle: z
+        .strictObject({
+          term,
+          claim: executionName,
+          holder: nodeId,
+          oldHolder: nodeId.nullable(),
+          quarantineSeconds: z.number().int().min(0),
+        })
+        .optional(),
+      /** Set if no node can get the key, and a fence command may have stopped the holder's guard. */
+      restart: z.strictObject({ term, claim: executionName, node: nodeId }).optional(),
       gates: preconditions,
     }),
   ]),
@@ -229,7 +241,12 @@ export const settle = { input: z.strictObject(termFields), output: z.strictObjec
  * fenced, which is safe.
  */
 export const rejoin = {
-  input: z.strictObject({ ...termFields, node: nodeId }),
+  input: z.strictObject({
+    ...termFields,
+    node: nodeId,
+    /** Set if `node` is the holder of an unfinished term: the execution that wants its guard back. */
+    restartFor: executionName.optional(),
+  }),
   output: z.strictObject({ state: z.enum(['rejoined', 'quarantined']), sentence }),
 };
 
@@ -243,6 +260,8 @@ export const reinstate = {
     holder: nodeId,
     plan: plan.optional(),
     approvalId: z.string().nullable().optional(),
+    /** Set after a failed fence or release, when nothing is known about the holder. */
+    ifAlive: z.boolean().optional(),
   }),
   output: z.strictObject({ ...termFields, holder: nodeId, sentence }),
 };

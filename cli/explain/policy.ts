@@ -40,11 +40,12 @@ export const readAssessState = async (
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
-  const [frozen, lease, pause, history, watched, observed] = await Promise.all([
+  const [frozen, lease, pause, history, attempts, watched, observed] = await Promise.all([
     readFreeze(context, signal),
     context.lease.read(config.id, signal),
     records.readPause(config.id, signal),
     records.readHistory(config.id, signal),
+    records.journal.readAttempts(config.id, signal),
     records.readWatch(config.id, 'home', signal),
     waitForNewReports(
       context,
@@ -70,6 +71,7 @@ export const readAssessState = async (
       paused: getActivePause(pause, clock.epochMs()) ?? null,
       frozen,
       history,
+      attempts,
       here:
         lease && config.custody === 'release'
           ? await inspectTableIdentity(

@@ -5,9 +5,10 @@ import type { RecordedVote } from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { TableCheck } from '../safety/table-identity.ts';
 import type { EpochMs } from '../safety/time.ts';
-import type { Watermark } from '../safety/watermark.ts';
+import type { DutyNumbering, Watermark } from '../safety/watermark.ts';
 import type { WaitsFor } from '../watch/halted-chain.ts';
 import type { VerdictState } from '../watch/verdict.ts';
+import type { Attempt } from './attempts.ts';
 import type { Frozen } from './breaker.ts';
 import type { Cause, Plan } from './plan.ts';
 
@@ -34,12 +35,16 @@ export interface AssessInput {
   /** The verdict of this assessment's own, fresh probes. */
   readonly verdict: VerdictState;
   readonly head: number | null;
+  /** Without it, a last duty is not compared with the head. */
+  readonly duty?: DutyNumbering;
   /** Whose duty a halted chain waits for. Absent or null if unknown. */
   readonly waitsFor?: WaitsFor;
   readonly paused: { readonly by: string; readonly reason: string } | null;
   /** Set while the circuit breaker freezes the fleet. */
   readonly frozen: Frozen | null;
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
+  /** Earlier executions, newest first. */
+  readonly attempts?: readonly Attempt[];
   readonly nowMs: EpochMs;
   readonly request: {
     readonly execution: ExecutionName;
@@ -88,6 +93,7 @@ export const refusalCodes = [
   'TableReplaced',
   'Watching',
   'ClaimRunning',
+  'NeedsOperator',
   'ChainHalted',
   'NotQuiet',
   'Recovered',

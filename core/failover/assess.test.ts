@@ -141,18 +141,6 @@ describe('refusals', () => {
       ),
     ],
     [
-      'a holder that was released and never seen signing',
-      () => ({
-        lease: fencing({ phase: 'RELEASED' }),
-        request: { ...byWatch, cause: { kind: 'alarm', by: 'x', reason: 'Rings.' } },
-      }),
-      refused(
-        'CircuitBreaker',
-        'amber has never been seen signing in term 2: a person must look first.',
-        'baton failover hub-1',
-      ),
-    ],
-    [
       'as many failovers within a day as are allowed',
       () => ({ history: ago(700, 5_000, 86_399) }),
       refused(

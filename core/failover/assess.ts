@@ -2,18 +2,28 @@ import { hashJson } from '../canonical.ts';
 import { nodeName } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import { isAlreadyApproved } from '../safety/resumption.ts';
 import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { chooseCandidate, checkLowering } from './candidate.ts';
+import { planRestart, planResumption, type Restart } from './interrupted.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
 import type { Plan, NamedNode } from './plan.ts';
-import type { Precondition, PreconditionResult, Refusal } from './precondition.ts';
+import {
+  refuse,
+  waiveIf,
+  type Precondition,
+  type PreconditionResult,
+  type Refusal,
+} from './precondition.ts';
 import {
   refuseNothingToMove,
   refuseNotEnrolled,
-  checkDryRunAndApproval,
+  checkApprovalNeed,
+  checkDryRun,
   checkRequest,
 } from './preconditions.ts';
+import { needsSettling, planSettlement, type Settlement } from './unsettled.ts';
 
 /** Decides whether a failover may proceed, and plans it. A pure function of `AssessInput`. */
 export type Assessment = (
@@ -32,6 +42,9 @@ export type Assessment = (
       readonly code: RefusalCode;
       readonly sentence: string;
       readonly next: string;
+      /** Set if no move is needed, but the last one must still be settled. */
+      readonly settle?: Settlement;
+      readonly restart?: Restart;
     }
 ) & {
   /** Every precondition that was checked, in order. The first one that refuses is the reason. */
@@ -42,12 +55,17 @@ export type Assessment = (
 const approvalSeconds = ({ config, window, nowMs }: AssessInput): number =>
   Math.ceil(Math.min(config.policy.approvalMs, (window?.notAfterMs ?? Infinity) - nowMs) / 1_000);
 
+const dryRunAdvice = 'Deploy the stack with DryRun=false when this is what you want.';
+
+const toPreconditions = (results: readonly PreconditionResult[]): Precondition[] =>
+  results.map(({ precondition }) => precondition);
+
 const findFirstRefusal = (results: readonly PreconditionResult[]): Refusal | null =>
   results.find(({ refusal }) => refusal !== null)?.refusal ?? null;
 
 /** The description that approvers read. */
 const describePlan = (
-  { validator, holder, candidate, cause, lower }: Plan,
+  { validator, holder, candidate, cause, lower, resumes }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
   const label = (id: NodeId): string => `${nodeName(config, id)} (${id})`;
@@ -56,6 +74,12 @@ const describePlan = (
   if (lower) {
     return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
+  if (resumes && candidate === holder) {
+    return `Plan: ${resumes.claim} ended before it released the key of ${validator}. Give the key back to ${label(holder)} in a new term.${reason}`;
+  }
+  if (resumes?.keepsTerm === true) {
+    return `Plan: ${resumes.claim} ended before it released the key of ${validator}. ${label(holder)} has stopped, so let ${label(candidate)} sign in term ${(lease as Lease).term}.${reason}`;
+  }
   const action =
     candidate === holder
       ? `give ${label(holder)}, which has given up its term, a new one`
@@ -63,11 +87,37 @@ const describePlan = (
   return `Plan: ${action} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}.${reason}`;
 };
 
+/**
+ * The answer for a holder that signs in a term that is still RELEASED. It is a refusal to move,
+ * which a state machine of an earlier release can end with.
+ */
+const assessSettlement = (input: AssessInput, lease: Lease): Assessment => {
+  const { config } = input;
+  const signs = `${nodeName(config, lease.holder)} signs for ${config.id} in term ${lease.term}`;
+  const dryRun = input.dryRun
+    ? refuse(
+        'DryRun',
+        `Dry run: ${signs}, and Baton would settle that term; nothing was done.`,
+        dryRunAdvice,
+      )
+    : null;
+  const results = [...checkRequest(input, lease), checkDryRun(input, dryRun)];
+  const gates = toPreconditions(results);
+  const refusal = findFirstRefusal(results);
+  if (refusal) return { decision: 'refused', ...refusal, gates };
+  return {
+    decision: 'refused',
+    code: 'Recovered',
+    sentence: `${signs}, which ${lease.claim} left unsettled. Baton settles it and moves nothing.`,
+    next: `baton status ${config.id}`,
+    settle: planSettlement(input, lease),
+    gates,
+  };
+};
+
 /** Returns the plan for approvers and TakeTerm, or the reason why there is none. */
 export const assessRequest = (input: AssessInput): Assessment => {
   const { config, lease, request } = input;
-  const toPreconditions = (results: readonly PreconditionResult[]): Precondition[] =>
-    results.map(({ precondition }) => precondition);
   if (config.custody === 'gate' || !lease) {
     const result =
       config.custody === 'gate' ? refuseNothingToMove(input) : refuseNotEnrolled(input);
@@ -77,6 +127,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
       gates: toPreconditions([result]),
     };
   }
+  if (needsSettling(input, lease)) return assessSettlement(input, lease);
   const {
     results: chosen,
     candidate,
@@ -90,19 +141,31 @@ export const assessRequest = (input: AssessInput): Assessment => {
           sentence: lower
             ? `Dry run: Baton would lower the floor of ${name(lease.holder)} for ${config.id}; nothing was done.`
             : `Dry run: Baton would fence ${name(lease.holder)} and let ${name(candidate)} sign for ${config.id}; nothing was done.`,
-          next: 'Deploy the stack with DryRun=false when this is what you want.',
+          next: dryRunAdvice,
         }
       : null;
+  const resumes = planResumption(input, lease);
+  const isApproved =
+    resumes !== undefined && candidate !== null && isAlreadyApproved(lease, candidate);
   // Lowering the starting watermark takes two operators under every policy.
-  const approvalRequired =
+  const policyAsks =
     input.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
+  const approvalRequired = policyAsks && !isApproved;
   const results = [
     ...checkRequest(input, lease),
     ...chosen,
-    ...checkDryRunAndApproval(input, dryRun, approvalRequired),
+    checkDryRun(input, dryRun),
+    waiveIf(
+      policyAsks && isApproved ? `the move of term ${lease.term} was approved` : null,
+      checkApprovalNeed(input, policyAsks),
+    ),
   ];
   const refusal = findFirstRefusal(results);
-  if (refusal) return { decision: 'refused', ...refusal, gates: toPreconditions(results) };
+  if (refusal) {
+    const restart = refusal === findFirstRefusal(chosen) ? planRestart(input, lease) : undefined;
+    const gates = toPreconditions(results);
+    return { decision: 'refused', ...refusal, ...(restart && { restart }), gates };
+  }
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -120,6 +183,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
       approvers: config.policy.approvers,
     },
     ...(lower ? { lower } : {}),
+    ...(resumes && { resumes }),
     config: input.configHash,
   };
   return {

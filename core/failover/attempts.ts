@@ -10,6 +10,8 @@ import type { Plan } from './plan.ts';
  */
 
 export const maxAttempts = 50;
+/** Assess reads denials and unsettled moves from these, so a run of refusals must not evict them. */
+const keptPlans = 20;
 
 export const attempt = z.object({
   execution: executionName,
@@ -24,6 +26,10 @@ export const attempt = z.object({
       lowersFloor: z.boolean(),
       /** Absent if no approval is required. */
       answerByMs: z.number().optional(),
+      /** Set if the fleet was frozen, so that the holder is fenced and no key is released. */
+      fencesOnly: z.boolean().optional(),
+      /** The earlier move whose holder was never seen signing, and which this plan gives up on. */
+      unsettled: z.object({ execution: z.string(), atMs: z.number() }).optional(),
     })
     .optional(),
   /** Absent while the execution runs, or if it was stopped. */
@@ -65,10 +71,17 @@ export const hashPlanBasis = ({
   config,
 }: Pick<Plan, 'term' | 'phase' | 'config'>): string => hashJson([term, phase, config]).slice(0, 16);
 
+const evictOldest = (attempts: readonly Attempt[]): Attempt[] => {
+  const kept = attempts.filter(({ move }) => move !== undefined).slice(0, keptPlans);
+  const others = attempts.filter((entry) => !kept.includes(entry));
+  const evicted = others.slice(maxAttempts - kept.length);
+  return attempts.filter((entry) => !evicted.includes(entry));
+};
+
 /** The list is newest first. An update keeps an attempt's position, start time and requester. */
 export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {
   if (!attempts.some(({ execution }) => execution === update.execution)) {
-    return [update, ...attempts].slice(0, maxAttempts);
+    return evictOldest([update, ...attempts]);
   }
   const { move, end } = update;
   return attempts.map((other) =>

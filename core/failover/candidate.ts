@@ -1,8 +1,10 @@
 import { nodeName } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import { isAlreadyApproved } from '../safety/resumption.ts';
 import { formatDuty } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
+import { findRestriction, isInterrupted } from './interrupted.ts';
 import {
   adviseFailBack,
   planLowering,
@@ -34,6 +36,18 @@ const noCandidate = (name: string, seen: string, required: string, refusal: Refu
 });
 
 /**
+ * A move that was interrupted goes to its candidate or back to the holder, because neither needs
+ * another approval. Otherwise the highest node wins, and a node that has failed is the last choice.
+ */
+const rankNode = (input: AssessInput, lease: Lease, node: NodeId): number => {
+  if (isAlreadyApproved(lease, node)) {
+    return node === lease.candidate ? Infinity : Number.MAX_SAFE_INTEGER;
+  }
+  const hasFailed = node === lease.holder || node === input.request.onward?.first;
+  return hasFailed ? -1 : (input.reports[node]?.height ?? 0);
+};
+
+/**
  * Chooses the node that takes over, and lists the preconditions of every node that was considered.
  */
 export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
@@ -46,7 +60,10 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   const build = isUpgrade || onward ? undefined : input.reports[lease.holder]?.build;
   // A holder that has relinquished this term can sign again only in a new one. That gives the key
   // to no other node.
-  const holderNeedsNewTerm = (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+  // While the fleet is frozen, the purpose of a failover is to fence the holder.
+  const mayGoBack = isInterrupted(input, lease) && input.frozen === null;
+  const holderNeedsNewTerm =
+    mayGoBack || (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
   if (to === lease.holder && !holderNeedsNewTerm) {
     return noCandidate(
       'candidate',
@@ -60,7 +77,8 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     );
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
-  const eligible = standbyIds.length === 0 && holderNeedsNewTerm ? [lease.holder] : standbyIds;
+  const isHolderEligible = holderNeedsNewTerm && (input.frozen === null || standbyIds.length === 0);
+  const eligible = isHolderEligible ? [...standbyIds, lease.holder] : standbyIds;
   const untried = eligible.filter((id) => !onward?.tried.includes(id));
   if (onward && untried.length === 0) {
     return noCandidate(
@@ -96,17 +114,27 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       head: input.head,
       build,
       silent: input.silent.includes(node),
-      quarantined: input.quarantined.includes(node),
+      // ReleaseKey quarantines the holder before the release, which may then fail.
+      quarantined: node !== lease.holder && input.quarantined.includes(node),
       isHolder: node === lease.holder,
     });
     return {
       node,
       preconditions,
       reason: findNotReadyReason(preconditions),
-      rank: node === onward?.first ? -Infinity : (input.reports[node]?.height ?? 0),
+      rank: rankNode(input, lease, node),
     };
   });
-  const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
+  const restriction = findRestriction(input, lease);
+  const allowed = standbys.filter(({ node }) => restriction?.allows(node) ?? true);
+  const [ready] = allowed.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
+  // The last resort is a holder whose guard runs. Its daemon may not start without the key.
+  const best =
+    ready ??
+    allowed.find(
+      ({ node }) =>
+        mayGoBack && node === lease.holder && input.reports[node] && !input.silent.includes(node),
+    );
   const reasons = standbys
     .map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`)
     .join('; ');
@@ -123,11 +151,13 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       };
     }),
   );
+  const refusal =
+    restriction?.refusal ?? refuse('CandidateNotReady', notReadyMessage, statusCommand);
   const chosen = toResult(
     'candidate',
     best?.node ?? 'none is ready',
     'one that is ready',
-    best ? null : refuse('CandidateNotReady', notReadyMessage, statusCommand),
+    best ? null : refusal,
   );
   return { results: [...standbyResults, chosen], candidate: best?.node ?? null };
 };

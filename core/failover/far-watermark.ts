@@ -16,3 +16,27 @@ export const getBlockedUntilHeight = (watermark: Watermark, numbering: DutyNumbe
         (Math.max(watermark.source, watermark.target) - 1) * numbering.slotsPerEpoch,
       )
     : getHeight(watermark);
+
+/**
+ * An operator may have accepted a high watermark at enrolment, so the term's starting watermark,
+ * `before`, counts as a known height, like the head.
+ */
+export const isNearHead = (
+  record: {
+    readonly lastDuty: Watermark;
+    readonly before: Watermark | null;
+    readonly head: number | null;
+  },
+  duty: DutyNumbering,
+  { maxLag, watermarkMargin }: { readonly maxLag: number; readonly watermarkMargin: number },
+): boolean => {
+  const { lastDuty, before, head } = record;
+  const knownHeight = Math.max(
+    head ?? 0,
+    before === null ? 0 : getBlockedUntilHeight(before, duty),
+  );
+  return (
+    getBlockedUntilHeight(lastDuty, duty) <=
+    knownHeight + Math.max(maxLeadOverHead, maxLag) + watermarkMargin
+  );
+};

@@ -87,13 +87,6 @@ describe('after a new holder did not sign', () => {
   ] as const)('a holder that is %s is not fenced, whatever the requester', (verdict, code) => {
     expect(assess({ verdict })).toMatchObject({ code });
   });
-  test('Watch repeats an expired request, and starts nothing else', () => {
-    const breaker = (name: string) =>
-      assess({}, { onward: undefined, cause: cause('verdict'), execution: run(name) }).gates.find(
-        ({ gate }) => gate === 'circuit-breaker',
-      )?.verdict;
-    expect([breaker('hub-1.t2.again-1'), breaker('hub-1.t2.e')]).toEqual(['open', 'closed']);
-  });
 });
 
 test('a silent standby is not reported as behind', () => {

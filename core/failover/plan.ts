@@ -34,6 +34,11 @@ export const plan = z.strictObject({
    * If set, the key does not move: the holder gets a new term with this lower starting watermark.
    */
   lower: loweredWatermark.optional(),
+  /**
+   * Set if the plan finishes a move whose execution, `claim`, has ended. With `keepsTerm` it takes
+   * that term over, with its proof, instead of taking a new one.
+   */
+  resumes: z.strictObject({ claim: executionName, keepsTerm: z.boolean() }).optional(),
   /** The hash of the validator's configuration at planning time. */
   config: z.string().length(64),
 });

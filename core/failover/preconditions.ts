@@ -1,11 +1,10 @@
-import { nodeName } from '../config/config.ts';
 import { getPrincipalName } from '../safety/approval.ts';
-import type { Lease } from '../safety/lease.ts';
+import { endClaim, type Lease } from '../safety/lease.ts';
 import { dayMs, formatUtc, type EpochMs } from '../safety/time.ts';
-import { isRepeat } from './repeat-request.ts';
 import type { AssessInput } from './assess-input.ts';
 import { mayFenceWhileFrozen } from './breaker.ts';
 import { isDrill } from './execution-names.ts';
+import { isInterrupted } from './interrupted.ts';
 import {
   toResult,
   refuse,
@@ -14,6 +13,7 @@ import {
   type Precondition,
   type Refusal,
 } from './precondition.ts';
+import { listUnsettledMoves, needsSettling } from './unsettled.ts';
 
 /** The preconditions that Assess checks for a request. */
 
@@ -88,15 +88,20 @@ const checkDrillQuiet = (
 export const coolDownAfter = (coolDownMs: number, failovers: number): number =>
   Math.min(dayMs, coolDownMs * 2 ** Math.max(0, failovers - 1));
 
-const checkAutomaticTrigger = (
-  input: AssessInput,
-  { term, phase, holder }: Lease,
-): PreconditionResult[] => {
-  const { config, verdict, nowMs } = input;
-  const recent = listCountedFailovers(input.history, nowMs);
+/**
+ * After this many failovers in a row without a signature, the nodes are not the cause. The daily
+ * limit alone would move a jailed validator every day.
+ */
+const maxUnsettledInARow = 3;
+
+const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionResult[] => {
+  const { config, verdict, history, nowMs } = input;
+  const unsettled = listUnsettledMoves(input, lease);
+  const moves = [...history, ...unsettled];
+  const recent = listCountedFailovers(moves, nowMs);
   // The cool-down counts drills too, because a verdict right after any move may still reflect the
   // handover.
-  const moved = listLastDay(input.history, nowMs);
+  const moved = listLastDay(moves, nowMs);
   const agoMs = nowMs - Math.max(-Infinity, ...moved.map(({ atMs }) => atMs));
   const coolDownMs = coolDownAfter(config.timing.coolDownMs, recent.length);
   const { maxPerDay } = config.policy;
@@ -116,14 +121,13 @@ const checkAutomaticTrigger = (
     `The last failover was ${ago}; the cool-down lasts ${coolDownMs / 1_000} s.`,
     `baton failover ${config.id}`,
   );
-  const unsettled =
-    phase === 'RELEASED' && !isRepeat(input.request.execution)
-      ? `${nodeName(config, holder)} has never been seen signing in term ${term}`
-      : null;
-  const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join(
-    '; ',
-  );
-  const breakerReason = unsettled ?? `${recent.length} failovers within a day`;
+  const inARow = unsettled.filter(({ atMs }) => history.every((move) => move.atMs < atMs)).length;
+  const isFutile = inARow >= maxUnsettledInARow;
+  const unsigned = `${inARow} in a row without a signature`;
+  const seen = `${recent.length} within a day${inARow === 0 ? '' : `; ${unsigned}`}`;
+  const breakerReason = isFutile
+    ? `${inARow} failovers in a row brought no signature`
+    : `${recent.length} failovers within a day`;
   const tooOften = refuse(
     'CircuitBreaker',
     `${breakerReason}: a person must look first.`,
@@ -135,8 +139,8 @@ const checkAutomaticTrigger = (
     toResult(
       'circuit-breaker',
       seen,
-      `fewer than ${maxPerDay}, each settled`,
-      unsettled !== null || recent.length >= maxPerDay ? tooOften : null,
+      `fewer than ${maxPerDay}; fewer than ${maxUnsettledInARow} in a row without a signature`,
+      isFutile || recent.length >= maxPerDay ? tooOften : null,
     ),
     toResult(
       'cool-down',
@@ -147,11 +151,13 @@ const checkAutomaticTrigger = (
   ];
 };
 
-const findWaiver = ({ request }: AssessInput, { phase }: Lease): string | null => {
+const alreadyBegun = 'a failover has already begun';
+
+const findWaiver = (input: AssessInput, lease: Lease): string | null => {
+  const { request } = input;
   if (request.kind === 'switchover') return 'a planned move';
-  // RELEASED is not waived. Only an operator may move away from a holder that was never seen
-  // signing: such moves are not in the history, so the daily limit would not count them.
-  if (phase === 'FENCING' || phase === 'FENCED') return 'a failover has already begun';
+  if (lease.phase === 'FENCING' || lease.phase === 'FENCED') return alreadyBegun;
+  if (needsSettling(input, lease)) return 'the key does not move';
   return request.cause.kind === 'operator' ? 'a person asks' : null;
 };
 
@@ -223,6 +229,14 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     `A failover is already running in term ${lease.term}: ${lease.claim}.`,
     `baton explain ${lease.claim}`,
   );
+  const ended = refuse(
+    'NeedsOperator',
+    `An operator is ending the lease of ${config.id}, or has ended it.`,
+    `baton status ${config.id}`,
+  );
+  const running = lease.phase !== 'HELD' && input.claimRunning ? claimRefusal : null;
+  const isEnding = lease.claim === endClaim && !isManual;
+  const resumes = isInterrupted(input, lease);
   const tableProblem = input.here?.problem;
   const replaced = tableProblem
     ? refuse('TableReplaced', tableProblem.sentence, tableProblem.next)
@@ -250,19 +264,23 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
       'every node uses this table',
       replaced,
     ),
-    toResult(
-      'mode',
-      mode,
-      'approve or auto, or a person who asks',
-      mode === 'watch' && !isManual ? watching : null,
+    waiveIf(
+      mode === 'watch' && (resumes || needsSettling(input, lease)) ? alreadyBegun : null,
+      toResult(
+        'mode',
+        mode,
+        'approve or auto, or a person who asks',
+        mode === 'watch' && !isManual ? watching : null,
+      ),
     ),
     toResult(
       'claim',
       describeClaim(lease, input.claimRunning),
       'no other failover running',
-      lease.phase !== 'HELD' && input.claimRunning ? claimRefusal : null,
+      isEnding ? ended : running,
     ),
-    checkChain(input),
+    // The holder has stopped signing, and must be replaced or reinstated before the chain resumes.
+    waiveIf(resumes ? alreadyBegun : null, checkChain(input)),
     checkDrillQuiet(input, lease),
     ...checkAutomaticTrigger(input, lease).map((result) =>
       waiveIf(findWaiverFor(result.precondition), result),
@@ -270,11 +288,13 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
   ];
 };
 
-export const checkDryRunAndApproval = (
+export const checkDryRun = (input: AssessInput, refusal: Refusal | null): PreconditionResult =>
+  toResult('dry-run', input.dryRun ? 'on' : 'off', 'off', refusal);
+
+export const checkApprovalNeed = (
   input: AssessInput,
-  dryRun: Refusal | null,
   approvalRequired: boolean,
-): PreconditionResult[] => {
+): PreconditionResult => {
   const { mode, quorum, approvers } = input.config.policy;
   const approval = toResult(
     'approval',
@@ -282,12 +302,9 @@ export const checkDryRunAndApproval = (
     approvalRequired ? `${quorum} of ${approvers.join(', ')}` : 'nobody',
     null,
   );
-  return [
-    toResult('dry-run', input.dryRun ? 'on' : 'off', 'off', dryRun),
-    approvalRequired
-      ? { precondition: { ...approval.precondition, verdict: 'asks' }, refusal: null }
-      : approval,
-  ];
+  return approvalRequired
+    ? { precondition: { ...approval.precondition, verdict: 'asks' }, refusal: null }
+    : approval;
 };
 
 /**

@@ -25,6 +25,7 @@ import { maxWatermark, watermark, type Watermark } from './watermark.ts';
  *               └───────────────────────────── Settle ─────────────────────────────┘
  *
  * TakeTerm may start from any phase. TakeTerm and Reinstate raise the term and keep the holder.
+ * TakeOver passes a FENCING or FENCED term to another execution, and keeps its proof.
  * Only Release changes the holder. A retired validator's lease stays in FENCED under `endClaim`,
  * which belongs to no execution, so nothing can release it.
  *
@@ -88,7 +89,15 @@ export const lease = z.strictObject({
 export type Lease = z.infer<typeof lease>;
 
 export type TransitionName =
-  'Enrol' | 'TakeTerm' | 'RecordProof' | 'Release' | 'Settle' | 'Reinstate' | 'RaiseFloor' | 'End';
+  | 'Enrol'
+  | 'TakeTerm'
+  | 'TakeOver'
+  | 'RecordProof'
+  | 'Release'
+  | 'Settle'
+  | 'Reinstate'
+  | 'RaiseFloor'
+  | 'End';
 
 /** The condition of a write. `absent` requires that the item does not exist. */
 export type Expectation =
@@ -186,6 +195,23 @@ export interface TermOwner {
   readonly term: Term;
   readonly claim: ExecutionName;
 }
+
+/**
+ * Passes a term to another execution, provided that its phase and owner are still the ones that
+ * were assessed. A proof is about the holder and the term, so it stays valid. The previous owner
+ * can write nothing afterwards.
+ */
+export const takeOver = (
+  previous: TermOwner & { readonly phase: Phase },
+  options: { claim: ExecutionName; candidate: NodeId; attempt: AttemptId },
+): LeaseWrite => ({
+  transition: 'TakeOver',
+  validator: previous.validator,
+  attempt: options.attempt,
+  expect: { absent: false, term: previous.term, phases: [previous.phase], claim: previous.claim },
+  set: { claim: options.claim, candidate: options.candidate },
+  remove: [],
+});
 
 export const recordProof = (
   owner: TermOwner,

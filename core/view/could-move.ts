@@ -71,7 +71,8 @@ export const checkCouldMove = (
 
   const assessment = simulateAssess(snapshot, config, {
     kind: 'failover',
-    health,
+    // For a holder that signs in an unsettled term, Assess would not look at the standbys.
+    health: health === 'healthy' && snapshot.lease?.phase === 'RELEASED' ? 'failing' : health,
     cause: hypotheticalCause,
     nodes,
   });

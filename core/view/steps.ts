@@ -60,6 +60,7 @@ const readSteps = (events: readonly HistoryEvent[], nowMs?: number): Step[] => {
 const waitStates: readonly string[] = ['AwaitWindow', 'AwaitQuiet', 'AwaitSync', 'Quarantine'];
 const taskStates: readonly string[] = [
   'Assess',
+  'RestartHolder',
   'RequestApproval',
   'CheckRelease',
   'TakeTerm',
@@ -67,6 +68,7 @@ const taskStates: readonly string[] = [
   'RequestAttestation',
   'ReleaseKey',
   'Reinstate',
+  'ReinstateIfAlive',
   'Verify',
   'Reassess',
   'RejoinFirst',

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import {
   findStateExits,
   findFenceProofs,
@@ -5,6 +6,7 @@ import {
   type Execution,
   type HistoryEvent,
 } from '../../core/failover/history.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { findEnding } from '../../core/view/signing-status.ts';
@@ -15,6 +17,9 @@ import type { FailoverView, Milestone, StepView } from '../../core/view/failover
 
 /** Builds the view of one execution: its steps, milestones and outcome. */
 
+/** The output of a state whose error was caught. */
+const caught = z.object({ Error: z.string() });
+
 const findMilestones = (
   events: readonly HistoryEvent[],
 ): { milestones: Milestone[]; evidence: EvidenceKind | null } => {
@@ -23,7 +28,8 @@ const findMilestones = (
   const [released] = [
     ...findStateExits(events, 'ReleaseKey'),
     ...findStateExits(events, 'Reinstate'),
-  ];
+    ...findStateExits(events, 'ReinstateIfAlive'),
+  ].filter(({ output }) => tryParseJson(caught, output) === undefined);
   const signed = findFirstSignature(events);
   const milestones: Milestone[] = [
     ...(proof
@@ -65,10 +71,13 @@ const activityByState: Readonly<Record<string, string>> = {
   AwaitQuiet: 'Waiting for a time without duties',
   AwaitSync: 'Waiting for the first holder to catch up',
   Assess: 'Checking the validator and its standbys',
+  RestartHolder: 'Starting the guard of the holder',
   RequestApproval: 'Waiting for approval',
   RequestAttestation: 'Waiting for an attestation',
   CheckRelease: 'Checking that the key can be released',
   Fence: 'Fencing the old node',
+  Reinstate: 'Giving the key back to the holder',
+  ReinstateIfAlive: 'Giving the key back to the holder',
   Verify: 'Waiting for the first signature',
   Reassess: 'Looking for another node',
   Quarantine: 'Keeping the old node out',

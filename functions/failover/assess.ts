@@ -1,19 +1,25 @@
 import type { z } from 'zod';
-import { assessRequest } from '../../core/failover/assess.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
+import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
-import { hashPlanBasis, createAttempt } from '../../core/failover/attempts.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hashPlanBasis, createAttempt, type Attempt } from '../../core/failover/attempts.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { isStillPlanned } from '../../core/failover/planned-move.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
+import { findUnsettledMove } from '../../core/failover/unsettled.ts';
 import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { isMidMove } from '../../core/safety/resumption.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import type { VerdictState } from '../../core/watch/verdict.ts';
+import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
-import { wakeAndWaitForReports, readReports } from '../queries/reports.ts';
+import { wakeAndWaitForReports, readReports, type Reports } from '../queries/reports.ts';
 import { inspectTableIdentity } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { assess as contract } from '../contract.ts';
@@ -21,7 +27,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';
-import { probeUntilVerdict } from '../watch/probe-vantages.ts';
+import { probeAll, probeUntilVerdict, type FreshVerdict } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
@@ -55,11 +61,64 @@ const getConfirmingStates = async (
 };
 
 /**
- * Probes the chain, reads the stored state and lets core decide. A refusal is a result, not an
- * error.
+ * In the middle of a move nobody signs, so one probe is enough unless it shows a signature. Only a
+ * new block then tells whether the fenced node is still signing.
  */
-const decide: Task<
-  typeof contract,
+const probeMidMove = async (
+  deps: Pick<Deps, 'chains' | 'clock'>,
+  config: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<FreshVerdict> => {
+  const first = { memories: {}, agoMs: 0 };
+  const { sample, head, waitsFor } = await probeAll(deps.chains, config, first, signal);
+  const state = evaluateSample(sample, config.policy.verdict);
+  return state === 'signing'
+    ? probeUntilVerdict(deps, { config, requireNewBlock: true }, signal)
+    : { state, head, waitsFor };
+};
+
+/** Waits for the nodes that could get the key. A move in progress prefers its own candidate. */
+const waitForCandidates = (
+  deps: Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease'>,
+  options: { config: ValidatorConfig; lease: Lease | undefined; to: NodeId | undefined },
+  signal: AbortSignal,
+): ReturnType<typeof wakeAndWaitForReports> => {
+  const { config, lease, to } = options;
+  const nodes = config.nodes.map(({ id }) => id);
+  if (to !== undefined || !lease || !isMidMove(lease)) {
+    const watched = nodes.filter((id) => (to === undefined ? id !== lease?.holder : id === to));
+    return wakeAndWaitForReports(deps, { config, nodes, watched }, signal);
+  }
+  const node = lease.candidate;
+  const isEnough = (reports: Reports, silent: readonly NodeId[]): boolean =>
+    !silent.includes(node) &&
+    explainNotReady({
+      config,
+      node,
+      report: reports[node],
+      head: Math.max(...nodes.map((id) => reports[id]?.height ?? 0)),
+      build: reports[lease.holder]?.build,
+    }) === null;
+  return wakeAndWaitForReports(deps, { config, nodes, watched: nodes, isEnough }, signal);
+};
+
+/**
+ * An unfinished term depends on what operators have denied, so a failed read throws. Otherwise the
+ * attempts only add unsettled moves to the limits, which is no reason to hold up a failover.
+ */
+const readAttempts = async (
+  { records }: Pick<Deps, 'records'>,
+  lease: Lease | undefined,
+  signal: AbortSignal,
+): Promise<readonly Attempt[]> => {
+  if (!lease) return [];
+  return records.journal.readAttempts(lease.validator, signal).catch((error: Error) => {
+    if (lease.phase !== 'HELD' && error.name !== 'LeaseInvalid') throw error;
+    return logAndReturn('Reading the earlier attempts', [])(error);
+  });
+};
+
+type AssessDeps =
   | 'clock'
   | 'randomHex'
   | 'settings'
@@ -68,8 +127,14 @@ const decide: Task<
   | 'limits'
   | 'chains'
   | 'workflow'
-  | 'tableCheck'
-> = async (input, deps, signal) => {
+  | 'tableCheck';
+
+/** Probes the chain and reads the stored state. */
+const observe = async (
+  input: z.output<typeof contract.input>,
+  deps: Pick<Deps, AssessDeps>,
+  signal: AbortSignal,
+): Promise<AssessInput> => {
   const [{ config, hash }, lease, watchRecord] = await Promise.all([
     requireConfig(deps, input.validator, signal),
     input.onward
@@ -85,43 +150,52 @@ const decide: Task<
       .catch(logAndReturn('Reading the watch record', undefined)),
   ]);
   const nodes = config.nodes.map(({ id }) => id);
-  const standbys = nodes.filter((id) =>
-    input.to === undefined ? id !== lease?.holder : id === input.to,
-  );
   // A failover requested by an operator does not wait for a new block to show that the validator is
-  // unhealthy.
-  const requireNewBlock =
-    input.lowerFloor === true || (input.kind === 'failover' && input.cause.kind !== 'operator');
+  // unhealthy. In RELEASED it does, because the verdict decides between settling and moving.
+  const needsVerdict = input.cause.kind !== 'operator' || lease?.phase === 'RELEASED';
+  const requireNewBlock = input.lowerFloor === true || (input.kind === 'failover' && needsVerdict);
   // Probe the chain and wait for the standbys' reports in parallel, because the validator is down
   // meanwhile.
   const [verdict, guardStatus] = await Promise.all([
-    getConfirmingStates(deps, input, lease, signal).then((confirms) =>
-      probeUntilVerdict(
-        deps,
-        { config, requireNewBlock, halted: watchRecord?.state === 'halted', confirms },
-        signal,
-      ),
-    ),
-    wakeAndWaitForReports(deps, { config, nodes, watched: standbys }, signal),
+    lease && isMidMove(lease)
+      ? probeMidMove(deps, config, signal)
+      : getConfirmingStates(deps, input, lease, signal).then((confirms) =>
+          probeUntilVerdict(
+            deps,
+            { config, requireNewBlock, halted: watchRecord?.state === 'halted', confirms },
+            signal,
+          ),
+        ),
+    waitForCandidates(deps, { config, lease, to: input.to }, signal),
   ]);
   const isClaimedByOther =
     lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
   const relinquishes = acceptsEvidence(config.policy, 'relinquished');
-  const [reports, quarantined, pause, frozen, history, window, claimRunning, tableIdentity] =
-    await Promise.all([
-      // Read the reports again: the verdict may have taken a while, and its head must not be
-      // compared with older heights.
-      readReports(deps, config.id, nodes, signal),
-      findQuarantined(deps, config.id, nodes, signal),
-      deps.records.readPause(config.id, signal),
-      readFreeze(deps, signal),
-      deps.records.readHistory(config.id, signal),
-      readWindow(input, deps, signal),
-      isClaimedByOther && deps.workflow.isRunning(lease.claim, signal),
-      lease && config.custody === 'release'
-        ? inspectTableIdentity(deps, { config, lease, relinquishes }, signal)
-        : null,
-    ]);
+  const [
+    reports,
+    quarantined,
+    pause,
+    frozen,
+    history,
+    attempts,
+    window,
+    claimRunning,
+    tableIdentity,
+  ] = await Promise.all([
+    // Read the reports again: the verdict may have taken a while, and its head must not be
+    // compared with older heights.
+    readReports(deps, config.id, nodes, signal),
+    findQuarantined(deps, config.id, nodes, signal),
+    deps.records.readPause(config.id, signal),
+    readFreeze(deps, signal),
+    deps.records.readHistory(config.id, signal),
+    readAttempts(deps, lease, signal),
+    readWindow(input, deps, signal),
+    isClaimedByOther && deps.workflow.isRunning(lease.claim, signal),
+    lease && config.custody === 'release'
+      ? inspectTableIdentity(deps, { config, lease, relinquishes }, signal)
+      : null,
+  ]);
   const awaited =
     input.lowerFloor === true ? await deps.chains.findAwaitedDuty(config, signal) : null;
   const earlierVotes =
@@ -134,7 +208,7 @@ const decide: Task<
     signal,
   );
 
-  const assessment = assessRequest({
+  return {
     config,
     configHash: hash,
     lease,
@@ -143,10 +217,12 @@ const decide: Task<
     quarantined,
     verdict: verdict.state,
     head: verdict.head,
+    duty: getDutyNumbering(config),
     waitsFor,
     paused: getActivePause(pause, deps.clock.epochMs()) ?? null,
     frozen,
     history,
+    attempts,
     nowMs: deps.clock.epochMs(),
     request: {
       execution: input.execution,
@@ -163,15 +239,26 @@ const decide: Task<
     window,
     claimRunning,
     here: tableIdentity,
-  });
+  };
+};
 
+/** Lets core decide, and applies the hourly limit. A refusal is a result, not an error. */
+const decide = async (
+  state: AssessInput,
+  deps: Pick<Deps, AssessDeps>,
+  signal: AbortSignal,
+): Promise<Assessment> => {
+  const assessment = assessRequest(state);
+  const { config, request } = state;
   // This execution has already moved the key, so it keeps its slot in the hourly limit.
-  if (input.onward) return assessment;
-  const startRequest = { config, execution: input.execution, cause: input.cause };
+  if (request.onward) return assessment;
+  const startRequest = { config, execution: request.execution, cause: request.cause };
   if (assessment.decision === 'refused') {
     await releaseLimitSlot(deps, startRequest, assessment.code, signal);
     return assessment;
   }
+  // The execution that began the move has been counted.
+  if (assessment.plan.resumes) return assessment;
   const limitReason = await checkHourlyLimit(deps, startRequest, signal);
   if (limitReason === null) return assessment;
   return {
@@ -189,16 +276,20 @@ const journalTimeoutMs = durationMs(1_500);
 /**
  * Decides whether to proceed, and records a plan as an attempt. Refusals are recorded by Conclude.
  */
-export const assess: typeof decide = async (input, deps, signal, remainingMs) => {
+export const assess: Task<typeof contract, AssessDeps> = async (input, deps, signal) => {
   const startedMs = deps.clock.epochMs();
-  const assessment = contract.output.parse(await decide(input, deps, signal, remainingMs));
+  const state = await observe(input, deps, signal);
+  const assessment = contract.output.parse(await decide(state, deps, signal));
   if (assessment.decision === 'refused') return assessment;
   const { plan, approvalRequired, approvalSeconds } = assessment;
+  const unsettled = state.lease && findUnsettledMove(state.lease);
   const move = {
     basis: hashPlanBasis(plan),
     to: plan.candidate,
     lowersFloor: plan.lower !== undefined,
     ...(approvalRequired && { answerByMs: deps.clock.epochMs() + approvalSeconds * 1_000 }),
+    ...(state.frozen && { fencesOnly: true }),
+    ...(unsettled && { unsettled }),
   };
   const attempt = { ...createAttempt(input, startedMs), move };
   await deps.records.journal

@@ -1,16 +1,111 @@
 import type { z } from 'zod';
+import { getDutyNumbering } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { isNearHead } from '../../core/failover/far-watermark.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
-import { reinstate as reinstateWrite } from '../../core/safety/lease.ts';
+import { reinstate as reinstateWrite, type Lease } from '../../core/safety/lease.ts';
+import { findOwnWatermark } from '../../core/safety/resumption.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { getLastCoveredHeight, type Watermark } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
-import { logVotes } from '../queries/recorded-votes.ts';
+import { logVotes, readValidReport } from '../queries/recorded-votes.ts';
+import { getWakeTimeoutMs, readReports, waitForNewReports } from '../queries/reports.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { reinstate as contract } from '../contract.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
+
+/**
+ * A reinstatement discards the proof, so it must not go to a holder that cannot use it. After a
+ * failover, as opposed to a planned move, the holder must also have recovered.
+ * @throws BatonError CandidateNotReady.
+ */
+const requireLivingHolder = async (
+  deps: Pick<Deps, 'clock' | 'records'>,
+  options: { config: ValidatorConfig; lease: Lease; wasHealthy: boolean },
+  signal: AbortSignal,
+): Promise<void> => {
+  const { config, lease, wasHealthy } = options;
+  const { validator, holder } = lease;
+  const nodes = [holder];
+  const before = await readReports(deps, validator, nodes, signal);
+  // Guards report quickly in this phase, so they need no wake-up signal.
+  const withinMs = getWakeTimeoutMs(config.timing);
+  const { reports, silent } = await waitForNewReports(
+    deps,
+    { validator, nodes, watched: nodes, before, withinMs },
+    signal,
+  );
+  const distress = wasHealthy ? null : (reports[holder]?.distress ?? null);
+  if (silent.length === 0 && distress === null) return;
+  const reason = silent.length === 0 ? `reports: ${distress}` : 'is silent';
+  throw new BatonError(
+    'CandidateNotReady',
+    `${holder} does not get the key back: its guard ${reason}`,
+    { fix: `baton status ${validator}` },
+  );
+};
+
+interface WatermarkRequest {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  readonly head: number | null;
+}
+
+/** The validator is down meanwhile, and a vantage that responds at all responds sooner. */
+const objectionMs = durationMs(1_000);
+
+/** The holder's own last duty, unless it is far above the head or a vantage contradicts it. */
+const readOwnWatermark = async (
+  deps: Pick<Deps, 'clock' | 'records' | 'chains'>,
+  { config, lease, head }: WatermarkRequest,
+  signal: AbortSignal,
+): Promise<Watermark | null> => {
+  const duty = getDutyNumbering(config);
+  const holder = { validator: lease.validator, node: lease.holder };
+  const report = await readValidReport(deps, holder, signal);
+  const own = findOwnWatermark(lease, report);
+  if (own?.kind !== duty.kind) return null;
+  const record = {
+    lastDuty: own,
+    before: lease.watermark ?? null,
+    head: head ?? report?.height ?? null,
+  };
+  if (!isNearHead(record, duty, config.policy)) return null;
+  const signedAbove = await deps.chains.hasSignedAbove(
+    config,
+    getLastCoveredHeight(own, duty),
+    AbortSignal.any([signal, deps.clock.timeout(objectionMs)]),
+  );
+  return signedAbove === true ? null : own;
+};
+
+/**
+ * The usual starting watermark needs the vantages, and their absence may be why the release failed.
+ * @throws BatonError WatermarkUnknown.
+ */
+const requireHolderWatermark = async (
+  deps: Pick<Deps, 'clock' | 'records' | 'chains' | 'tableCheck'>,
+  request: WatermarkRequest,
+  signal: AbortSignal,
+): Promise<Watermark> => {
+  const requireUsual = (): Promise<Watermark> =>
+    requireStartingWatermark(deps, { ...request, candidate: undefined }, signal);
+  if (request.head === null) {
+    return (await readOwnWatermark(deps, request, signal)) ?? requireUsual();
+  }
+  return requireUsual().catch(async (error: Error) => {
+    const own =
+      error.name === 'WatermarkUnknown' ? await readOwnWatermark(deps, request, signal) : null;
+    if (own === null) throw error;
+    return own;
+  });
+};
 
 /**
  * Gives the current holder a new term. This is safe without proof, because the key was never
@@ -18,7 +113,7 @@ import { withHandover, requireStartingWatermark } from './starting-watermark.ts'
  */
 export const reinstate: Task<
   typeof contract,
-  'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck'
+  'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck'
 > = async (input, deps, signal) => {
   const attempt = attemptId.parse(`${input.claim}/Reinstate/${input.term}`);
   const current = await deps.lease.read(input.validator, signal);
@@ -29,7 +124,7 @@ export const reinstate: Task<
     holder: input.holder,
     sentence: input.plan?.lower
       ? `${input.holder} has term ${term}.`
-      : `Reinstated ${input.holder} in term ${term}: it could not be fenced and is alive.`,
+      : `Reinstated ${input.holder} in term ${term}: no other node got the key.`,
   });
   if (current?.attempt === attempt) return toOutput(current.term);
 
@@ -52,15 +147,18 @@ export const reinstate: Task<
   const reports = await requireSameTable(deps, { config, lease, relinquishes: true }, signal);
   await logVotes(deps, { lease, reports }, signal);
 
-  const head = await deps.chains.getHead(config, signal);
+  const wasHealthy = input.plan?.kind === 'switchover';
+  const [head] = await Promise.all([
+    deps.chains.getHead(config, signal),
+    input.ifAlive === true && requireLivingHolder(deps, { config, lease, wasHealthy }, signal),
+  ]);
   const lower = await getApprovedLowering(
     deps,
     { config, lease, plan: input.plan, approvalId: input.approvalId },
     signal,
   );
   const startingWatermark =
-    lower?.to ??
-    (await requireStartingWatermark(deps, { config, lease, head, candidate: undefined }, signal));
+    lower?.to ?? (await requireHolderWatermark(deps, { config, lease, head }, signal));
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
   await requireClosedBreaker(deps, {}, signal);

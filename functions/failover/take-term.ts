@@ -5,9 +5,16 @@ import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { checkApproval, getPrincipalName } from '../../core/safety/approval.ts';
-import { attemptId } from '../../core/safety/ids.ts';
-import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
+import { attemptId, type AttemptId } from '../../core/safety/ids.ts';
+import {
+  takeOver,
+  takeTerm as takeTermWrite,
+  type Lease,
+  type LeaseWrite,
+} from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
+import { isAlreadyApproved, mayKeepTerm } from '../../core/safety/resumption.ts';
+import type { TableCheck } from '../../core/safety/table-identity.ts';
 import { replaceIdsWithNames } from '../../core/view/format.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
@@ -20,14 +27,11 @@ import * as make from '../middleware/make.ts';
 import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 
-const describeNextSteps = ({
-  holder,
-  candidate,
-  lower,
-}: Pick<Plan, 'holder' | 'candidate' | 'lower'>): string => {
+const describeNextSteps = ({ holder, candidate, lower, resumes }: Plan): string => {
   if (lower) return `${holder} will sign from a lower floor`;
-  return candidate === holder
-    ? `${holder} will get a new term`
+  if (candidate === holder) return `${holder} will get a new term`;
+  return resumes?.keepsTerm === true
+    ? `${holder} has stopped, and ${candidate} will sign`
     : `Baton will fence ${holder}, then let ${candidate} sign`;
 };
 
@@ -91,6 +95,49 @@ const requireNotHeld = async (
 };
 
 /**
+ * True if the plan finishes the move that the stored lease records, or gives the holder its key
+ * back. Neither needs a second approval.
+ * @throws BatonError StaleTerm if the lease has changed since Assess.
+ */
+const finishesApprovedMove = (
+  plan: Plan,
+  lease: Lease | undefined,
+  attempt: AttemptId,
+): boolean => {
+  if (!plan.resumes || !lease) return false;
+  const isAsAssessed =
+    lease.term === plan.term && lease.phase === plan.phase && lease.claim === plan.resumes.claim;
+  if (!isAsAssessed && lease.attempt !== attempt) {
+    throw new BatonError(
+      'StaleTerm',
+      `term ${plan.term} of ${plan.resumes.claim} is over: term ${lease.term} is driven by ${lease.claim}`,
+      { fix: `baton status ${plan.validator}` },
+    );
+  }
+  return isAlreadyApproved(lease, plan.candidate);
+};
+
+/**
+ * The write is conditional on the plan's term and phase, not on what the item contains now.
+ * @throws BatonError PlanChanged.
+ */
+const buildWrite = (
+  { plan, config, lease }: { plan: Plan; config: ValidatorConfig; lease: Lease },
+  reports: TableCheck['reports'],
+  attempt: AttemptId,
+): LeaseWrite => {
+  const assessed = { ...lease, term: plan.term, phase: plan.phase };
+  const options = { claim: plan.execution, candidate: plan.candidate, attempt };
+  if (plan.resumes?.keepsTerm !== true) return takeTermWrite(assessed, { ...options, reports });
+  if (!mayKeepTerm(lease, config.policy, reports)) {
+    throw new BatonError('PlanChanged', `term ${plan.term} has no proof that can be taken over`, {
+      fix: `baton failover ${plan.validator}`,
+    });
+  }
+  return takeOver({ ...assessed, claim: plan.resumes.claim }, options);
+};
+
+/**
  * Takes the term, from exactly the term and phase that Assess saw. Validates the plan and the
  * approval again against the table, and trusts no earlier task's output.
  */
@@ -118,7 +165,10 @@ export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | Precheck
     approvalId === null ? undefined : deps.approvals.read(approvalId, signal),
     deps.lease.read(plan.validator, signal),
   ]);
-  if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {
+  const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
+  const isApproved = finishesApprovedMove(plan, lease, attempt);
+  const policyAsks = deps.settings.approvalRequired || config.policy.mode !== 'auto';
+  if (plan.approval.required || (policyAsks && !isApproved)) {
     const verdict = checkApproval({ record, plan, planHash });
     if (!verdict.ok) {
       throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, {
@@ -145,19 +195,15 @@ export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | Precheck
   // The check may have probed for seconds, and an operator may have intervened meanwhile.
   if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 
-  const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
-  // The write is conditional on the plan's term and phase, not on what the item contains now.
-  const write = takeTermWrite(
-    { ...lease, term: plan.term, phase: plan.phase },
-    { claim: plan.execution, candidate: plan.candidate, attempt, reports },
-  );
+  const write = buildWrite({ plan, config, lease }, reports, attempt);
   const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(write, signal);
 
   const nextSteps = replaceIdsWithNames(
     { config },
     describeNextSteps({ ...plan, holder, candidate }),
   );
-  const sentence = `Took term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}`;
+  const took = write.transition === 'TakeOver' ? 'Took over' : 'Took';
+  const sentence = `${took} term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}`;
   return { state: 'taken', validator, term, claim, holder, candidate, sentence };
 };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { birch, makeLease, run, t, v } from '../../test/support/core.ts';
+import { birch, makeLease, makeReport, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { verify } from './verify.ts';
 
@@ -66,3 +66,33 @@ test('a holder blocked by its watermark is reported as such, with the remedy', a
   world.awaited = { ...watermark, height: 104 };
   expect(await getMessage(1_000_000)).not.toContain('lower-floor');
 });
+
+test.each([
+  ['away, and the guard signs', null, true, 0, 'signing'],
+  ['away, and the guard does not sign', null, false, 0, 'pending'],
+  ['stalled for long', 100, true, 10_000, 'signing'],
+  ['one block behind', 100, true, 0, 'pending'],
+  ['ahead, and sees no signature', 105, true, 10_000, 'pending'],
+])(
+  'one vantage sees a signature while the other is %s',
+  async (_, otherHead, signing, waitedMs, state) => {
+    const world = new FakeWorld();
+    world.lease = makeLease({ term: t(2), phase: 'RELEASED', holder: birch, claim: run('one') });
+    world.reports.set(birch, makeReport({ node: birch, armedTerm: t(2), signing }));
+    world.head = otherHead === null ? null : 100;
+    const deps = world.deps();
+    let head = 99;
+    const chains = {
+      ...deps.chains,
+      findSignature: async (_: unknown, vantage: string, above: number) => {
+        if (vantage !== world.config.vantages[0]?.name) {
+          return { signed: false, head: otherHead, whole: false };
+        }
+        head += 1;
+        return { signed: head > above, head, whole: true };
+      },
+    };
+    const result = verify({ ...input, waitedMs }, { ...deps, chains }, never, () => 30_000);
+    expect(await world.clock.run(result)).toMatchObject({ state, baseline: 100 });
+  },
+);

@@ -1,10 +1,11 @@
+import type { SignatureSearch } from '../../chains/probe.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, formatDuty, getHeight } from '../../core/safety/watermark.ts';
 import { getNodeName } from '../../core/view/format.ts';
-import { readLoweringInput } from '../queries/recorded-votes.ts';
+import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -14,6 +15,39 @@ import * as make from '../middleware/make.ts';
 const passMs = durationMs(3_000);
 const pollMs = durationMs(200);
 const maxPolls = 60;
+/** A vantage that shows no new block for this long counts as away. */
+const stalledMs = 10_000;
+
+const searchAll = (
+  { chains }: Pick<Deps, 'chains'>,
+  config: ValidatorConfig,
+  above: number,
+  signal: AbortSignal,
+): Promise<SignatureSearch[]> =>
+  Promise.all(config.vantages.map(({ name }) => chains.findSignature(config, name, above, signal)));
+
+/** The chain's head. A minority of the vantages will do, because no watermark is based on it. */
+const findBaseline = async (
+  deps: Pick<Deps, 'chains'>,
+  config: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<number | null> => {
+  const agreed = await deps.chains.getHead(config, signal);
+  if (agreed !== null) return agreed;
+  const results = await searchAll(deps, config, Number.MAX_SAFE_INTEGER - 1, signal);
+  const heads = results.flatMap(({ head }) => head ?? []);
+  return heads.length === 0 ? null : Math.max(...heads);
+};
+
+/** Stands in for the vantages that are away: the holder's guard is a second, independent source. */
+const reportsSigning = async (
+  deps: Pick<Deps, 'records'>,
+  { validator, holder, term }: Lease,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const report = await readValidReport(deps, { validator, node: holder }, signal);
+  return report?.signing === true && report.armedTerm === term;
+};
 
 /**
  * Explains when the term's starting watermark is what stops the holder from signing. Neither
@@ -44,7 +78,8 @@ const explainWatermarkBlock = async (
 /**
  * Polls for the holder's signatures above the baseline, confirmed by as many vantages as a verdict
  * needs. Signatures at or below the term's starting watermark do not count, because they may be
- * late signatures of the previous holder.
+ * late signatures of the previous holder. If vantages are away, all others and the holder's guard
+ * must agree.
  */
 export const verify: Task<
   typeof contract,
@@ -61,18 +96,18 @@ export const verify: Task<
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   let { baseline } = input;
   for (let poll = 0; poll < maxPolls; poll += 1) {
-    baseline ??= await deps.chains.getHead(config, signal);
+    baseline ??= await findBaseline(deps, config, signal);
     const above = getThreshold(baseline);
-    const results =
-      above === null
-        ? []
-        : await Promise.all(
-            config.vantages.map(({ name }) =>
-              deps.chains.findSignature(config, name, above, signal),
-            ),
-          );
+    const results = above === null ? [] : await searchAll(deps, config, above, signal);
     const confirmations = results.filter(({ signed }) => signed).length;
-    if (confirmations >= config.policy.verdict.vantages) {
+    const isAway = ({ head }: SignatureSearch): boolean =>
+      head === null || (head <= (above ?? 0) && waitedMs() >= stalledMs);
+    const isUndisputed =
+      confirmations > 0 && results.every((result) => result.signed || isAway(result));
+    if (
+      confirmations >= config.policy.verdict.vantages ||
+      (isUndisputed && (await reportsSigning(deps, lease, signal)))
+    ) {
       deps.metrics.add('ReleaseToSignatureMs', waitedMs());
       return {
         state: 'signing',

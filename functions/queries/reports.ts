@@ -14,6 +14,9 @@ import type { Sources } from './sources.ts';
 
 export type Reports = Readonly<Record<string, NodeReport | undefined>>;
 
+/** Ends a wait early. The nodes that have not reported by then count as silent. */
+type IsEnough = (reports: Reports, silent: readonly NodeId[]) => boolean;
+
 const defaultPollMs = durationMs(250);
 
 /** How long to wait for a report from a guard that was not sent a wake-up signal. */
@@ -53,6 +56,7 @@ export const waitForNewReports = async (
     before: Reports;
     withinMs: DurationMs;
     pollMs?: DurationMs;
+    isEnough?: IsEnough | undefined;
   },
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {
@@ -63,6 +67,7 @@ export const waitForNewReports = async (
     const silent = findSilentNodes(options.watched, [options.before, reports]);
     if (
       silent.length === 0 ||
+      options.isEnough?.(reports, silent) === true ||
       poll * pollMs > options.withinMs ||
       elapsedMs(startedMs, deps.clock.monotonicMs()) >= options.withinMs
     ) {
@@ -79,11 +84,12 @@ export const wakeAndWaitForReports = async (
     readonly config: ValidatorConfig;
     readonly nodes: readonly NodeId[];
     readonly watched: readonly NodeId[];
+    readonly isEnough?: IsEnough;
   },
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {
   const { id: validator, timing } = options.config;
-  const { nodes, watched } = options;
+  const { nodes, watched, isEnough } = options;
   const before = await readReports(deps, validator, nodes, signal);
   // Read the reports before sending the wake-up signal, so that a higher sequence number proves
   // that a guard is alive. A lost signal only costs time.
@@ -91,7 +97,7 @@ export const wakeAndWaitForReports = async (
   const pollMs = durationMs(Math.min(timing.fencePollMs, Math.ceil(timing.movingPollMs / 2)));
   return waitForNewReports(
     deps,
-    { validator, nodes, watched, before, withinMs: getWakeTimeoutMs(timing), pollMs },
+    { validator, nodes, watched, before, withinMs: getWakeTimeoutMs(timing), pollMs, isEnough },
     signal,
   );
 };

@@ -196,6 +196,126 @@ test('a holder that relinquished its term gets a new one, without a fence', asyn
   expect(states).not.toContain('Fence');
 });
 
+describe('a release that fails', () => {
+  const switchover = { ...proceed, plan: { ...proceed.plan, kind: 'switchover' } };
+  const failing = (error: string): Script => ({
+    ReleaseKey: [{ throws: error }],
+    ReinstateIfAlive: [reinstated],
+  });
+
+  test.each([
+    ['planned move', 'WatermarkUnknown', 0],
+    ['failover', 'WatermarkUnknown', 10],
+    ['planned move', 'KeyServiceFailed', 3],
+    ['failover', 'CandidateNotReady', 30],
+    ['failover', 'KeyServiceFailed', 180],
+    ['failover', 'EvidenceRefused', 0],
+  ])('in a %s with %s reinstates the holder after %i s', async (kind, error, seconds) => {
+    const { result, tookMs, states } = await execute({
+      ...failing(error),
+      Assess: [kind === 'failover' ? proceed : switchover],
+    });
+    expect(result).toMatchObject({
+      error: 'Reinstated',
+      cause: expect.stringContaining(
+        `The move to ${birch} failed, so ${amber} got its key back and signs in term 3. ${error}: because.`,
+      ) as string,
+    });
+    expect(tookMs).toBe(seconds * 1_000);
+    expect(states).toContain('CallPerson');
+  });
+  test('ends with its own error if the holder is not alive', async () => {
+    const { result } = await execute({ ReleaseKey: [{ throws: 'WatermarkUnknown' }] });
+    expect(result).toMatchObject({
+      error: 'ReleaseFailed',
+      cause: expect.stringContaining('WatermarkUnknown: because.') as string,
+    });
+  });
+  test('reinstates nobody while the fleet is frozen', async () => {
+    expect((await execute(failing('FleetFrozen'))).states).not.toContain('ReinstateIfAlive');
+  });
+  test('goes on with the new holder if it was written after all', async () => {
+    const { result } = await execute({
+      ReleaseKey: [{ throws: 'Odd' }, ...happy['ReleaseKey']!],
+      ReinstateIfAlive: [{ throws: 'StaleTerm' }],
+    });
+    expect(result).toMatchObject({ output: { holder: birch, term: 2 } });
+  });
+  test('asks only once whether it was written', async () => {
+    const { result, calls } = await execute({
+      ReleaseKey: [{ throws: 'Odd' }],
+      ReinstateIfAlive: [{ throws: 'StaleTerm' }],
+    });
+    expect(result).toMatchObject({ error: 'StaleTerm' });
+    expect(sentTo(calls, 'ReleaseKey')).toHaveLength(2);
+  });
+});
+
+test('a living holder is reinstated if Fence itself fails', async () => {
+  const { result, states } = await execute({
+    Fence: [{ throws: 'Odd' }],
+    ReinstateIfAlive: [reinstated],
+  });
+  expect(result).toMatchObject({ error: 'Reinstated' });
+  expect(states).not.toContain('ReleaseKey');
+});
+
+describe('a holder whose guard a fence command has stopped', () => {
+  const restart = { term: 2, claim: 'earlier', node: amber };
+  const nobody = { ...(refused('CandidateNotReady') as object), restart };
+
+  test('is restarted, and Assess plans again', async () => {
+    const { result, calls } = await execute({
+      Assess: [nobody, proceed],
+      RestartHolder: happy['Rejoin']!,
+    });
+    expect(result.status).toBe('SUCCEEDED');
+    expect(sentTo(calls, 'RestartHolder')).toEqual([
+      { ...restart, validator: 'hub-1', restartFor: 'one' },
+    ]);
+    const [first, second] = sentTo(calls, 'Assess');
+    expect(second).toEqual(first);
+  });
+  test.each<Step>([
+    { state: 'rejoined', sentence: 'Back.' },
+    { state: 'quarantined', sentence: 'No answer.' },
+    { throws: 'InputInvalid' },
+  ])('is tried once, and then the refusal stands: %j', async (step) => {
+    const { calls } = await execute({ Assess: [nobody], RestartHolder: [step] });
+    expect(sentTo(calls, 'RestartHolder')).toHaveLength(1);
+    expect(sentTo(calls, 'Conclude')).toMatchObject([{ refusal: 'CandidateNotReady' }]);
+  });
+});
+
+describe('a term that was left RELEASED', () => {
+  const settling = (oldHolder: string | null): Script => ({
+    Assess: [
+      {
+        decision: 'refused',
+        code: 'Recovered',
+        sentence: 'It signs.',
+        next: 'baton status hub-1',
+        settle: { term: 2, claim: 'earlier', holder: birch, oldHolder, quarantineSeconds: 1 },
+      },
+    ],
+  });
+
+  test.each([
+    [amber, ['Assess', 'Verify', 'Verify', 'Settle', 'Rejoin', 'Conclude']],
+    [null, ['Assess', 'Verify', 'Verify', 'Settle', 'Conclude']],
+  ])('is settled under its own claim, with the old holder %s', async (oldHolder, tasks) => {
+    const { result, calls } = await execute(settling(oldHolder));
+    expect(result).toMatchObject({ status: 'SUCCEEDED', output: { holder: birch, term: 2 } });
+    expect(calls.map(({ state }) => state)).toEqual(tasks);
+    expect(sentTo(calls, 'Settle')).toEqual([{ validator: 'hub-1', term: 2, claim: 'earlier' }]);
+  });
+  test('is not moved if Verify sees no signature', async () => {
+    const { result, states } = await execute({ ...settling(amber), Verify: [late] });
+    expect(result).toMatchObject({ error: 'NotSigning' });
+    expect(states).not.toContain('Reassess');
+  });
+});
+
 test("Fence's wait is counted from the new term, over its own passes", async () => {
   const { calls } = await execute({});
   const waited = sentTo(calls, 'Fence').map((input) => input['waitedMs']);
@@ -466,7 +586,7 @@ describe('the definition', () => {
       ),
     ).toEqual([]);
     expect(
-      retries.filter(({ MaxAttempts }) => MaxAttempts === undefined || MaxAttempts > 10),
+      retries.filter(({ MaxAttempts }) => MaxAttempts === undefined || MaxAttempts > 101),
     ).toEqual([]);
   });
   test('every state has a comment', () => {
@@ -476,11 +596,12 @@ describe('the definition', () => {
         .map(([name]) => name),
     ).toEqual([]);
   });
-  test('ReleaseKey is reached only from the choice that saw a proof', () => {
+  test('ReleaseKey is first reached only from the choice that saw a proof', () => {
     const to = states
       .filter(([, state]) => JSON.stringify(state).includes('"Next":"ReleaseKey"'))
       .map(([name]) => name);
-    expect(to).toEqual(['Fenced']);
+    // The other two repeat a ReleaseKey that has failed.
+    expect(to).toEqual(['Fenced', 'AwaitRelease', 'Overtaken']);
     const taken = definition.States['Taken'];
     expect(
       taken?.Type === 'Choice' && taken.Choices.map(({ Condition, Next }) => [Condition, Next]),

@@ -59,8 +59,10 @@ const inputs = {
   Settle: settle.input,
   Rejoin: rejoin.input,
   Reinstate: reinstate.input,
+  ReinstateIfAlive: reinstate.input,
   Reassess: assess.input,
   RejoinFirst: rejoin.input,
+  RestartHolder: rejoin.input,
   Conclude: conclude.input,
 };
 export const reached = new Set<string>();
@@ -134,6 +136,7 @@ export const happy: Script = {
     { state: 'pending', pass: 2, waitedMs: 3_000, baseline: 40, sentence: 'Not yet.' },
     { state: 'signing', pass: 3, waitedMs: 3_100, baseline: 40, sentence: 'Signs.' },
   ],
+  ReinstateIfAlive: [{ throws: 'CandidateNotReady' }],
   Reassess: [refused('NoCandidate')],
   Settle: [{ sentence: 'Held.' }],
   Rejoin: [{ state: 'rejoined', sentence: 'Back.' }],

@@ -55,7 +55,7 @@ test('hour-long fences and verifications of successive nodes stay within the 25,
 test.each(['Fence', 'ReleaseKey', 'Verify', 'Settle'])(
   '%s survives minutes of throttling, and a timeout of the Lambda client',
   async (state) => {
-    const throttled = Array<Step>(10).fill({ throws: 'Lambda.TooManyRequestsException' });
+    const throttled = Array<Step>(101).fill({ throws: 'Lambda.TooManyRequestsException' });
     const { result, tookMs } = await execute({
       [state]: [
         ...throttled,
@@ -65,5 +65,7 @@ test.each(['Fence', 'ReleaseKey', 'Verify', 'Settle'])(
     });
     expect(result.status).toBe('SUCCEEDED');
     expect(tookMs).toBeGreaterThan(300_000);
+    // No pause is longer than 3 s. The quarantine takes a minute.
+    expect(tookMs).toBeLessThanOrEqual(102 * 3_000 + 60_000);
   },
 );

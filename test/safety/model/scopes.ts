@@ -241,6 +241,14 @@ export const scopes: readonly Scope[] = [
   fence('two-executions', 'two executions at once: stolen, redriven, started twice', {
     executions: 2,
   }),
+  fence('take-over', 'one execution takes over the term of another, which may still be running', {
+    executions: 2,
+    resumes: true,
+  }),
+  fence('give-back', 'the holder is reinstated while a release is in flight', {
+    terms: 3,
+    resumes: true,
+  }),
   fence('three-nodes', 'three nodes', { nodes: 3 }),
   fence('late-reads', 'two reads of a guard at once, answered in any order', { reads: 2 }),
   fence('lapse', 'time, slow clocks and armed guards', { accepts: ['lapsed'] }),
@@ -269,7 +277,10 @@ export const scopes: readonly Scope[] = [
   {
     name: 'retire',
     about: 'an operator ends the lease beside a running execution: nobody signs after that',
-    model: () => erase(retireModel('retire', { ...base, terms: 3, calm: true, skipsProof: false })),
+    model: () =>
+      erase(
+        retireModel('retire', { ...base, terms: 3, calm: true, resumes: true, skipsProof: false }),
+      ),
     maxStates: defaultMaxStates,
   },
   needed,
@@ -328,6 +339,11 @@ export const quickScopes: readonly Scope[] = [
   fence('attest', 'an operator who attests truthfully', { accepts: ['attested'] }),
   fence('two-executions', 'two executions at once: stolen, redriven, started twice', {
     executions: 2,
+  }),
+  fence('take-over', 'a term is taken over, or its holder reinstated instead of a release', {
+    terms: 3,
+    calm: true,
+    resumes: true,
   }),
   fence('late-reads', 'two reads of a guard at once, answered in any order', {
     reads: 2,

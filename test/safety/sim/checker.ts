@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { type ApprovalRecord, getPrincipalName } from '../../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import type { Lease } from '../../../core/safety/lease.ts';
+import { endClaim, type Lease } from '../../../core/safety/lease.ts';
 import { compareWatermarks, type Watermark } from '../../../core/safety/watermark.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
@@ -207,8 +207,12 @@ export class InvariantChecker {
     ) {
       this.violate('the watermark of the lease fell');
     }
-    if (after.phase === 'FENCING' && after.term > before.term) this.#onTaken(after);
-    if (after.phase === 'FENCED') this.#onFenced(before, after);
+    if (after.phase === 'FENCING' && after.term > before.term) this.#onTaken(before, after);
+    const isTakeOver = after.term === before.term && after.claim !== before.claim;
+    if (isTakeOver && after.claim !== endClaim) this.#requireApproval(before, after);
+    const keepsProof =
+      before.phase === 'FENCED' && isDeepStrictEqual(before.evidence, after.evidence);
+    if (after.phase === 'FENCED' && !(isTakeOver && keepsProof)) this.#onFenced(before, after);
     if (after.phase === 'RELEASED') this.#onReleased(before, after);
     if (after.holder !== before.holder && after.phase !== 'RELEASED') {
       this.violate(`the holder changed in ${after.phase}`);
@@ -252,11 +256,18 @@ export class InvariantChecker {
     }
   }
 
-  #onTaken(after: Lease): void {
+  #onTaken(before: Lease, after: Lease): void {
     this.#requireNotFrozen(`term ${after.term} was taken`);
     this.#takenMs = this.#options.scheduler.nowMs;
+    this.#requireApproval(before, after);
+  }
+
+  /** Only the move in progress, or the way back to its holder, needs no approval of its own. */
+  #requireApproval(previous: Lease, after: Lease): void {
     const { policy } = this.#options.config();
     if (policy.mode === 'auto') return;
+    const isMidMove = ['FENCING', 'FENCED'].includes(previous.phase) && previous.claim !== endClaim;
+    if (isMidMove && [previous.candidate, previous.holder].includes(after.candidate)) return;
     // An execution that moves on to another node requests approval again.
     const used = [...this.#records.values()].findLast(
       ({ purpose, execution, state }) =>

@@ -7,6 +7,7 @@ import {
   reinstate,
   release,
   settle,
+  takeOver,
   takeTerm,
   type TermOwner,
   type Lease,
@@ -14,6 +15,7 @@ import {
   type Phase,
   type WriteOutcome,
 } from '../../../../core/safety/lease.ts';
+import { isMidMove } from '../../../../core/safety/resumption.ts';
 import { attempt, run } from '../../../support/core.ts';
 import type { StepKind, Step } from '../explorer.ts';
 import { replaceAt } from '../intern.ts';
@@ -101,6 +103,7 @@ const afterReply = (
   const { lease } = outcome;
   switch (write.transition) {
     case 'TakeTerm':
+    case 'TakeOver':
       return {
         ...execution,
         at: 'Fence',
@@ -132,6 +135,7 @@ const waitingState: Readonly<Record<LeaseWrite['transition'], Execution['at'] | 
   RaiseFloor: null,
   End: null,
   TakeTerm: 'TakeTerm',
+  TakeOver: 'TakeTerm',
   RecordProof: 'Fence',
   Release: 'ReleaseKey',
   Settle: 'Verify',
@@ -208,29 +212,29 @@ const assess = (
   scope: Scope,
   add: AddStep,
 ): void => {
-  if (world.lease.term >= scope.terms) return;
   for (const index of world.nodes.keys()) {
     const { lease } = world;
     const candidate = getNodeId(index);
     if (candidate === lease.holder) continue;
     // A name is used only once: no two executions of a slot can plan from the same term and phase.
     const claim = run(`${slots[slot] ?? ''}.t${lease.term}.${lease.phase}`);
-    const plan = takeTerm(lease, {
+    const options = (transition: string) => ({
       claim,
       candidate,
-      attempt: attempt(`${claim}/TakeTerm/${lease.term}`),
+      attempt: attempt(`${claim}/${transition}/${lease.term}`),
     });
-    add(
-      `Execution ${claim} plans to move from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}, and sends TakeTerm for term ${lease.term + 1}.`,
-      {
-        ...newExecution(),
-        claim,
-        plan,
-        at: 'TakeTerm',
-        sent: [...execution.sent, plan],
-      },
-      { kind: 'operator' },
-    );
+    const mayTakeOver = scope.resumes === true && isMidMove(lease) && execution.claim !== claim;
+    const plans = [
+      ...(lease.term < scope.terms ? [takeTerm(lease, options('TakeTerm'))] : []),
+      ...(mayTakeOver ? [takeOver(lease, options('TakeOver'))] : []),
+    ];
+    for (const plan of plans) {
+      add(
+        `Execution ${claim} plans to move from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}, and sends ${plan.transition} from term ${lease.term}.`,
+        { ...newExecution(), claim, plan, at: 'TakeTerm', sent: [...execution.sent, plan] },
+        { kind: 'operator' },
+      );
+    }
   }
 };
 
@@ -283,6 +287,16 @@ const sendBlindWrites = (world: World, execution: Execution, scope: Scope, add: 
   }
 };
 
+const sendReinstate = (execution: Execution, owner: TermOwner, add: AddStep): void => {
+  if (execution.holder === null) return;
+  const options = {
+    holder: execution.holder,
+    sealed: sealedFor(execution.holder, nextTerm(owner.term)),
+    attempt: attempt(`${execution.claim}/Reinstate/${owner.term}`),
+  };
+  send({ ...execution, at: 'Reinstate' }, reinstate(owner, options), add, { kind: 'resort' });
+};
+
 const fence = (world: World, execution: Execution, scope: Scope, add: AddStep): void => {
   const { lease } = world;
   if (execution.term === null || execution.holder === null) return;
@@ -311,18 +325,10 @@ const fence = (world: World, execution: Execution, scope: Scope, add: AddStep): 
     { ...execution, at: 'Unfenceable' },
     { kind: 'trouble' },
   );
-  if (lease.term < scope.terms) {
-    const next = nextTerm(owner.term);
-    const options = {
-      holder: execution.holder,
-      sealed: sealedFor(execution.holder, next),
-      attempt: attempt(`${execution.claim}/Reinstate/${owner.term}`),
-    };
-    send({ ...execution, at: 'Reinstate' }, reinstate(owner, options), add, { kind: 'resort' });
-  }
+  if (lease.term < scope.terms) sendReinstate(execution, owner, add);
 };
 
-const releaseKey = (world: World, execution: Execution, add: AddStep): void => {
+const releaseKey = (world: World, execution: Execution, scope: Scope, add: AddStep): void => {
   const { lease } = world;
   if (execution.term === null) return;
   const owner = getOwner(execution, world, execution.term);
@@ -349,6 +355,8 @@ const releaseKey = (world: World, execution: Execution, add: AddStep): void => {
     });
     return;
   }
+  // A release that seems to have failed may still be in flight.
+  if (scope.resumes === true && lease.term < scope.terms) sendReinstate(execution, owner, add);
   if (hasSent(execution, 'Release')) return;
   const options = {
     candidate: lease.candidate,
@@ -420,7 +428,7 @@ export const executionSteps = (world: World, scope: Scope): Step<World>[] => {
       assess(world, execution, index, scope, add);
     }
     if (execution.at === 'Fence') fence(world, execution, scope, add);
-    if (execution.at === 'ReleaseKey') releaseKey(world, execution, add);
+    if (execution.at === 'ReleaseKey') releaseKey(world, execution, scope, add);
     if (execution.at === 'Verify') verify(world, execution, scope, add);
     if (isEnd(execution.at) && execution.at !== 'Done') {
       add(`Execution ${execution.claim} is redriven from ${execution.from}.`, redrive(execution), {

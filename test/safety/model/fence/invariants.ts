@@ -33,7 +33,7 @@ export const checkWrite = (
   }
   // An execution's name contains the term and phase that it planned from, and that were approved.
   if (
-    write.transition === 'TakeTerm' &&
+    (write.transition === 'TakeTerm' || write.transition === 'TakeOver') &&
     !after.claim.endsWith(`.t${before.term}.${before.phase}`)
   ) {
     return `${after.claim} took term ${before.term}, ${before.phase}, which is not what it planned from.`;

@@ -47,6 +47,8 @@ export interface Scope {
   readonly calm: boolean;
   /** Executions also send writes that the current lease does not justify. */
   readonly blind: boolean;
+  /** Executions may take over a term, at any time, and reinstate the holder instead of releasing. */
+  readonly resumes?: boolean;
   readonly broken: readonly Assumption[];
 }
 

@@ -143,19 +143,27 @@ export const functionBugs: readonly Bug[] = [
   {
     name: 'plan-decides-on-approval',
     story: 'TakeTerm trusts the plan on whether approval is required, and ignores the policy.',
-    edits: [
-      edit(
-        'functions/failover/take-term.ts',
-        "if (plan.approval.required || deps.settings.approvalRequired || config.policy.mode !== 'auto') {",
-        'if (plan.approval.required || deps.settings.approvalRequired) {',
-      ),
-    ],
+    edits: [edit('functions/failover/take-term.ts', " || config.policy.mode !== 'auto'", '')],
     catchers: [test('functions/failover/take-term.test.ts')],
+  },
+  {
+    name: 'resumed-move-goes-anywhere',
+    story: 'TakeTerm waives the approval of every plan that claims to resume a move.',
+    edits: [
+      edit('functions/failover/take-term.ts', 'isAlreadyApproved(lease, plan.candidate)', 'true'),
+    ],
+    catchers: [test('functions/failover/resume.test.ts')],
+  },
+  {
+    name: 'restored-term-is-kept',
+    story: 'A term from a backup is taken over, although a node has already signed in it.',
+    edits: [edit('core/safety/resumption.ts', '?? 0) < lease.term', '?? 0) <= lease.term')],
+    catchers: [test('core/safety/resumption.test.ts')],
   },
   {
     name: 'stack-approval-setting-is-ignored',
     story: 'TakeTerm ignores the parameter ApprovalRequired.',
-    edits: [edit('functions/failover/take-term.ts', '|| deps.settings.approvalRequired', '')],
+    edits: [edit('functions/failover/take-term.ts', 'deps.settings.approvalRequired || ', '')],
     catchers: [test('functions/failover/take-term.test.ts')],
   },
   {

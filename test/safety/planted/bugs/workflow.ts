@@ -19,13 +19,15 @@ export const workflowBugs: readonly Bug[] = [
     name: 'release-retries-everything',
     story: 'ReleaseKey is retried on every error.',
     edits: [
-      edit(
-        'statemachines/failover.asl.json',
-        '            "WatermarkUnknown",\n            "CandidateNotReady",\n',
-        '            "States.ALL",\n',
-      ),
+      edit('statemachines/failover.asl.json', "$end.thrown.error = 'KeyServiceFailed' and ", ''),
     ],
     catchers: [test('test/infra/asl/failover.test.ts')],
+  },
+  {
+    name: 'dead-holder-is-reinstated',
+    story: 'A failed release reinstates the holder unseen, and so discards the only proof.',
+    edits: [edit('functions/failover/reinstate.ts', 'input.ifAlive === true &&', 'false &&')],
+    catchers: [test('functions/failover/resume.test.ts')],
   },
   {
     name: 'unfenced-default-releases',
@@ -71,8 +73,8 @@ export const workflowBugs: readonly Bug[] = [
     edits: [
       edit(
         'statemachines/failover.asl.json',
-        '        "waitedMs": 0,\n        "baseline": null,',
-        '        "startedMs": "{% $millis() %}",\n        "waitedMs": 0,\n        "baseline": null,',
+        '        "waitedMs": 0,\n        "baseline": null,\n        "reinstated"',
+        '        "startedMs": "{% $millis() %}",\n        "waitedMs": 0,\n        "baseline": null,\n        "reinstated"',
       ),
       edit(
         'statemachines/failover.asl.json',
