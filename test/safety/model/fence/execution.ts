@@ -223,7 +223,11 @@ const assess = (
       candidate,
       attempt: attempt(`${claim}/${transition}/${lease.term}`),
     });
-    const mayTakeOver = scope.resumes === true && isMidMove(lease) && execution.claim !== claim;
+    const mayTakeOver =
+      scope.resumes === true &&
+      isMidMove(lease) &&
+      execution.claim !== claim &&
+      lease.claim !== claim;
     const plans = [
       ...(lease.term < scope.terms ? [takeTerm(lease, options('TakeTerm'))] : []),
       ...(mayTakeOver ? [takeOver(lease, options('TakeOver'))] : []),
@@ -231,7 +235,7 @@ const assess = (
     for (const plan of plans) {
       add(
         `Execution ${claim} plans to move from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}, and sends ${plan.transition} from term ${lease.term}.`,
-        { ...newExecution(), claim, plan, at: 'TakeTerm', sent: [...execution.sent, plan] },
+        { ...newExecution(), claim, plan, at: 'TakeTerm', sent: addSent(execution, plan) },
         { kind: 'operator' },
       );
     }
