@@ -474,6 +474,15 @@ describe('a guard', () => {
       ['unknown', 'Nobody holds term 2 yet.', 'baton status hub-1'],
     ],
     [
+      'has not changed to hold yet',
+      { config: { value: makeConfig({ policy: { onControlPlaneLoss: 'hold' } }) } },
+      [
+        'warn',
+        'The policy is hold, but its guard still stops when it cannot read the lease.',
+        expect.stringContaining('baton switchover hub-1'),
+      ],
+    ],
+    [
       'holds by policy',
       {
         config: { value: makeConfig({ policy: { onControlPlaneLoss: 'hold' } }) },

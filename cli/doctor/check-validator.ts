@@ -251,7 +251,13 @@ type FreshReports = ReportSnapshot;
 const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports): Diagnosis => {
   const report = fresh[lease.holder];
   if (config.policy.onControlPlaneLoss === 'hold') {
-    return ok('By policy it keeps signing when it cannot read the lease.');
+    return report?.armed === true
+      ? diagnose(
+          'warn',
+          'The policy is hold, but its guard still stops when it cannot read the lease.',
+          `The change needs a new term. Set onControlPlaneLoss to hold in the standbys' files and restart those guards, then: baton switchover ${config.id}`,
+        )
+      : ok('By policy it keeps signing when it cannot read the lease.');
   }
   if (lease.phase !== 'HELD') {
     return diagnose('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);

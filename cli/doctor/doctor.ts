@@ -25,6 +25,7 @@ import {
   type ValidatorReading,
 } from './check-validator.ts';
 import { readClients, readDeployed, readMachines, observe } from './read.ts';
+import { checkOutage } from './check-outage.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
 import { checkWatchers } from './check-watchers.ts';
@@ -157,6 +158,8 @@ export const runChecks = async (
     readValidator(context, validator, stack.caller, options),
   );
   const watched = await Promise.all(readings.map((reading) => watchReports(context, reading)));
+  const isHomeRegion = (region: string): boolean =>
+    context.stackReader.at({ region }) === undefined;
   const machines = await mapConcurrently(readings, maxConcurrency, async ({ config }) => {
     const loaded = observedValue(config);
     if (!loaded) return [];
@@ -164,7 +167,11 @@ export const runChecks = async (
       readMachines(context, loaded),
       readClients(context, loaded),
     ]);
-    return [...checkMachines(facts, loaded), ...checkClients(loaded, clients)];
+    return [
+      ...checkOutage(loaded, isHomeRegion),
+      ...checkMachines(facts, loaded),
+      ...checkClients(loaded, clients),
+    ];
   });
   const nowMs = context.clock.epochMs();
   const validatorFindings = watched.flatMap((snapshot, index) => [

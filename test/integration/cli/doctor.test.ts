@@ -63,8 +63,8 @@ describe('doctor', () => {
       checksInState('unknown'),
       checksInState('unchecked'),
       checksInState('warn'),
-    ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
-    expect(printedJson['counts']).toEqual({ ok: 35, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
+    ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
+    expect(printedJson['counts']).toEqual({ ok: 35, warn: 5, fail: 0, unknown: 0, unchecked: 0 });
     expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
@@ -111,7 +111,7 @@ describe('doctor', () => {
     await tests.acknowledge({ code: '1a2b3c4d', atMs: 1_700_000_000_000, by: robin });
     await baton('pause', 'hub-1');
     expect(await baton('doctor', 'hub-1')).toBe(0);
-    expect(checksInState('warn')).toEqual(['pause', 'drill', 'fences']);
+    expect(checksInState('warn')).toEqual(['pause', 'drill', 'fences', 'outage', 'region']);
   });
   test('reports a term whose execution has ended', async () => {
     await enrolHealthy();
@@ -190,7 +190,7 @@ describe('doctor', () => {
     expect(lines).toContain(
       'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
     );
-    expect(lines.slice(-2)).toEqual(['32 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
+    expect(lines.slice(-2)).toEqual(['32 ok, 5 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
   });
   test('reports a firing alarm and a missing document, but not an absent optional alarm', async () => {
     await enrolHealthy();

@@ -16,6 +16,7 @@ import {
   overdueDays,
   type ValidatorReading,
 } from '../../../cli/doctor/check-validator.ts';
+import { checkOutage } from '../../../cli/doctor/check-outage.ts';
 import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
 import { checkSharedMachines } from '../../../cli/doctor/check-shared-machines.ts';
 import type { StackFacts, ValidatorFacts } from '../../../cli/doctor/stack-reader.ts';
@@ -95,6 +96,7 @@ test('names every check, in order', () => {
       { ...reading, reports: { unknown: 'x' } },
       { nowMs: epochMs(1), chains: registry },
     ),
+    ...checkOutage(config, () => true),
     ...checkMachines(machines, config),
     ...checkClients(config, {
       [amber]: { value: { release: null, setting: { state: 'off', sentence: '', fix: '' } } },
