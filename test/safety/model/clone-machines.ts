@@ -61,7 +61,8 @@ const copySteps = (world: CloneWorld, scope: CloneScope): Steps => {
 };
 
 const startSteps = (world: CloneWorld, scope: CloneScope, index: number): Steps => {
-  if (world.starts >= scope.starts) return [];
+  // Two memory clones are alike, so it is enough to restart one of them.
+  if (world.starts >= scope.starts || (scope.copy === 'memory' && index > 0)) return [];
   const starts = world.starts + 1;
   const state = onReportRead(createWriterState(toWriterId(starts)), world.item, now);
   const guard: Guard = { state, slack: 0, haste: 1, waits: null };
@@ -75,7 +76,7 @@ const startSteps = (world: CloneWorld, scope: CloneScope, index: number): Steps 
 
 const endSteps = (world: CloneWorld, scope: CloneScope, index: number, guard: Guard): Steps => {
   const name = names[index] ?? '';
-  const mayReboot = world.boots < scope.starts;
+  const mayReboot = scope.copy === 'disk' && world.boots < scope.starts;
   const steps: Steps = [
     { describe: () => `The guard of ${name} dies.`, to: endGuard(world, index) },
   ];

@@ -39,8 +39,6 @@ import {
 import type { Model, Step } from './explorer.ts';
 import { lapsedMs, timing } from './fence/world.ts';
 
-export type { CloneScope };
-
 /**
  * One node identity on two machines, within one term that it holds. The second machine is a clone
  * of the first one's disk, or of its running memory. Guards crash and restart, machines reboot,

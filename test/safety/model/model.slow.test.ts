@@ -94,6 +94,8 @@ const cheap = [
   'early-mark',
   'clone-clock',
   'clone-memory-at-once',
+  'reboot-closed',
+  'reboot-identity',
   'ask-not-asked',
   'ask-instants',
 ];

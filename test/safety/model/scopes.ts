@@ -2,7 +2,8 @@ import { approvalModel, type ApprovalScope } from './approval.ts';
 import { arbiterModel, type ArbiterScope } from './arbiter.ts';
 import { askModel } from './ask/model.ts';
 import type { AskBreak, AskScope } from './ask/world.ts';
-import { cloneModel, type CloneScope } from './clone.ts';
+import type { CloneScope } from './clone-world.ts';
+import { cloneModel } from './clone.ts';
 import type { Model } from './explorer.ts';
 import { countRoundsToHeal } from './fence/liveness.ts';
 import { fenceModel } from './fence/model.ts';
@@ -156,6 +157,15 @@ const baseClone: CloneScope = {
 };
 /** Of two memory clones, only one can still sign after two lease lengths on the slowest clock. */
 const memoryClone: CloneScope = { ...baseClone, copy: 'memory', starts: 1, meetMs: 6 };
+const rebootClone: CloneScope = { ...baseClone, armed: false, identified: true, shutdowns: true };
+/** Each of these breaks one assumption of a guard that takes over from an unarmed one. */
+const rebootBreaks = {
+  closed: 'a guard records that it has closed, but can still sign',
+  identity: 'the copy of a machine shows the same instance id or firmware UUID',
+  hibernation: 'a machine resumes from a hibernation image after it has booted again',
+  rollback: "a disk is rolled back to a snapshot from after the holder's last report",
+  fence: 'the fence command reaches a copy, while the original signs without AWS',
+} as const;
 
 const clone = (
   name: string,
@@ -297,6 +307,16 @@ export const scopes: readonly Scope[] = [
     armed: false,
   }),
   clone('clone-memory', 'a machine that is resumed twice from its memory', memoryClone),
+  clone(
+    'reboot',
+    'unarmed guards crash and shut down; machines reboot and are copied',
+    rebootClone,
+  ),
+  clone('reboot-fenced', 'machines without an identity reboot, and a fence ends the wait', {
+    ...rebootClone,
+    identified: false,
+    fences: true,
+  }),
   ask('ask', 'holders that keep signing on promises; guards die, their last reports land late', {}),
   ask('ask-drift', 'the same with slow and fast clocks', { deaths: 0, odd: 2 }),
   ask('ask-three', 'three nodes, one of which was added in this term and is not asked', {
@@ -474,6 +494,13 @@ export const controls: readonly Control[] = [
     model: () => erase(cloneModel('clone-memory-at-once', { ...memoryClone, meetMs: 1 })),
     maxStates: defaultMaxStates,
   },
+  ...(Object.keys(rebootBreaks) as (keyof typeof rebootBreaks)[]).map((broken) =>
+    clone(`reboot-${broken}`, rebootBreaks[broken], {
+      ...rebootClone,
+      fences: broken === 'fence',
+      broken,
+    }),
+  ),
   ...Object.entries(askBreakDetails).map(([broken, [about, overrides]]) => ({
     name: `ask-${broken}`,
     about,
