@@ -7,7 +7,6 @@ import { BatonError } from '../../core/errors.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { decidePowerOn, onPowerOnResult } from '../../core/failover/power-on.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
@@ -27,7 +26,8 @@ const outcomes = {
  */
 export const restorePower = async (
   deps: Pick<Deps, PowerOnDeps>,
-  { config, lease, node }: { config: ValidatorConfig; lease: Lease; node: NodeId },
+  config: ValidatorConfig,
+  node: NodeId,
   signal: AbortSignal,
 ): Promise<string | null> => {
   const { records, clock } = deps;
@@ -36,12 +36,14 @@ export const restorePower = async (
   if (config.policy.powerOn !== true || !power) return null;
   const cut = await records.machines.readCut(config.id, node, signal);
   if (cut === undefined || cut.isClosed) return null;
-  const [report, neighbours, pause, frozen] = await Promise.all([
+  const [lease, report, neighbours, pause, frozen] = await Promise.all([
+    deps.lease.read(config.id, signal),
     records.readReport(config.id, node, signal),
     readNeighbours(deps, config, node, signal),
     records.readPause(config.id, signal),
     readFreeze(deps, signal),
   ]);
+  if (!lease) return null;
   const nowMs = clock.epochMs();
   const isSuspended = getActivePause(pause, nowMs) !== undefined || frozen !== null;
   const decision = decidePowerOn({ node, cut, lease, report, neighbours, isSuspended, nowMs });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 import {
   baton,
@@ -41,6 +42,15 @@ describe('apply', () => {
       watermark: { height: 102 },
     });
     expect(await records().readFleet()).toEqual(['hub-1']);
+  });
+  test('records, for both, that a validator shares a machine with one that is not in the file', async () => {
+    const other = validatorId.parse('hub-2');
+    const chain = { ...makeConfig().chain, chainId: 'other' };
+    await records().writeConfig({ ...makeConfig(), id: other, chain });
+    await records().writeFleet([other]);
+    await enrolled();
+    expect(await records().machines.readNeighbours(hub)).toEqual([other]);
+    expect(await records().machines.readNeighbours(other)).toEqual([hub]);
   });
   test('changes nothing when repeated, and shows a change field by field', async () => {
     const path = await enrolled();

@@ -69,6 +69,7 @@ describe('init at a terminal', () => {
         quorum: 2,
         evidence: ['relinquished', 'stopped', 'powered-off'],
         onControlPlaneLoss: 'hold',
+        powerOn: true,
       },
     });
     expect(printed).toContain('  - id: hub-1');

@@ -187,4 +187,18 @@ export const powerBugs: readonly Bug[] = [
     ],
     catchers: [test('adapters/power/redfish.slow.test.ts')],
   },
+  {
+    name: 'unknown-neighbour-has-stopped',
+    story: 'A validator on the same machine that Watch cannot observe counts as stopped.',
+    edits: [
+      edit('core/failover/neighbours.ts', "verdict === 'failing' ||", 'verdict !== undefined ||'),
+    ],
+    catchers: [test('core/failover/neighbours.test.ts')],
+  },
+  {
+    name: 'any-approval-allows-a-shared-cut',
+    story: 'An approval allows the cut of a shared machine, whichever validators it names.',
+    edits: [edit('core/failover/neighbours.ts', 'isForThisCut && namesAll', 'isForThisCut')],
+    catchers: [test('core/failover/neighbours.test.ts')],
+  },
 ];

@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import type { Lease } from '../../core/safety/lease.ts';
+import { amber, birch, fencing, makeConfig, makeLease, t } from '../../test/support/core.ts';
+import { FakeWorld, never } from '../../test/support/deps.ts';
+import { restorePower } from './power-on.ts';
+
+const moved = makeLease({ holder: birch, term: t(2) });
+
+/** Baton has switched amber off. */
+const createWorld = async (policy: object = { powerOn: true }): Promise<FakeWorld> => {
+  const world = new FakeWorld();
+  world.config = makeConfig({ policy: { approvers: ['role/approver'], ...policy } });
+  world.powerState = 'stopped';
+  const cut = { term: t(2), atMs: world.clock.epochMs(), failures: 0, isClosed: false };
+  await world.machines.writeCut(world.config.id, amber, cut);
+  return world;
+};
+
+const restore = (world: FakeWorld, lease: Lease = moved, node = amber): Promise<string | null> => {
+  world.lease = lease;
+  return restorePower(world.deps(), world.config, node, never);
+};
+
+test('starts the machine once, so that it stays off if an operator stops it again', async () => {
+  const world = await createWorld();
+  expect(await restore(world)).toContain('has powered it on');
+  expect(world.powerState).toBe('pending');
+  world.powerState = 'stopped';
+  expect([await restore(world), world.powerState]).toEqual([null, 'stopped']);
+});
+
+test('leaves the machine off without the setting', async () => {
+  const world = await createWorld({});
+  expect([await restore(world), world.powerState]).toEqual([null, 'stopped']);
+});
+
+test('leaves a machine off that Baton did not switch off', async () => {
+  const world = await createWorld();
+  expect([await restore(world, makeLease(), birch), world.powerState]).toEqual([null, 'stopped']);
+});
+
+test('waits for the proof, and for the end of a pause', async () => {
+  const world = await createWorld();
+  expect(await restore(world, fencing())).toContain('the fence of hub-1 needs it to be off');
+  world.paused = { by: 'robin', reason: 'Repairs.', atMs: 1 };
+  expect(await restore(world)).toContain('paused');
+  expect(world.powerState).toBe('stopped');
+});
+
+test('reports a refused order with its fix, and pauses before the next', async () => {
+  const world = await createWorld();
+  world.down.add('ec2');
+  expect(await restore(world)).toBe('ec2 gives no answer. Wait.');
+  world.down.clear();
+  expect(await restore(world)).toContain('the last order to power it on failed');
+  expect(world.powerState).toBe('stopped');
+});
