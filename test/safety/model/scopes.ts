@@ -253,10 +253,12 @@ export const scopes: readonly Scope[] = [
   }),
   fence('take-over', 'one execution takes over the term of another, which may still be running', {
     executions: 2,
+    calm: true,
     resumes: true,
   }),
   fence('give-back', 'the holder is reinstated while a release is in flight', {
     terms: 3,
+    calm: true,
     resumes: true,
   }),
   fence('three-nodes', 'three nodes', { nodes: 3 }),
@@ -360,7 +362,7 @@ export const quickScopes: readonly Scope[] = [
   fence('two-executions', 'two executions at once: stolen, redriven, started twice', {
     executions: 2,
   }),
-  fence('take-over', 'a term is taken over, or its holder reinstated instead of a release', {
+  fence('give-back', 'the holder is reinstated while a release is in flight', {
     terms: 3,
     calm: true,
     resumes: true,

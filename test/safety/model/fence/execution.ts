@@ -217,22 +217,19 @@ const assess = (
     const candidate = getNodeId(index);
     if (candidate === lease.holder) continue;
     // A name is used only once: no two executions of a slot can plan from the same term and phase.
-    const claim = run(`${slots[slot] ?? ''}.t${lease.term}.${lease.phase}`);
-    const options = (transition: string) => ({
-      claim,
-      candidate,
-      attempt: attempt(`${claim}/${transition}/${lease.term}`),
-    });
-    const mayTakeOver =
-      scope.resumes === true &&
-      isMidMove(lease) &&
-      execution.claim !== claim &&
-      lease.claim !== claim;
+    const options = (transition: string, suffix = '') => {
+      const claim = run(`${slots[slot] ?? ''}${suffix}.t${lease.term}.${lease.phase}`);
+      return { claim, candidate, attempt: attempt(`${claim}/${transition}/${lease.term}`) };
+    };
+    const successor = options('TakeOver', '-over');
+    const isNewName = ![execution.claim, lease.claim].includes(successor.claim);
+    const mayTakeOver = scope.resumes === true && isMidMove(lease) && isNewName;
     const plans = [
       ...(lease.term < scope.terms ? [takeTerm(lease, options('TakeTerm'))] : []),
-      ...(mayTakeOver ? [takeOver(lease, options('TakeOver'))] : []),
+      ...(mayTakeOver ? [takeOver(lease, successor)] : []),
     ];
     for (const plan of plans) {
+      const { claim = execution.claim } = plan.set;
       add(
         `Execution ${claim} plans to move from ${getNodeName(lease.holder)} to ${getNodeName(candidate)}, and sends ${plan.transition} from term ${lease.term}.`,
         { ...newExecution(), claim, plan, at: 'TakeTerm', sent: addSent(execution, plan) },
