@@ -14,15 +14,31 @@ import { releases } from './tree.ts';
  * definition calls the current functions.
  */
 
-const running = vi.hoisted(() => ({ definition: undefined as Definition | undefined }));
+const running = vi.hoisted(() => ({
+  definition: undefined as Definition | undefined,
+  current: undefined as Definition | undefined,
+}));
 vi.mock(import('../safety/sim/workflow.ts'), async (original) => {
   const now = await original();
+  running.current = now.definition;
   return {
     ...now,
     get definition() {
       return running.definition ?? now.definition;
     },
   };
+});
+
+// The executions with which an operator repairs things begin after the update.
+vi.mock(import('../../local/asl/interpreter.ts'), async (original) => {
+  const real = await original();
+  class Interpretation extends real.Interpretation {
+    constructor(options: ConstructorParameters<typeof real.Interpretation>[0]) {
+      const definition = options.execution.name.includes('runbook') ? running.current : undefined;
+      super({ ...options, definition: definition ?? options.definition });
+    }
+  }
+  return { ...real, Interpretation };
 });
 
 const arns = functionNames.map(
