@@ -5,6 +5,7 @@ import {
   cedar,
   makeConfig,
   makeLease,
+  proof,
   robin,
   run,
   t,
@@ -109,6 +110,10 @@ describe('the next step', () => {
     ).toMatchObject({
       fix: `Bring ${amber} back if you can. A custodian could change validators.yaml: power: true. Or: attested.`,
     });
+  });
+  test('is to start if an earlier execution has recorded a proof', () => {
+    const lease = makeLease({ phase: 'FENCED', evidence: proof() });
+    expect(decideNextStep(recoveryState({ ...withoutProof, lease }))).toEqual({ step: 'start' });
   });
   test('is to refuse while the validator is paused', () => {
     expect(

@@ -2,6 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { isMidMove } from '../../core/safety/resumption.ts';
 import {
   computeStartingWatermark,
   getHeight,
@@ -82,7 +83,7 @@ const refuse = (code: ErrorCode, sentence: string, fix: string): NextStep => ({
 export const decideNextStep = (state: RecoveryState): NextStep => {
   const { lease, to, running, paused, validator } = state;
   if (running) {
-    // Assess never chooses the holder.
+    // Assess prefers a standby to the holder.
     const ours = running.to === to.id || (running.to === null && lease.holder !== to.id);
     if (ours) return { step: 'follow', execution: running.execution };
     const target = running.to ?? 'another node';
@@ -109,7 +110,9 @@ export const decideNextStep = (state: RecoveryState): NextStep => {
       `baton resume ${validator}`,
     );
   }
-  if (!canProve(state.prospects)) {
+  // A proof that an earlier execution recorded still counts.
+  const hasProof = isMidMove(lease) && lease.evidence !== undefined;
+  if (!hasProof && !canProve(state.prospects)) {
     const message = `at present, nothing could prove that ${lease.holder} cannot sign: a failover would end with nobody signing, so none was started`;
     const suggestion =
       state.changes.length === 0
