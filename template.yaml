@@ -1325,6 +1325,21 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#*#attempts ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: WithdrawRequest
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, state, expiresAtMs, version ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: CountStarts
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow
@@ -2235,6 +2250,7 @@ Resources:
                       - pause#*
                       - breaker#*
                       - history#*
+                      - quarantine#*
                       - !Sub watch#*#${VantageName}
                       - watch#*#home
                       - !Sub watcher#${VantageName}#*
@@ -2251,6 +2267,20 @@ Resources:
                 Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ !Sub 'watch#*#${VantageName}' ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: NoteAttempt
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#*#attempts ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadRequest
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CallGuards
                 Effect: Allow
@@ -2288,6 +2318,14 @@ Resources:
                   - Home
                   - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
                   - !Sub ${HomeStateMachineArn}
+              - Sid: SeeClaim
+                Effect: Allow
+                Action: states:DescribeExecution
+                Resource: !If
+                  - Home
+                  - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+                  - !Join [ ':execution:', !Split [ ':stateMachine:', !Sub '${HomeStateMachineArn}:*' ] ]
+              - { Sid: WithdrawRequest, Effect: Allow, Action: states:SendTaskFailure, Resource: '*' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - !If
                 - Home

@@ -1,6 +1,8 @@
 import { BatonError } from '../core/errors.ts';
 import {
   isPending,
+  isWithdrawn,
+  withdrawalReasons,
   planPrefixPattern,
   planPrefixLength,
   type DecisionResponse,
@@ -164,7 +166,10 @@ export const submitDecision = async (
     throw nothingPending(config.id, 'attestation');
   }
   if (needsPrompt && record && !isPending(record, context.clock.epochMs())) {
-    throw new BatonError('ApprovalExpired', 'the time to answer has passed', {
+    const reason = isWithdrawn(record)
+      ? withdrawalReasons[record.purpose]
+      : 'the time to answer has passed';
+    throw new BatonError('ApprovalExpired', reason, {
       fix: `baton status ${config.id}`,
     });
   }

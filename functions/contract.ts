@@ -283,7 +283,13 @@ export const conclude = {
     next: z.string(),
     answeredBy: z.array(z.string()),
   }),
-  output: z.strictObject({ sentence, who: z.string(), next: z.string() }),
+  output: z.strictObject({
+    sentence,
+    who: z.string(),
+    next: z.string(),
+    /** A retry ended like an earlier try, so operators are not paged again. */
+    repeated: z.literal(true).optional(),
+  }),
 };
 
 /**

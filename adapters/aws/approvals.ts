@@ -1,9 +1,11 @@
+import { ConditionalCheckFailedException } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import { logAndReturn } from '../os/failure-log.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { countDecision } from '../../core/approvals/count-decision.ts';
+import { withdrawnDeadlineMs } from '../../core/approvals/decision.ts';
 import {
   approvalRecord,
   displayRecord,
@@ -23,6 +25,8 @@ import {
   readItem,
   readParsed,
   putIf,
+  toItem,
+  updateItem,
   type Table,
 } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
@@ -103,6 +107,29 @@ export class Approvals {
   close(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
     const closed = { ...record, state: 'expired', version: record.version + 1 };
     return putIf(this.#table, itemKeys.approval(record.id), closed, sameVersion(record), signal);
+  }
+
+  /** Marks a pending request as withdrawn. A decision that came first stays recorded. */
+  async withdraw(id: string, signal?: AbortSignal): Promise<void> {
+    const update = {
+      UpdateExpression: 'SET #expiresAtMs = :never ADD #version :one',
+      ConditionExpression: '#state = :pending',
+      ExpressionAttributeNames: {
+        '#expiresAtMs': 'expiresAtMs',
+        '#version': 'version',
+        '#state': 'state',
+      },
+      ExpressionAttributeValues: toItem({
+        ':never': withdrawnDeadlineMs,
+        ':one': 1,
+        ':pending': 'pending',
+      }),
+    };
+    try {
+      await updateItem(this.#table, itemKeys.approval(id), update, { what: 'withdraw', signal });
+    } catch (cause) {
+      if (!(cause instanceof ConditionalCheckFailedException)) throw cause;
+    }
   }
 
   /** A record for a Slack message. The task token is not read. */

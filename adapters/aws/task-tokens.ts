@@ -2,6 +2,7 @@ import {
   SendTaskSuccessCommand,
   type SFNClient,
   SendTaskFailureCommand,
+  type SendTaskFailureInput,
 } from '@aws-sdk/client-sfn';
 import { logAndReturn } from '../os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -66,15 +67,19 @@ export class TaskCanceller {
    * Fails the task whose approval request another execution has replaced. If this call fails, the
    * task still times out.
    */
-  async sendReplaced(token: string, replacedBy: string, signal?: AbortSignal): Promise<void> {
-    if (token === noToken) return;
-    const command = new SendTaskFailureCommand({
-      taskToken: token,
-      error: 'Replaced',
-      cause: replacedBy,
-    });
+  sendReplaced(token: string, replacedBy: string, signal?: AbortSignal): Promise<void> {
+    return this.#fail({ taskToken: token, error: 'Replaced', cause: replacedBy }, signal);
+  }
+
+  /** Fails the task whose request is no longer needed. Watch repeats this until it has ended. */
+  sendWithdrawn(token: string, signal?: AbortSignal): Promise<void> {
+    return this.#fail({ taskToken: token, error: 'Withdrawn', cause: 'watch' }, signal);
+  }
+
+  async #fail(input: SendTaskFailureInput, signal: AbortSignal | undefined): Promise<void> {
+    if (input.taskToken === noToken) return;
     await this.#client
-      .send(command, withSignal(signal))
-      .catch(logAndReturn('Ending the replaced task', undefined));
+      .send(new SendTaskFailureCommand(input), withSignal(signal))
+      .catch(logAndReturn(`Ending the ${input.error?.toLowerCase()} task`, undefined));
   }
 }

@@ -44,7 +44,7 @@ export const watchRecords = (table: Table) => ({
     return readParsed(table, itemKeys.watch(validator, vantage), watchRecord, signal);
   },
 
-  /** The item exists only while the validator is unhealthy. Null deletes it. */
+  /** The item exists only while the validator is unhealthy or a move is open. Null deletes it. */
   async writeWatch(
     validator: ValidatorId,
     vantage: string,

@@ -52,6 +52,9 @@ const deps: Pick<Deps, WatchDeps> = {
     chains: make.chains(),
   },
   limits: make.fleetLimits(),
+  approvals: make.approvals(),
+  executions: { find: async () => ({ status: 'RUNNING' }), history: async () => [] },
+  taskCanceller: { sendReplaced: async () => undefined, sendWithdrawn: async () => undefined },
   ...{
     workflow: { start: async () => true } as unknown as Deps['workflow'],
     notify: { send: async () => true },

@@ -5,6 +5,7 @@ import {
   getPrincipalName,
   isApprover,
 } from '../safety/approval.ts';
+import { isWithdrawn, withdrawalReasons } from './decision.ts';
 import { isSameStatement, checkStatement } from './statement.ts';
 
 /**
@@ -36,6 +37,7 @@ export const findDecisionRefusal = (
   if (record.state !== 'pending') {
     return refuse('ApprovalInvalid', `it is ${record.state} already`);
   }
+  if (isWithdrawn(record)) return refuse('ApprovalExpired', withdrawalReasons[record.purpose]);
   if (decision.atMs >= record.expiresAtMs) {
     return refuse('ApprovalExpired', 'the time to answer has passed');
   }

@@ -84,3 +84,20 @@ export const isPending = (
   { state, expiresAtMs }: Pick<WaitingRecord, 'state' | 'expiresAtMs'>,
   nowMs: number,
 ): boolean => state === 'pending' && nowMs < expiresAtMs;
+
+/**
+ * A withdrawn request keeps its state and loses its deadline, so that earlier releases, which know
+ * no such state, treat it as expired.
+ */
+export const withdrawnDeadlineMs = 0;
+
+export const isWithdrawn = ({
+  state,
+  expiresAtMs,
+}: Pick<WaitingRecord, 'state' | 'expiresAtMs'>): boolean =>
+  state === 'pending' && expiresAtMs === withdrawnDeadlineMs;
+
+export const withdrawalReasons = {
+  approval: 'Baton withdrew the request, because the validator signs again',
+  attestation: 'Baton withdrew the request, because the holder has given up its term',
+} as const;

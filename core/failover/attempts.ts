@@ -1,7 +1,10 @@
 import * as z from 'zod';
 import { hashJson } from '../canonical.ts';
+import { getPrincipalName } from '../safety/approval.ts';
 import { executionName, nodeId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
+import { parseEndCode } from '../compat/legacy-text.ts';
+import { isRetry } from './execution-names.ts';
 import type { Plan } from './plan.ts';
 
 /**
@@ -32,7 +35,9 @@ export const attempt = z.object({
       unsettled: z.object({ execution: z.string(), atMs: z.number() }).optional(),
     })
     .optional(),
-  /** Absent while the execution runs, or if it was stopped. */
+  /** How many earlier retries ended the same way, and were dropped in favour of this one. */
+  folded: z.number().optional(),
+  /** Absent while the execution runs, or until Watch notices that it was stopped. */
   end: z
     .object({
       /** The workflow's last state. */
@@ -45,6 +50,8 @@ export const attempt = z.object({
       answeredBy: z.array(z.string()),
       /** How long no signature had been seen when the execution ended. */
       downMs: z.number().nullable(),
+      /** Set if Watch recorded the end, because the execution could not. */
+      observed: z.boolean().optional(),
     })
     .optional(),
 });
@@ -78,15 +85,96 @@ const evictOldest = (attempts: readonly Attempt[]): Attempt[] => {
   return attempts.filter((entry) => !evicted.includes(entry));
 };
 
-/** The list is newest first. An update keeps an attempt's position, start time and requester. */
-export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {
-  if (!attempts.some(({ execution }) => execution === update.execution)) {
-    return evictOldest([update, ...attempts]);
+/** The requester of the executions that Watch starts. An operator is always an ARN. */
+export const watchPrincipal = 'watch';
+
+export const isByWatch = ({ askedBy }: Attempt): boolean => askedBy === watchPrincipal;
+
+/** The code of a refusal, or else the name of the last state. */
+export const getEndReason = ({ end }: Attempt): string =>
+  (end?.name === 'Refused' ? parseEndCode(end) : null) ?? end?.name ?? 'Stopped';
+
+/** True if the attempt yielded to another execution, whose outcome counts instead. */
+export const hasYielded = ({ end }: Attempt): boolean =>
+  end?.name === 'Joined' || end?.name === 'Replaced';
+
+/** An operator who denies their own request only withdraws it. */
+export const isDenied = ({ end, askedBy }: Attempt): boolean =>
+  end?.name === 'Denied' && end.answeredBy.at(-1) !== getPrincipalName(askedBy);
+
+export const countTries = ({ folded = 0 }: Attempt): number => folded + 1;
+
+/** The endings after which a node may have received the key. */
+const endsAfterRelease: readonly string[] = [
+  'Done',
+  'NotSigning',
+  'Reinstated',
+  'RejoinFailed',
+  'SettleFailed',
+  'VerifyFailed',
+  'WentBack',
+];
+
+/** The earlier try in the same series of retries that ended the same way as this retry. */
+const findSameEnd = (attempts: readonly Attempt[], execution: string): Attempt | undefined => {
+  const index = attempts.findIndex((entry) => entry.execution === execution);
+  const retry = attempts[index];
+  if (!retry?.end || !isRetry(execution)) return undefined;
+  for (const earlier of attempts.slice(index + 1)) {
+    if (earlier.end?.name === retry.end.name && getEndReason(earlier) === getEndReason(retry)) {
+      return earlier;
+    }
+    const beganSeries = !isRetry(earlier.execution) && !hasYielded(earlier);
+    if (beganSeries || earlier.end?.name === 'Done') break;
   }
-  const { move, end } = update;
-  return attempts.map((other) =>
-    other.execution === update.execution
-      ? { ...other, ...(move && { move }), ...(end && { end }) }
-      : other,
-  );
+  return undefined;
+};
+
+/** True if operators have already been told of this ending. */
+export const repeatsEarlierEnd = (attempts: readonly Attempt[], execution: string): boolean =>
+  attempts.some((entry) => entry.execution === execution && entry.folded !== undefined) ||
+  findSameEnd(attempts, execution) !== undefined;
+
+/** A retry that moved no key, and that no operator answered, is worth no entry of its own. */
+const isFoldable = ({ execution, move, end }: Attempt): boolean =>
+  isRetry(execution) &&
+  end?.answeredBy.length === 0 &&
+  !endsAfterRelease.includes(end.name) &&
+  move?.unsettled === undefined;
+
+/** Keeps one entry for the retries that end alike, so that they evict no other history. */
+const foldRetries = (attempts: Attempt[], execution: string): Attempt[] => {
+  const earlier = findSameEnd(attempts, execution);
+  if (!earlier || !isFoldable(earlier)) return attempts;
+  return attempts
+    .filter((entry) => entry !== earlier)
+    .map((entry) =>
+      entry.execution === execution
+        ? { ...entry, folded: (entry.folded ?? 0) + countTries(earlier) }
+        : entry,
+    );
+};
+
+/** Watch may notice an end long after it happened, so its entry goes behind those that began later. */
+const insertAttempt = (attempts: readonly Attempt[], entry: Attempt): Attempt[] => {
+  const index = entry.end?.observed
+    ? attempts.findLastIndex(({ startedMs }) => startedMs > entry.startedMs) + 1
+    : 0;
+  return attempts.toSpliced(index, 0, entry);
+};
+
+/**
+ * The list is newest first. An update keeps an attempt's position, start time and requester. An end
+ * that Watch observed never replaces the one that the execution recorded.
+ */
+export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {
+  const { execution, move, end } = update;
+  const known = attempts.find((entry) => entry.execution === execution);
+  if (known?.end && end?.observed) return [...attempts];
+  const updated = known
+    ? attempts.map((entry) =>
+        entry === known ? { ...known, ...(move && { move }), ...(end && { end }) } : entry,
+      )
+    : insertAttempt(attempts, update);
+  return evictOldest(foldRetries(updated, execution));
 };

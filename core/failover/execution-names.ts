@@ -1,3 +1,4 @@
+import { hashJson } from '../canonical.ts';
 import { BatonError } from '../errors.ts';
 import { executionName, type ExecutionName, type Term, type ValidatorId } from '../safety/ids.ts';
 
@@ -25,6 +26,19 @@ export const failoverName = (options: {
   }
   return parsed.data;
 };
+
+/** Every watcher derives the same name for the retry of an execution, so it starts only once. */
+export const retryName = (options: {
+  validator: ValidatorId;
+  term: Term;
+  after: ExecutionName;
+}): ExecutionName =>
+  failoverName({ ...options, episode: `again-${hashJson(options.after).slice(0, 8)}` });
+
+export const isRetry = (execution: string): boolean => /\.t\d+\.again-/.test(execution);
+
+export const isStartedInTerm = (execution: string, term: Term): boolean =>
+  execution.includes(`.t${term}.`);
 
 /**
  * The schedule starts `there` and `back`. An operator starts `real`, which does both legs in a row.

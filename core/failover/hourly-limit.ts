@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { executionName, type ExecutionName } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
+import { isRetry } from './execution-names.ts';
 
 /**
  * Limits how many failovers start automatically within an hour, on one chain and in the whole fleet.
@@ -21,8 +22,8 @@ export const hourMs = 3_600_000;
 export const fleetScope = 'all chains';
 export const defaultFleetPerHour = 50;
 /**
- * After this many refusals that alerted an operator, failovers are held back for the rest of the
- * hour. More would only repeat the same alert.
+ * After this many refusals that alerted an operator, new failovers are held back for the rest of
+ * the hour. More would only repeat the same alert. Retries go on, because they repeat no alert.
  */
 export const maxRefused = 20;
 
@@ -72,10 +73,11 @@ export const liftedUntil = (record: Lifted | undefined, nowMs: EpochMs): string 
 export const listRecentStarts = (record: Starts | undefined, nowMs: EpochMs): readonly Start[] =>
   record?.started.filter((entry) => isWithinHour(entry.atMs, nowMs)) ?? [];
 
-const countFreeSlots = (recent: readonly Start[], maxPerHour: number): number => {
-  const refused = recent.filter((entry) => entry.refused).length;
-  return refused >= maxRefused ? 0 : Math.max(0, maxPerHour - (recent.length - refused));
-};
+const countUnusedSlots = (recent: readonly Start[], maxPerHour: number): number =>
+  Math.max(0, maxPerHour - recent.filter((entry) => !entry.refused).length);
+
+const hasAlertedEnough = (recent: readonly Start[]): boolean =>
+  recent.filter((entry) => entry.refused).length >= maxRefused;
 
 /** The cause that operators were notified of within the last hour, or null. */
 export const getNotifiedCause = (
@@ -128,11 +130,12 @@ export const countStarts = (
 ): CountedStarts => {
   const before = listRecentStarts(record, context.nowMs);
   const known = before.filter(({ execution }) => requested.includes(execution));
-  const room = countFreeSlots(before, context.maxPerHour);
+  const room = countUnusedSlots(before, context.maxPerHour);
   const unknown = [...new Set(requested)].filter(
     (name) => !known.some(({ execution }) => execution === name),
   );
-  const added = unknown.slice(0, room).map((execution) => ({ execution, atMs: context.nowMs }));
+  const allowed = hasAlertedEnough(before) ? unknown.filter(isRetry) : unknown;
+  const added = allowed.slice(0, room).map((execution) => ({ execution, atMs: context.nowMs }));
   const slots = [
     ...known.map((entry) => ({ ...entry, isNew: false })),
     ...added.map((entry) => ({ ...entry, isNew: true })),
@@ -174,7 +177,8 @@ export const markNotified = (
   context: LimitContext,
 ): Starts | null => {
   if (getNotifiedCause(record, context.nowMs) === notification.by) return null;
-  const hasRoom = countFreeSlots(listRecentStarts(record, context.nowMs), context.maxPerHour) > 0;
+  const recent = listRecentStarts(record, context.nowMs);
+  const hasRoom = !hasAlertedEnough(recent) && countUnusedSlots(recent, context.maxPerHour) > 0;
   if (notification.by === 'limit' && hasRoom) return null;
   return applyChange(record, context, { told: { ...notification, atMs: context.nowMs } });
 };

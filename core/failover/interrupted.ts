@@ -1,10 +1,9 @@
-import { getPrincipalName } from '../safety/approval.ts';
 import type { ExecutionName, NodeId, Term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
 import { isAlreadyApproved, isMidMove, mayKeepTerm } from '../safety/resumption.ts';
 import type { AssessInput } from './assess-input.ts';
-import type { Attempt } from './attempts.ts';
+import { isDenied } from './attempts.ts';
 import { isNearHead } from './far-watermark.ts';
 import type { Plan } from './plan.ts';
 import { refuse, type Refusal } from './precondition.ts';
@@ -36,10 +35,6 @@ export const planResumption = (input: AssessInput, lease: Lease): Plan['resumes'
     keepsTerm: mayKeepTerm(lease, input.config.policy, reports) && !isProofInDoubt(input, lease),
   };
 };
-
-/** An operator who denies their own request only withdraws it. */
-const isDenied = ({ end, askedBy }: Attempt): boolean =>
-  end?.name === 'Denied' && end.answeredBy.at(-1) !== getPrincipalName(askedBy);
 
 /** Limits the nodes to which Baton may give the key without an operator's request. */
 export interface Restriction {

@@ -7,7 +7,13 @@ import type {
   PlainTextElement,
   SectionBlock,
 } from '@slack/types';
-import { getDecisionCommands, planPrefixLength, isPending } from '../approvals/decision.ts';
+import {
+  getDecisionCommands,
+  planPrefixLength,
+  isPending,
+  isWithdrawn,
+  withdrawalReasons,
+} from '../approvals/decision.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import { getPrincipalName, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
@@ -160,6 +166,7 @@ export interface MessageContext {
 }
 
 const formatHeader = (record: DisplayRecord, context: MessageContext): string => {
+  if (isWithdrawn(record)) return `Withdrawn: ${record.validator}`;
   const isLate = context.nowMs >= record.expiresAtMs;
   const label = labels[record.purpose];
   const inTime = context.over === true ? 'Withdrawn' : label.asked;
@@ -208,6 +215,7 @@ export const buildSlackMessage = (record: DisplayRecord, context: MessageContext
       : [];
   const lines = [
     ...progress,
+    ...(isWithdrawn(record) ? [`${withdrawalReasons[record.purpose]}.`] : []),
     ...record.decisions.slice(-maxDecisionsShown).map(formatDecision(record)),
   ];
   const requestedBy = `Asked by ${escapeSlackText(getPrincipalName(record.requester), 100)}`;

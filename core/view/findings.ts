@@ -1,10 +1,11 @@
-import { decideRepeat, hasYielded } from '../failover/repeat-request.ts';
+import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { NodeView } from './nodes.ts';
+import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
@@ -38,6 +39,7 @@ export const runbookByConcern = {
   unarmed: 'GuardUnarmed',
   'short of a standby': 'StandbyNotReady',
   paused: 'FleetPaused',
+  recovered: 'ApprovalWaiting',
 } as const;
 export type Concern = keyof typeof runbookByConcern;
 
@@ -69,36 +71,32 @@ const act = findingAt('act');
 const warn = findingAt('look');
 const note = findingAt('note');
 
-/** When Watch will repeat a request that expired without a decision, or null if it will not. */
-export const getNextRequestMs = (snapshot: ValidatorSnapshot): number | null => {
-  const outage = getOngoingOutage(snapshot.outage);
-  const isDown = outage?.state === 'failing' || outage?.state === 'halted';
-  const isBlocked =
-    snapshot.pause ||
-    snapshot.frozen ||
-    snapshot.config?.policy.mode === 'watch' ||
-    !snapshot.watchAlive;
-  if (!isDown || isBlocked) return null;
-  const repeat = decideRepeat(snapshot.attempts, { beganMs: outage.beganMs, nowMs: snapshot.atMs });
-  return repeat.state === 'again' ? repeat.atMs : null;
-};
-
-/** What Baton will do next about a validator that has no running execution. */
-export const describeOutlook = (snapshot: ValidatorSnapshot): string => {
-  const atMs = getNextRequestMs(snapshot);
-  return atMs === null ? 'No failover is running.' : `Baton asks again from ${formatUtc(atMs)}.`;
-};
-
 const isWatermarkAdvice = (next: string): boolean => {
   const [, subcommand, , option] = parseCommand(next);
   return subcommand === 'lower-floor' || (subcommand === 'failover' && option === '--to');
+};
+
+/** Advises no failover while Watch retries, except to reopen a request that expired. */
+const chooseCommand = (
+  validator: string,
+  last: Attempt | undefined,
+  outlook: Outlook | null,
+): string => {
+  if (last?.end && parseEndCode(last.end) === 'DryRun') return last.end.next;
+  const isRetried =
+    last && outlook?.isAutomatic && !['Expired', 'AttestationExpired'].includes(getEndReason(last));
+  return isRetried ? `baton explain ${last.execution}` : `baton failover ${validator}`;
 };
 
 /**
  * For a validator that is down or has an unfinished term, with no running execution: what was
  * tried, and how to proceed.
  */
-const describeStall = (snapshot: ValidatorSnapshot, { health, couldMove }: Evaluation): Finding => {
+const describeStall = (
+  snapshot: ValidatorSnapshot,
+  { health, couldMove }: Evaluation,
+  outlook: Outlook | null,
+): Finding => {
   const { validator, lease } = snapshot;
   const beganMs = getOngoingOutage(snapshot.outage)?.beganMs ?? Infinity;
   const unfinished = lease && lease.phase !== 'HELD' ? lease : undefined;
@@ -118,15 +116,13 @@ const describeStall = (snapshot: ValidatorSnapshot, { health, couldMove }: Evalu
   const parts = [
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
     unfinished && `Term ${unfinished.term} is unfinished (${unfinished.claim}).`,
-    describeOutlook(snapshot),
+    outlook?.message ?? 'No failover is running.',
     couldMove.answer === 'no' && watermarkAdvice === undefined && couldMove.reason,
   ];
-  const move =
-    last?.end && parseEndCode(last.end) === 'DryRun'
-      ? last.end.next
-      : `baton failover ${validator}`;
-  const command = watermarkAdvice ?? couldMove.next ?? move;
-  const level = snapshot.pause ? warn : act;
+  const command = watermarkAdvice ?? couldMove.next ?? chooseCommand(validator, last, outlook);
+  const isOnlyUnsettled =
+    outlook?.isAutomatic && health === 'healthy' && lease?.phase === 'RELEASED';
+  const level = snapshot.pause || isOnlyUnsettled ? warn : act;
   return level(health === 'failing' ? 'down' : 'stuck', parts.filter(Boolean).join(' '), command);
 };
 
@@ -168,8 +164,9 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
   }
   if (running) return warn('failing over', 'A failover is running.', `baton explain ${running}`);
   const isUnfinished = lease && lease.phase !== 'HELD';
-  if (health === 'failing' || isUnfinished || getNextRequestMs(snapshot) !== null) {
-    return describeStall(snapshot, evaluation);
+  const outlook = getOutlook(snapshot, evaluation);
+  if (health === 'failing' || isUnfinished || outlook !== null) {
+    return describeStall(snapshot, evaluation, outlook);
   }
   return health === 'healthy'
     ? null
@@ -224,6 +221,14 @@ const listNodeFindings = (
   ];
 };
 
+const showWithdrawalMs = 3_600_000;
+
+/** Tells an approver who arrives late why nothing waits for them. */
+const listWithdrawal = ({ attempts: [last], atMs }: ValidatorSnapshot): Finding[] =>
+  last?.end?.name === 'Withdrawn' && atMs - last.end.atMs < showWithdrawalMs
+    ? [note('recovered', `At ${formatUtc(last.end.atMs)}: ${last.end.what}`, null)]
+    : [];
+
 export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding[] => {
   const { validator, pause, lease, frozen } = snapshot;
   const { nodes, couldMove } = evaluation;
@@ -258,5 +263,6 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
   if (all.length === 0 && couldMove.answer === 'no' && lease && nodes.length > 1) {
     all.push(warn('short of a standby', couldMove.reason, couldMove.next));
   }
+  if (!main) all.push(...listWithdrawal(snapshot));
   return all.sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
 };

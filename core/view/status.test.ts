@@ -117,21 +117,57 @@ describe('a validator that is down', () => {
         level: 'act',
         concern: 'down',
         command: 'baton failover hub-1',
-        text: 'Tried hub-1.t1.e: Nobody approved. Baton asks again from 2026-11-28 04:13:23 UTC.',
+        text: 'Tried hub-1.t1.e: Nobody approved. Baton tries again at 2026-11-28 04:13:23 UTC.',
       },
     ]);
   });
-  test.each<[string, SnapshotOverrides]>([
-    ['it was denied', { attempts: [ended('Denied', 'No.')] }],
-    ['the fleet is frozen', { frozen: { open: [], last: 1, sentence: 'Frozen.' } }],
-    ['that was an earlier outage', { outage: makeOutage({ beganMs: nowMs - 1 }) }],
-  ])('announces no new request when %s', (_, change) => {
-    const view = viewWith({
+  const failover = 'baton failover hub-1';
+  const explainLast = 'baton explain hub-1.t1.e';
+  const failed = { attempts: [ended('TakeTermFailed', 'No.')] };
+  const abandoned = (phase: 'FENCING' | 'RELEASED'): SnapshotOverrides => ({
+    ...failed,
+    lease: makeLease({ phase, claim: failed.attempts[0]!.execution }),
+    claimRunning: false,
+  });
+  const watchOnly = makeConfig({ policy: { mode: 'watch' } });
+  test.each<[SnapshotOverrides, string, string]>([
+    [failed, 'Baton tries again now, unless an hourly limit is reached.', explainLast],
+    [{ attempts: [ended('Denied', 'No.')] }, 'because an approver denied the failover.', failover],
+    [
+      { frozen: { open: [], last: 1, sentence: 'Frozen.' } },
+      'because the fleet is frozen.',
+      'baton breaker',
+    ],
+    [{ outage: makeOutage({ beganMs: nowMs - 1 }) }, 'Baton starts an execution now', failover],
+    [{ ...failed, config: watchOnly }, 'because the mode is watch.', failover],
+    [{ ...abandoned('FENCING'), config: watchOnly }, 'Baton tries again now.', explainLast],
+    [
+      { ...abandoned('FENCING'), watchAlive: false },
+      'because the watch is not seen running.',
+      failover,
+    ],
+    [{ ...abandoned('RELEASED'), verdict: 'healthy' }, 'Baton tries again now.', explainLast],
+    [
+      { ...abandoned('RELEASED'), verdict: 'unobservable' },
+      'once the chain shows whether it signs.',
+      explainLast,
+    ],
+  ])('shows what Baton does next: %#', (change, outlook, command) => {
+    const [finding] = viewWith({
       verdict: 'failing',
       attempts: [ended('Expired', 'Nobody.')],
       ...change,
-    });
-    expect(view.remarks[0]?.text).toContain('No failover is running.');
+    }).remarks;
+    expect(finding?.text).toContain(outlook);
+    expect(finding?.command).toBe(command);
+  });
+  test('shows for an hour that its request was withdrawn', () => {
+    const withdrawn = ended('Withdrawn', 'Baton withdrew it.');
+    expect(viewWith({ attempts: [withdrawn] }).remarks).toMatchObject([
+      { level: 'note', text: 'At 2026-11-28 04:12:23 UTC: Baton withdrew it.' },
+    ]);
+    const old = { ...withdrawn, end: { ...withdrawn.end!, atMs: nowMs - 3_600_000 } };
+    expect(viewWith({ attempts: [old] }).remarks).toEqual([]);
   });
   test.each<[SnapshotOverrides, string]>([
     [{ quarantined: [birch] }, 'baton readmit hub-1 birch'],

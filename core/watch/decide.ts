@@ -1,10 +1,18 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import type { Attempt } from '../failover/attempts.ts';
-import { failoverName } from '../failover/execution-names.ts';
-import { decideRepeat, getRepeatEpisode } from '../failover/repeat-request.ts';
+import { type Attempt, getEndReason, isByWatch } from '../failover/attempts.ts';
+import { failoverName, retryName } from '../failover/execution-names.ts';
+import { planRetry, type RetryFacts } from '../failover/retry.ts';
 import type { ExecutionName } from '../safety/ids.ts';
-import type { Lease } from '../safety/lease.ts';
+import { endClaim, type Lease } from '../safety/lease.ts';
+import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
+import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
+import {
+  addEnds,
+  listOpenExecutions,
+  listUnrecordedEnds,
+  type ExecutionStatuses,
+} from './executions.ts';
 import type { Sample, VerdictState } from './verdict.ts';
 
 /**
@@ -12,8 +20,7 @@ import type { Sample, VerdictState } from './verdict.ts';
  * state and on fresh observations, so a second or a restarted watcher reaches the same one.
  */
 
-export interface Observed {
-  readonly config: ValidatorConfig;
+export interface Observed extends Omit<RetryFacts, 'lease' | 'outage'> {
   readonly verdict: VerdictState;
   /** The evidence for the verdict, as operators read it. */
   readonly details: string;
@@ -21,11 +28,13 @@ export interface Observed {
   readonly samples: readonly Sample[];
   /** The chain has halted, and the holder's guard is silent or reports that it does not sign. */
   readonly holderDown: boolean;
-  /** Undefined if there is none, or if the verdict gave no reason to read it. */
+  /** Undefined if there is none, or if this round had no reason to read it. */
   readonly lease: Lease | undefined;
   readonly paused: boolean;
-  /** Newest first. */
-  readonly attempts: readonly Attempt[];
+  /** What this watcher requested and has not yet found in the journal. */
+  readonly requested: ExecutionName | null;
+  /** An execution that is missing here, and has no end in the journal, counts as running. */
+  readonly executions: ExecutionStatuses;
   /** Identifies the current streak of unhealthy rounds. All vantages share it. */
   readonly episode: string;
   /** When that streak began. */
@@ -38,24 +47,42 @@ export interface Observed {
 export interface StartAction {
   readonly kind: 'start';
   readonly name: ExecutionName;
-  /** The earlier execution whose slot in the hourly limit this one takes over. */
+  /** False if it only finishes a move that has begun. The hourly limits do not count that. */
+  readonly isNewMove: boolean;
+  /** The earlier execution whose slot in the hourly limits this one takes over. */
   readonly replaces: ExecutionName | null;
 }
 
-export type Action = StartAction | { readonly kind: 'page' };
+/** Withdraws the execution's request to operators, if it has one open. */
+export interface WithdrawAction {
+  readonly kind: 'withdraw';
+  readonly execution: ExecutionName;
+  readonly purpose: 'approval' | 'attestation';
+}
+
+export type Action =
+  | StartAction
+  | WithdrawAction
+  | { readonly kind: 'record'; readonly attempt: Attempt }
+  | { readonly kind: 'page' };
 
 export type Reason =
   | 'Healthy'
-  | 'Paused'
   | 'NotDown'
   | 'AlertOnly'
   | 'NotEnrolled'
+  | 'Retired'
+  | 'Paused'
   | 'Running'
+  | 'Recovered'
+  | 'HolderRelinquished'
   | 'Denied'
+  | 'DryRun'
   | 'BackingOff'
-  | 'Unfinished'
   | 'Failover'
-  | 'Retry';
+  | 'Retry'
+  | 'FinishTerm'
+  | 'SettleTerm';
 
 export interface Decision {
   readonly reason: Reason;
@@ -93,46 +120,124 @@ const shouldPage = ({ config, verdict, samples, paged, paused }: Observed): bool
     verdict === 'halted' ||
     isUnobservable(samples));
 
-const decideExecution = (observed: Observed): Decision => {
-  const { config, verdict, lease, beganMs, nowMs } = observed;
-  if (verdict === 'healthy') return wait('Healthy', 'The validator signs.');
-  if (observed.paused) return wait('Paused', 'The validator is paused.');
+/** Why the validator needs no execution, or null if it needs one. */
+const findReasonToIdle = (observed: Observed): Decision | null => {
+  const { config, verdict, lease } = observed;
+  if (lease?.claim === endClaim) return wait('Retired', 'An operator has ended the lease.');
+  if (lease && isMidMove(lease)) return null;
+  if (verdict === 'healthy') {
+    return lease?.phase === 'RELEASED' ? null : wait('Healthy', 'The validator signs.');
+  }
   if (!isDown(observed)) return wait('NotDown', `The verdict is ${verdict}, not failing.`);
-  if (isAlertOnly(config)) return wait('AlertOnly', 'Its policy allows only alerts.');
-  if (!lease) return wait('NotEnrolled', 'The validator has no lease.');
-  const { validator, term, phase, claim } = lease;
-  // The execution that took this term has already been approved.
-  const attempts = observed.attempts.map((attempt) =>
-    attempt.execution === claim && attempt.move
-      ? { ...attempt, move: { ...attempt.move, answerByMs: 0 } }
-      : attempt,
-  );
-  const repeat = decideRepeat(attempts, { beganMs, nowMs });
-  if (repeat.state === 'again') {
-    if (nowMs < repeat.atMs) {
-      return wait('BackingOff', `Baton asks again from ${formatUtc(repeat.atMs)}.`);
-    }
-    const name = failoverName({ validator, term, episode: getRepeatEpisode(repeat.after) });
+  return isAlertOnly(config) ? wait('AlertOnly', 'Its policy allows only alerts.') : null;
+};
+
+/** Withdraws a request that operators no longer need to answer. */
+const decideWithdrawal = (
+  { config, verdict, attempts, reports, requested, nowMs }: Observed,
+  lease: Lease,
+  running: readonly ExecutionName[],
+): Decision | null => {
+  if (isMidMove(lease)) {
+    const hasProof =
+      acceptsEvidence(config.policy, 'relinquished') &&
+      proveRelinquished(lease, reports[lease.holder], { atMs: nowMs }).outcome === 'proof';
+    const mayBeAsking = acceptsEvidence(config.policy, 'attested') && running.includes(lease.claim);
+    if (!hasProof || !mayBeAsking) return null;
     return {
-      reason: 'Retry',
-      message: `Starting ${name}, because nobody answered ${repeat.after}.`,
-      actions: [{ kind: 'start', name, replaces: repeat.after }],
+      reason: 'HolderRelinquished',
+      message: `The holder has given up term ${lease.term}, so no attestation is needed.`,
+      actions: [{ kind: 'withdraw', execution: lease.claim, purpose: 'attestation' }],
     };
   }
-  if (repeat.state === 'open') return wait('Running', 'An approval request is open.');
-  if (repeat.state === 'denied') return wait('Denied', 'An approver denied the failover.');
-  if (phase !== 'HELD') return wait('Unfinished', `Term ${term} is ${phase}.`);
-  const name = failoverName({ validator, term, episode: observed.episode });
+  const own = running.filter((name) => {
+    const attempt = attempts.find(({ execution }) => execution === name);
+    return attempt
+      ? isByWatch(attempt) && attempt.move?.answerByMs !== undefined
+      : name === requested;
+  });
+  if (verdict !== 'healthy' || own.length === 0) return null;
   return {
-    reason: 'Failover',
-    message: `Starting ${name}, because the validator is down.`,
-    actions: [{ kind: 'start', name, replaces: null }],
+    reason: 'Recovered',
+    message: 'The validator signs again, so no approval is needed.',
+    actions: own.map((execution) => ({ kind: 'withdraw', execution, purpose: 'approval' })),
   };
 };
 
+/** The first name from `name` on that the journal does not show as used. */
+const findUnusedName = (
+  name: ExecutionName,
+  lease: Lease,
+  attempts: readonly Attempt[],
+): ExecutionName =>
+  attempts.some(({ execution }) => execution === name)
+    ? findUnusedName(retryName({ ...lease, after: name }), lease, attempts)
+    : name;
+
+/** Assess has freed the slot of what it refused, and an execution that took the term keeps its own. */
+const holdsSlot = (attempt: Attempt, lease: Lease): boolean =>
+  isByWatch(attempt) &&
+  attempt.execution !== lease.claim &&
+  (attempt.end?.name !== 'Refused' || attempt.move !== undefined);
+
+const decideStart = (observed: Observed, lease: Lease): Decision => {
+  const { verdict, episode, beganMs, attempts, nowMs } = observed;
+  const { term, phase, claim } = lease;
+  const first = verdict === 'healthy' ? undefined : failoverName({ ...lease, episode });
+  const plan = planRetry({ ...observed, lease, outage: first ? { beganMs, first } : null });
+  if (plan.state === 'denied') return wait('Denied', `An approver denied ${plan.after.execution}.`);
+  if (plan.state === 'dry-run') return wait('DryRun', 'The stack is deployed as a dry run.');
+  const after = plan.state === 'retry' ? plan.after : undefined;
+  const ending = after && `${after.execution} ended as ${getEndReason(after)}`;
+  if (plan.state === 'retry' && nowMs < plan.atMs) {
+    return wait('BackingOff', `${ending}. The next try is at ${formatUtc(plan.atMs)}.`);
+  }
+
+  const name = findUnusedName(
+    first && !after && phase === 'HELD'
+      ? first
+      : retryName({ ...lease, after: after?.execution ?? claim }),
+    lease,
+    attempts,
+  );
+  const start = (reason: Reason, why: string, isNewMove: boolean): Decision => {
+    const replaces = isNewMove && after && holdsSlot(after, lease) ? after.execution : null;
+    return {
+      reason,
+      message: `Starting ${name}, because ${why}.`,
+      actions: [{ kind: 'start', name, isNewMove, replaces }],
+    };
+  };
+  if (isMidMove(lease)) return start('FinishTerm', `term ${term} was left in ${phase}`, false);
+  if (verdict === 'healthy') return start('SettleTerm', `the holder of term ${term} signs`, false);
+  return ending
+    ? start('Retry', `${ending} and the validator is still down`, true)
+    : start('Failover', 'the validator is down', true);
+};
+
+const decideExecution = (observed: Observed): Decision => {
+  const { lease, paused } = observed;
+  const idle = findReasonToIdle(observed);
+  if (!lease) return idle ?? wait('NotEnrolled', 'The validator has no lease.');
+  const running = listOpenExecutions({ ...observed, lease });
+  const withdrawal = decideWithdrawal(observed, lease, running);
+  if (withdrawal) return withdrawal;
+  if (idle) return idle;
+  if (running.length > 0) return wait('Running', `Waiting for ${running.join(' and ')}.`);
+  return paused ? wait('Paused', 'The validator is paused.') : decideStart(observed, lease);
+};
+
 export const decide = (observed: Observed): Decision => {
-  const decision = decideExecution(observed);
-  return shouldPage(observed)
-    ? { ...decision, actions: [...decision.actions, { kind: 'page' }] }
-    : decision;
+  const { lease, attempts, executions } = observed;
+  const ends = lease ? listUnrecordedEnds({ lease, attempts }, executions) : [];
+  const decision = decideExecution({ ...observed, attempts: addEnds(attempts, ends) });
+  return {
+    ...decision,
+    actions: [
+      // Before a start, so that the journal keeps the executions in order.
+      ...ends.map((attempt): Action => ({ kind: 'record', attempt })),
+      ...decision.actions,
+      ...(shouldPage(observed) ? [{ kind: 'page' } as const] : []),
+    ],
+  };
 };

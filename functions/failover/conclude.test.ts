@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { chainLabel } from '../../core/config/config.ts';
+import { formatUtc } from '../../core/safety/time.ts';
+import { buildSlackMessage } from '../../core/slack/message.ts';
 import {
   amber,
   birch,
@@ -57,7 +60,7 @@ test.each([
 ])('who may sign comes from the lease: %s', async (_, lease, who, command) => {
   const world = Object.assign(new FakeWorld(), { lease, running: true });
   expect(await end(world)).toEqual({
-    sentence: 'amber hangs.',
+    sentence: expect.stringMatching(/^amber hangs\./) as string,
     who,
     next: `baton ${command} hub-1`,
   });
@@ -95,4 +98,36 @@ test.each([
   const [attempt] = await world.deps().records.journal.readAttempts(v);
   expect(attempt?.end).toMatchObject({ name: 'Refused' });
   expect(attempt?.end?.code).toBe(code);
+});
+
+test('says when Baton tries again, and marks a retry that ends like the try before it', async () => {
+  const world = Object.assign(new FakeWorld(), { lease: fencing() });
+  world.others = { owner: 'w', generation: 1, round: 1, atMs: world.clock.epochMs() };
+  const cause = { kind: 'verdict', by: 'watch', reason: 'Failing.' } as const;
+  const first = await end(world, 'Unfenceable', { cause, next: 'baton failover hub-1' });
+  expect(first).toEqual({
+    sentence: `amber hangs. Baton tries again at ${formatUtc(world.clock.epochMs() + 2_000)}.`,
+    who: 'nobody; fencing amber ended without proof',
+    next: 'baton explain one',
+  });
+  const execution = run('hub-1.t2.again-1');
+  expect(await end(world, 'Unfenceable', { cause, execution })).toMatchObject({ repeated: true });
+});
+
+test('closes a withdrawn request, so that a late approval fails, and frees its hourly slot', async () => {
+  const world = new FakeWorld();
+  const record = makeApproval();
+  world.approvals.set(record.id, record);
+  const { approvals, limits, clock } = world.deps();
+  const chain = chainLabel(world.config.chain);
+  await limits.count(chain, { execution: run('one'), nowMs: clock.epochMs() });
+  await end(world, 'Withdrawn');
+  expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
+  expect((await limits.read(chain))?.started).toEqual([]);
+  await expect(
+    approvals.decide(record.id, { by: robin, answer: 'approve', atMs: 0 }),
+  ).rejects.toThrow('Baton withdrew the request, because the validator signs again');
+  const message = buildSlackMessage(world.approvals.get(record.id)!, { nowMs: 0, link: '' });
+  expect(message.text).toBe('Withdrawn: hub-1');
+  expect(message.blocks.map(({ type }) => type)).not.toContain('actions');
 });

@@ -1,13 +1,22 @@
-import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
+import { chainLabel } from '../../core/config/config.ts';
+import {
+  createAttempt,
+  repeatsEarlierEnd,
+  truncateText,
+  upsertAttempt,
+} from '../../core/failover/attempts.ts';
 import { parseCommand } from '../../core/compat/legacy-text.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
+import type { ExecutionName } from '../../core/safety/ids.ts';
+import { epochMs } from '../../core/safety/time.ts';
 import { toOneLine } from '../../core/safety/text.ts';
-import { getNextRequestMs, describeOutlook } from '../../core/view/findings.ts';
+import { getOutlook } from '../../core/view/outlook.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { describeStateFailure, replaceIdsWithNames } from '../../core/view/format.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { buildClosingNotice } from './open-approval.ts';
@@ -31,8 +40,21 @@ const getDowntimeMs = (
     : null;
 };
 
+/** Makes a late decision fail, and frees the hourly slot of an execution that moved nothing. */
+const completeWithdrawal = async (
+  { approvals, limits }: Pick<Deps, 'approvals' | 'limits'>,
+  { open, config, lease, atMs }: ValidatorSnapshot,
+  execution: ExecutionName,
+  signal: AbortSignal,
+): Promise<void> => {
+  if (open?.execution === execution) await approvals.withdraw(open.id, signal);
+  if (!config || lease?.claim === execution) return;
+  const release = { execution, calls: false, nowMs: epochMs(atMs) };
+  await limits.releaseSlot(chainLabel(config.chain), release, signal);
+};
+
 /** Records how an execution ended, and reports who may sign and which command to run next. */
-export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> = async (
+export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 'limits'> = async (
   input,
   deps,
   signal,
@@ -59,8 +81,9 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     downMs: getDowntimeMs(snapshot, execution),
   };
   const attempt = { ...createAttempt(input, snapshot.atMs), end };
-  // Watch requests approval again only if this record exists, so throw on an unreachable table and
-  // let the state machine retry.
+  if (input.end === 'Withdrawn') await completeWithdrawal(deps, snapshot, execution, signal);
+  // Watch plans its retry from this record, so throw on an unreachable table and let the state
+  // machine retry.
   await deps.records.journal.recordAttempt(validator, attempt, signal).catch((error: Error) => {
     if (error.name !== 'LeaseInvalid') throw error;
   });
@@ -75,25 +98,25 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     running: snapshot.running.filter((name) => name !== execution),
     claimRunning: snapshot.claimRunning && snapshot.lease?.claim !== execution,
   };
-  const {
-    signer,
-    outage,
-    remarks: [topFinding],
-  } = buildValidatorStatus(finalSnapshot);
+  const status = buildValidatorStatus(finalSnapshot);
+  const { signer, outage } = status;
+  const [topFinding] = status.remarks;
   // Watch may not have seen the new signatures yet.
   const isSettled =
     finalSnapshot.lease?.claim === execution && finalSnapshot.lease.phase === 'HELD';
-  if (isSettled) return { sentence: summary, who: signer, next: end.next };
+  if (isSettled || (input.end === 'Withdrawn' && finalSnapshot.lease?.phase === 'HELD'))
+    return { sentence: summary, who: signer, next: end.next };
 
   const [, subcommand] = parseCommand(end.next);
   const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';
   const urgent = topFinding?.level === 'act' ? topFinding.command : null;
   const advice = urgent && parseCommand(urgent)[0] === 'baton' ? urgent : end.next;
-  const outlook = getNextRequestMs(finalSnapshot) === null ? null : describeOutlook(finalSnapshot);
+  const outlook = finalSnapshot.running.length > 0 ? null : getOutlook(finalSnapshot, status);
   return {
-    sentence: [summary, outage, outlook].filter(Boolean).join(' '),
+    sentence: [summary, outage, outlook?.message].filter(Boolean).join(' '),
     who: signer,
     next: isGenericAdvice ? advice : end.next,
+    ...(repeatsEarlierEnd(finalSnapshot.attempts, execution) && { repeated: true }),
   };
 };
 
@@ -106,5 +129,6 @@ export const handler = createHandler({ name: 'Conclude', ...contract }, conclude
   tableCheck: make.tableCheck,
   watchShards: make.watchShards,
   notify: make.notify,
+  limits: make.limits,
   metrics: make.metrics,
 });

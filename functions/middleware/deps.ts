@@ -50,12 +50,12 @@ export interface Deps {
     Workflow,
     'start' | 'isRunning' | 'describe' | 'history' | 'running' | 'list'
   >;
-  /** Read-only access to executions, for display. */
+  /** Read-only access to executions. */
   readonly executions: Pick<Workflow, 'find' | 'history'>;
   /** Sends an approval decision to the execution that waits for it. */
   readonly decisionSender: Pick<DecisionSender, 'sendAnswer'>;
   /** Ends an execution whose approval request was replaced. */
-  readonly taskCanceller: Pick<TaskCanceller, 'sendReplaced'>;
+  readonly taskCanceller: Pick<TaskCanceller, 'sendReplaced' | 'sendWithdrawn'>;
   readonly notify: Pick<Notify, 'send'>;
   readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open'>;
   readonly slackSettings: Pick<SlackParameter, 'read'>;

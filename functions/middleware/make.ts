@@ -148,7 +148,8 @@ export const workflow = (): Workflow =>
 export const executions = (): Workflow => workflow();
 export const decisionSender = (): DecisionSender =>
   new DecisionSender(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
-export const taskCanceller = (): TaskCanceller => new TaskCanceller(clients.sfn());
+export const taskCanceller = (): TaskCanceller =>
+  new TaskCanceller(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
 export const notify = (): Notify =>
   new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC') });
 let cachedSlackParameter: SlackParameter | undefined;

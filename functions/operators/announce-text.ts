@@ -67,13 +67,17 @@ export const buildEndMessage = ({
   const statusCommand = `baton status ${validator}`;
   const line = (name: string, value: string): string => `*${name}* ${escapeSlackText(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';
-  const done = events.some(({ state }) => state === 'Cancelled') ? 'cancelled' : 'failed over';
+  const unmoved = events.find(({ state }) => state === 'Cancelled' || state === 'Withdrawn');
+  const done = unmoved?.state?.toLowerCase() ?? 'failed over';
   return buildMessage(
     `${validator}: ${isDone ? done : `${found.status} ${found.error ?? ''}`.trim()}`,
     what,
     [
       line(signerLabel, who ?? `ask: ${statusCommand}`),
-      line('What proved the fence', evidence ?? (isDone ? 'not in its history' : 'nothing')),
+      line(
+        'What proved the fence',
+        evidence ?? (isDone && !unmoved ? 'not in its history' : 'nothing'),
+      ),
       ...(tookMs === null ? [] : [line('From start to signature', formatSeconds(tookMs))]),
       line('Next', next ?? statusCommand),
     ],

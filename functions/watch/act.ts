@@ -1,8 +1,11 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel } from '../../core/config/config.ts';
+import { watchPrincipal } from '../../core/failover/attempts.ts';
 import { maxDescriptionLength } from '../../core/failover/breaker.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
-import type { Decision, Observed, StartAction } from '../../core/watch/decide.ts';
+import type { Decision, Observed, StartAction, WithdrawAction } from '../../core/watch/decide.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { readFreeze } from '../queries/breaker.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { startAutomaticFailover } from './hourly-limit.ts';
 import { pageOperators } from './page-operators.ts';
@@ -43,63 +46,82 @@ export const freezeFleet = async (
   );
 };
 
-type StartOutcome = Pick<WatchState, 'lastRequested' | 'held'> & {
+export interface Outcome extends Pick<WatchState, 'requested' | 'held' | 'paged'> {
   readonly started: ExecutionName | null;
-};
-
-export type Outcome = StartOutcome & Pick<WatchState, 'paged'>;
+}
 
 const startExecution = async (
   deps: Pick<Deps, WatchDeps>,
-  { config, details, nowMs }: Observed,
-  { name, replaces, lastRequested }: StartAction & Pick<WatchState, 'lastRequested'>,
+  { observed, decision, action }: { observed: Observed; decision: Decision; action: StartAction },
   signal: AbortSignal,
-): Promise<StartOutcome> => {
-  if (replaces !== null) {
-    await deps.limits.releaseSlot(
-      chainLabel(config.chain),
-      { execution: replaces, calls: false, nowMs },
-      signal,
-    );
+): Promise<Partial<Outcome>> => {
+  const { config, details, nowMs } = observed;
+  const { name, isNewMove, replaces } = action;
+  const reason = (isNewMove ? details : decision.message).slice(0, 1_000);
+  const cause = { kind: 'verdict', by: watchPrincipal, reason } as const;
+  if (!isNewMove) {
+    if (await readFreeze(deps, signal)) return {};
+    const input = { validator: config.id, kind: 'failover', cause };
+    const isNew = await deps.workflow.start({ name, input }, signal);
+    return { requested: name, started: isNew ? name : null };
   }
-  const unchanged = { started: null, lastRequested, held: null };
-  if (lastRequested === name) return unchanged;
-  const cause = { kind: 'verdict', by: 'watch', reason: details.slice(0, 1_000) } as const;
+  if (replaces !== null) {
+    const release = { execution: replaces, calls: false, nowMs };
+    await deps.limits.releaseSlot(chainLabel(config.chain), release, signal);
+  }
   const result = await startAutomaticFailover(deps, { config, name, cause }, signal);
-  if (result === 'started') return { started: name, lastRequested: name, held: null };
-  if (result === 'before') return { ...unchanged, lastRequested: name };
-  return result === 'later' ? unchanged : { ...unchanged, held: result };
+  if (result === 'started') return { requested: name, started: name };
+  if (result === 'before') return { requested: name };
+  return result === 'later' ? {} : { held: result };
+};
+
+/**
+ * Fails the task that waits for operators. Step Functions accepts either this or their decision,
+ * never both. Conclude then closes the request.
+ */
+const withdrawRequest = async (
+  { approvals, taskCanceller }: Pick<Deps, 'approvals' | 'taskCanceller'>,
+  { config }: Observed,
+  { execution, purpose }: WithdrawAction,
+  signal: AbortSignal,
+): Promise<void> => {
+  const open = await approvals.findOpen(config.id, signal);
+  if (open?.execution === execution && open.purpose === purpose && open.state === 'pending') {
+    await taskCanceller.sendWithdrawn(open.token, signal);
+  }
 };
 
 /** @param options.outageWrite a page waits for it, because it quotes the stored outage. */
 export const act = async (
   deps: Pick<Deps, WatchDeps>,
-  options: {
-    observed: Observed;
-    decision: Decision;
-    before: WatchState;
-    outageWrite: Promise<unknown> | null;
-  },
+  options: { observed: Observed; decision: Decision; outageWrite: Promise<unknown> | null },
   signal: AbortSignal,
 ): Promise<Outcome> => {
-  const { observed, decision, before } = options;
-  const { config, verdict: state, details } = observed;
-  const { lastRequested } = before;
-  let outcome: Outcome = {
-    started: null,
-    lastRequested,
-    held: null,
-    paged: before.paged && state !== 'healthy',
-  };
+  const { observed, decision } = options;
+  const { config, verdict: state, details, requested, paged } = observed;
+  let outcome: Outcome = { started: null, requested, held: null, paged };
   for (const action of decision.actions) {
-    if (action.kind === 'start') {
-      const result = await startExecution(deps, observed, { ...action, lastRequested }, signal);
-      outcome = { ...outcome, ...result };
-    } else {
-      await options.outageWrite;
-      const status = await readStatusLine(deps, { validator: config.id }, signal);
-      const paged = await pageOperators(deps, { config, state, details, status }, signal);
-      outcome = { ...outcome, paged };
+    switch (action.kind) {
+      case 'record':
+        await deps.records.journal
+          .recordAttempt(config.id, action.attempt, signal)
+          .catch(logAndReturn(`Recording the end of ${action.attempt.execution}`, undefined));
+        break;
+      case 'start':
+        outcome = {
+          ...outcome,
+          ...(await startExecution(deps, { observed, decision, action }, signal)),
+        };
+        break;
+      case 'withdraw':
+        await withdrawRequest(deps, observed, action, signal);
+        break;
+      case 'page': {
+        await options.outageWrite;
+        const status = await readStatusLine(deps, { validator: config.id }, signal);
+        const isSent = await pageOperators(deps, { config, state, details, status }, signal);
+        outcome = { ...outcome, paged: isSent };
+      }
     }
   }
   return outcome;

@@ -107,7 +107,10 @@ test.each<[string, (world: FakeWorld) => void]>([
     },
   ],
   ['no vantage can tell', (world) => (world.observe = () => 'unobservable')],
-  ['a term is moving', (world) => (world.lease = fencing())],
+  [
+    'a term is moving',
+    (world) => Object.assign(world, { lease: fencing(), execution: { status: 'RUNNING' } }),
+  ],
   ['it is paused', (world) => (world.paused = { by: 'x', reason: 'x', atMs: 1 })],
   ['the mode is watch', (world) => (world.config = makeConfig({ policy: { mode: 'watch' } }))],
   ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],

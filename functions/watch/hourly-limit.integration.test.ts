@@ -275,7 +275,7 @@ describe('the count', () => {
       chain.world[how].add('limits');
       await chain.world.clock.run(runWatch(chain, 42_000));
       expect(chain.world.started).toEqual([]);
-      expect(chain.world.measured.figures).toContain('FleetUnobservable 3');
+      expect(chain.world.measured.figures).toContain('FleetFailing 3');
       chain.world[how].clear();
       await chain.world.clock.run(runWatch(chain, 42_000));
       expect(chain.world.started).toHaveLength(3);

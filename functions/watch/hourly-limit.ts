@@ -1,6 +1,6 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { RefusalCode } from '../../core/failover/assess-input.ts';
-import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
+import { isRetry, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import {
   fleetScope,
   formatFailoverCount,
@@ -226,7 +226,7 @@ export const releaseLimitSlot = async (
   if (!isLimited(request)) return;
   const release = {
     execution: request.execution,
-    calls: pagingRefusals.includes(code),
+    calls: pagingRefusals.includes(code) && !isRetry(request.execution),
     nowMs: deps.clock.epochMs(),
   };
   // If this fails, the slot still expires within the hour.

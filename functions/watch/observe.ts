@@ -1,16 +1,24 @@
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
+import { BatonError } from '../../core/errors.ts';
 import { alertMs } from '../../core/guard/pace.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { unobservableRounds, type Observed } from '../../core/watch/decide.ts';
+import { isUnfinished, listOpenExecutions } from '../../core/watch/executions.ts';
 import { getOngoingOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import { computeVerdict } from '../../core/watch/verdict.ts';
+import { computeVerdict, type VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { probeAgain, type ProbeVerdict } from './probe-history.ts';
+import {
+  checkExecutions,
+  nothingStored,
+  readIsPaused,
+  readStored,
+  type Stored,
+} from './read-stored.ts';
 import { describeDownHolder, readHolderStatus } from './standstill.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
 
@@ -24,7 +32,7 @@ const configTtlMs = durationMs(55_000);
 
 /**
  * An unhealthy validator is always evaluated with the current configuration. Assess and TakeTerm
- * read it again themselves.
+ * read it again themselves. While the table is unreachable, probing continues with the cached one.
  */
 export const loadConfig = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
@@ -40,8 +48,15 @@ export const loadConfig = async (
     elapsedMs(cachedConfig.atMs, nowMs) < configTtlMs
   )
     return cachedConfig;
-  const stored = await records.readConfig(validator, signal);
-  return stored && { config: stored.config, atMs: nowMs };
+  try {
+    const stored = await records.readConfig(validator, signal);
+    return stored && { config: stored.config, atMs: nowMs };
+  } catch (error) {
+    const isUnreachable = error instanceof BatonError && error.code === 'LeaseUnreachable';
+    if (!isUnreachable || cachedConfig === null || signal.aborted) throw error;
+    logFailure(`Reading the configuration of ${validator}`, error);
+    return cachedConfig;
+  }
 };
 
 /** Repeat the wake-up signal well before it expires. */
@@ -107,45 +122,92 @@ export const probeAndEvaluate = async (
   return { ...history, verdict: computeVerdict(history.samples, rule, before.state) };
 };
 
+/**
+ * Longer than the minute after which the next watcher takes over, so that a healthy validator's
+ * lease is read once a minute: in each watcher's first round.
+ */
+const leaseIntervalMs = durationMs(70_000);
+/** How long an execution that the previous watcher started may take to appear in the journal. */
+const inheritMs = durationMs(30_000);
+
+/** True while an execution that the previous watcher started may still be assessing. */
+const isInheriting = ({ inheritedMs }: WatchState, nowMs: MonotonicMs): boolean =>
+  inheritedMs !== null && elapsedMs(inheritedMs, nowMs) < inheritMs;
+
+/** Reads no more than the verdict calls for. A healthy, settled validator costs one read a minute. */
+const readAsNeeded = async (
+  deps: Pick<Deps, WatchDeps>,
+  options: { config: ValidatorConfig; before: WatchState; state: VerdictState; mayBeDown: boolean },
+  signal: AbortSignal,
+): Promise<Stored> => {
+  const { config, before, state, mayBeDown } = options;
+  const nowMs = deps.clock.monotonicMs();
+  const readAll = (): Promise<Stored> =>
+    readStored(deps, { config, previousReports: before.reports }, signal);
+  const hasLease = config.custody === 'release';
+  if (hasLease && (mayBeDown || before.unsettled || isInheriting(before, nowMs))) return readAll();
+  const isLeaseDue =
+    before.leaseReadMs === null || elapsedMs(before.leaseReadMs, nowMs) >= leaseIntervalMs;
+  const [lease, paused] = await Promise.all([
+    hasLease && isLeaseDue
+      ? deps.lease
+          .read(config.id, signal)
+          .catch(logAndReturn(`Reading the lease of ${config.id}`, undefined))
+      : undefined,
+    state !== 'healthy' && readIsPaused(deps, config, signal),
+  ]);
+  return lease && isUnfinished(lease) ? readAll() : { ...nothingStored, lease, paused };
+};
+
 /** What was observed, and what the next round must remember of it. */
-export interface Observation extends Pick<WatchState, 'episode' | 'wokenMs' | 'holder'> {
+export interface Observation extends Pick<
+  WatchState,
+  'wokenMs' | 'holder' | 'requested' | 'executions' | 'reports' | 'unsettled' | 'leaseReadMs'
+> {
   readonly observed: Observed;
 }
 
-/** Reads the stored state that matters for this verdict. A healthy validator costs no read. */
+/** Reads the stored state that matters for this verdict. */
 export const observe = async (
   deps: Pick<Deps, WatchDeps>,
-  options: { config: ValidatorConfig; vantage: string; before: WatchState; probe: ProbeVerdict },
+  options: {
+    config: ValidatorConfig;
+    vantage: string;
+    before: WatchState;
+    probe: ProbeVerdict;
+    episode: string;
+  },
   signal: AbortSignal,
 ): Promise<Observation> => {
-  const { config, vantage, before, probe } = options;
+  const { config, vantage, before, probe, episode } = options;
   const validator = config.id;
   const { state } = probe.verdict;
-  const episode = state === 'healthy' ? '' : before.episode || deps.randomHex(4);
   // An active-active validator (`custody: gate`) has no lease and nothing to move.
   const hasLease = config.custody === 'release';
   const isMissingDuties = hasLease && (state === 'suspect' || state === 'failing');
   const mayBeDown = hasLease && (state === 'failing' || state === 'halted');
   // In parallel, because the validator is down while we wait.
-  const [wokenMs, lease, pause, attempts, sharedEpisode] = await Promise.all([
+  const [wokenMs, stored, sharedEpisode] = await Promise.all([
     isMissingDuties
       ? wakeGuardsIfDue(deps, { validator, before, changed: state !== before.state }, signal)
       : null,
-    mayBeDown ? deps.lease.read(validator, signal) : undefined,
-    state === 'healthy' ? undefined : deps.records.readPause(validator, signal),
-    mayBeDown
-      ? deps.records.journal
-          .readAttempts(validator, signal)
-          .catch(logAndReturn(`Reading the attempts of ${validator}`, []))
-      : [],
+    readAsNeeded(deps, { config, before, state, mayBeDown }, signal),
     mayBeDown ? getSharedEpisode(deps, { validator, vantage }, episode, signal) : episode,
   ]);
+  const { lease, attempts, reports } = stored;
   const holder =
     state === 'halted' && lease
       ? await readHolderStatus(deps, { lease, before: before.holder }, signal)
       : null;
   const nowMs = deps.clock.epochMs();
+  const isRecorded = attempts.some(({ execution }) => execution === before.requested);
+  const requested = isRecorded ? null : before.requested;
+  const facts = lease && { ...stored, lease, requested, nowMs };
+  const executions = facts
+    ? await checkExecutions(deps, { facts, known: before.executions }, signal)
+    : before.executions;
   const observed: Observed = {
+    ...stored,
     config,
     verdict: state,
     details: [
@@ -154,14 +216,22 @@ export const observe = async (
       ...probe.result.messages,
     ].join(' '),
     samples: probe.samples,
+    head: probe.result.head,
     holderDown: holder?.down === true,
-    lease,
-    paused: getActivePause(pause, nowMs) !== undefined,
-    attempts,
+    requested,
+    executions,
     episode: sharedEpisode,
     beganMs: getOngoingOutage(before.outage?.record)?.beganMs ?? nowMs,
     paged: before.paged,
     nowMs,
   };
-  return { observed, episode, wokenMs, holder };
+  const monotonicMs = deps.clock.monotonicMs();
+  const unsettled =
+    facts !== undefined &&
+    (mayBeDown ||
+      isUnfinished(facts.lease) ||
+      listOpenExecutions(facts).length > 0 ||
+      isInheriting(before, monotonicMs));
+  const leaseReadMs = lease ? monotonicMs : before.leaseReadMs;
+  return { observed, wokenMs, holder, requested, executions, reports, unsettled, leaseReadMs };
 };

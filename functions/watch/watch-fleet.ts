@@ -174,10 +174,9 @@ export class FleetWatcher {
       if (missedLastDuty(after)) this.#startFastProbe(validator);
     } catch (error) {
       this.#logUnlessStopped(`Watching ${validator}`, error);
-      this.#states.set(validator, {
-        ...(this.#states.get(validator) ?? initialWatchState),
-        probeFailed: true,
-      });
+      // Without a state, the next round tries again to load the previous watcher's.
+      const known = this.#states.get(validator);
+      if (known) this.#states.set(validator, { ...known, probeFailed: true });
     }
   }
 }

@@ -1,9 +1,12 @@
+import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { decide, type Observed } from '../../core/watch/decide.ts';
 import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { evaluateSample, verdictStates } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { logger } from '../middleware/log.ts';
 import { act, freezeFleet } from './act.ts';
 import { loadConfig, observe, probeAndEvaluate } from './observe.ts';
 import type { ProbeVerdict } from './probe-history.ts';
@@ -37,6 +40,21 @@ const trackOutage = (
   );
 };
 
+/**
+ * The next watcher learns from this record that the validator is unhealthy, or that it has
+ * recovered while an execution is still open. Null if there is nothing to pass on.
+ */
+const toRecord = ({
+  samples,
+  state,
+  episode,
+  paged,
+  unsettled,
+}: WatchState): WatchRecord | null => {
+  if (state !== 'healthy') return { samples: [...samples], state, episode, paged };
+  return unsettled ? { samples: [], state, episode, paged } : null;
+};
+
 /** @param options.source the round to probe in, or the result of a fast probe. */
 export const watchValidator = async (
   deps: Pick<Deps, WatchDeps>,
@@ -68,46 +86,47 @@ export const watchValidator = async (
       ? deps.lastHeads.restore(headsKey, result.memories, probedMs)
       : result.memories;
   deps.lastHeads.save(headsKey, memories, probedMs);
-  if (result.slashed !== null) {
-    await freezeFleet(deps, { validator, vantage, evidence: result.slashed }, signal);
-  }
-
-  const { observed, ...remembered } = await observe(
-    deps,
-    { config, vantage, before, probe },
-    signal,
-  );
-  const decision = decide(observed);
-  // Runs in the background, so that starting a failover does not wait for it.
-  const outageWrite = trackOutage(deps, { vantage, before, probe, observed }, signal);
-  const { started, ...outcome } = await act(
-    deps,
-    { observed, decision, before, outageWrite },
-    signal,
-  );
-
   const { state } = verdict;
-  const record =
-    state === 'healthy'
-      ? null
-      : { samples: [...samples], state, episode: remembered.episode, paged: outcome.paged };
-  const stored = record && serializeRecord(record);
-  if (stored !== before.stored) await deps.records.writeWatch(validator, vantage, record, signal);
-  const after: WatchState = {
-    ...remembered,
-    ...outcome,
-    samples,
-    uncounted,
-    memories,
-    probedMs,
-    state,
-    paused: observed.paused,
-    probeFailed: false,
-    stored,
-    cachedConfig,
-    outage: await outageWrite,
-  };
-  return { after, started };
+  const episode = state === 'healthy' ? '' : before.episode || deps.randomHex(4);
+  const paged = before.paged && state !== 'healthy';
+  const probed = { samples, uncounted, memories, probedMs, state, episode, paged, cachedConfig };
+
+  // Each step's result is kept even if a later step fails. During an outage of the table the
+  // verdict therefore stays current, and the first round after it can act.
+  let after: WatchState = { ...before, ...probed, probeFailed: false };
+  let started: ExecutionName | null = null;
+  let outageWrite: Promise<TrackedOutage | null> | null = null;
+  try {
+    if (result.slashed !== null) {
+      await freezeFleet(deps, { validator, vantage, evidence: result.slashed }, signal);
+    }
+    const { observed, ...remembered } = await observe(
+      deps,
+      { config, vantage, before: { ...before, paged }, probe, episode },
+      signal,
+    );
+    const decision = decide(observed);
+    const { reason, message } = decision;
+    if (reason !== before.reason) logger.info(message, { validator, reason });
+    after = { ...after, ...remembered, reason, paused: observed.paused && state !== 'healthy' };
+    // Runs in the background, so that starting a failover does not wait for it.
+    outageWrite = trackOutage(deps, { vantage, before, probe, observed }, signal);
+    const { started: name, ...outcome } = await act(
+      deps,
+      { observed, decision, outageWrite },
+      signal,
+    );
+    started = name;
+    after = { ...after, ...outcome, unsettled: after.unsettled || outcome.requested !== null };
+
+    const record = toRecord(after);
+    const stored = record && serializeRecord(record);
+    if (stored !== before.stored) await deps.records.writeWatch(validator, vantage, record, signal);
+    after = { ...after, stored };
+  } catch (error) {
+    if (!signal.aborted) logFailure(`Watching ${validator}`, error);
+  }
+  return { after: outageWrite ? { ...after, outage: await outageWrite } : after, started };
 };
 
 const fleetMetrics = {

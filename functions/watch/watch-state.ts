@@ -2,11 +2,14 @@ import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { MonotonicMs } from '../../core/safety/time.ts';
+import type { Reason } from '../../core/watch/decide.ts';
 import { getOngoingOutage } from '../../core/watch/outage.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
+import type { Reports } from '../queries/reports.ts';
 import type { HoldReason } from './hourly-limit.ts';
 import { emptyProbeHistory, type ProbeHistory } from './probe-history.ts';
+import type { CheckedExecutions } from './read-stored.ts';
 import type { TrackedOutage } from './record-outage.ts';
 import type { HolderStatus } from './standstill.ts';
 
@@ -17,6 +20,9 @@ export type WatchDeps =
   | 'lease'
   | 'limits'
   | 'workflow'
+  | 'executions'
+  | 'approvals'
+  | 'taskCanceller'
   | 'notify'
   | 'chains'
   | 'inspectCommand'
@@ -33,10 +39,19 @@ export interface WatchState extends ProbeHistory {
   readonly paused: boolean;
   /** The last probe failed entirely, so `state` is stale. */
   readonly probeFailed: boolean;
-  /**
-   * The execution requested most recently. Requesting it again would only report that it exists.
-   */
-  readonly lastRequested: ExecutionName | null;
+  /** The execution that this watcher requested, until the journal shows it. */
+  readonly requested: ExecutionName | null;
+  readonly executions: CheckedExecutions;
+  /** The nodes' reports, if the last round read them. */
+  readonly reports: Reports;
+  /** The lease is not HELD, or an execution is open. Then every round reads the stored state. */
+  readonly unsettled: boolean;
+  /** When the lease was last read, on this watcher's monotonic clock. Null before the first read. */
+  readonly leaseReadMs: MonotonicMs | null;
+  /** When this watcher took over a stored streak. Null if there was none. */
+  readonly inheritedMs: MonotonicMs | null;
+  /** The reason of the last decision, so that only changes are logged. */
+  readonly reason: Reason;
   /** Why its failover was not started in the last round, or null. */
   readonly held: HoldReason | null;
   /**
@@ -61,7 +76,13 @@ export const initialWatchState: WatchState = {
   paged: false,
   paused: false,
   probeFailed: false,
-  lastRequested: null,
+  requested: null,
+  executions: new Map(),
+  reports: {},
+  unsettled: false,
+  leaseReadMs: null,
+  inheritedMs: null,
+  reason: 'Healthy',
   held: null,
   wokenMs: null,
   holder: null,
@@ -73,9 +94,9 @@ export const initialWatchState: WatchState = {
 export const serializeRecord = ({ samples, state, episode, paged }: WatchRecord): string =>
   JSON.stringify([samples, state, episode, paged]);
 
-/** Restores the previous watcher's state. Only unhealthy streaks are stored. */
+/** Restores the previous watcher's state. Nothing is stored while all is well. */
 export const loadWatchState = async (
-  deps: Pick<Deps, 'records'>,
+  deps: Pick<Deps, 'records' | 'clock'>,
   validator: ValidatorId,
   vantage: string,
   signal: AbortSignal,
@@ -94,6 +115,7 @@ export const loadWatchState = async (
     episode,
     paged,
     outage,
+    inheritedMs: deps.clock.monotonicMs(),
     stored: serializeRecord(stored),
   };
 };

@@ -121,6 +121,7 @@ describe('watch', () => {
       (world) => {
         world.observe = () => 'failing';
         world.lease = fencing();
+        world.execution = { status: 'RUNNING' };
       },
       0,
     ],

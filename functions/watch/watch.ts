@@ -1,4 +1,5 @@
 import { chainLabel } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import { watcherName, homeVantage, canaryWatcher } from '../../core/watch/shard.ts';
@@ -6,7 +7,7 @@ import { LastHeads } from '../cache/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import * as make from '../middleware/make.ts';
 import { notifyHeldBack } from './hourly-limit.ts';
 import { Shards } from './shards.ts';
@@ -74,10 +75,38 @@ const notifyHeldChains = async (
   }
 };
 
+const tableRetryMs = durationMs(1_000);
+/** After a minute the next invocation is waiting too, and has more time left. */
+const maxTableWaitMs = durationMs(60_000);
+
+/**
+ * Repeats a call until the table responds, so that a watcher that starts during an outage begins as
+ * soon as it is over.
+ */
+const waitForTable = async <T>(
+  { clock }: Pick<Deps, 'clock'>,
+  call: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> => {
+  const startedMs = clock.monotonicMs();
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      const isUnreachable = error instanceof BatonError && error.code === 'LeaseUnreachable';
+      if (!isUnreachable || elapsedMs(startedMs, clock.monotonicMs()) >= maxTableWaitMs)
+        throw error;
+      logFailure('Starting the watcher', error);
+      await clock.sleep(tableRetryMs, signal);
+    }
+  }
+};
+
 /**
  * Starts every minute and probes every few seconds until the next invocation takes over. It keeps
- * running past the minute until then, so there is no gap. A round runs only while this invocation
- * owns the shard, so there is no overlap.
+ * running past the minute until then, so there is no gap. It stops as soon as it learns that it no
+ * longer owns the shard. While the table is unreachable it assumes that it does: two watchers reach
+ * the same decisions, whereas a watcher that gives up would miss the table's return.
  */
 export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signal, remainingMs) => {
   const { clock } = deps;
@@ -86,7 +115,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
   const sharding = new Shards(deps, { vantage, shard, shards });
   await sharding.begin(signal);
   const canaries = input.canaries?.split(',');
-  const fleet = (await deps.records.readFleet(signal)).filter(
+  const fleet = (await waitForTable(deps, () => deps.records.readFleet(signal), signal)).filter(
     (id) => canaries?.includes(id) ?? true,
   );
   // A single watcher probes every validator, so it reads the full configurations.
@@ -96,7 +125,8 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
   const everyMs = Math.min(defaultProbeMs, configuredMs ?? defaultProbeMs);
   const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
   const owner = deps.randomHex(8);
-  await deps.records.takeWatcher(name, { owner, plan: sharding.getPlanDigest() }, signal);
+  const plan = sharding.getPlanDigest();
+  await waitForTable(deps, () => deps.records.takeWatcher(name, { owner, plan }, signal), signal);
   const stillOwnsShard = (): Promise<boolean> =>
     deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal);
   const watcher = new FleetWatcher(deps, { vantage, stillOwnsShard, configs }, signal);
@@ -112,16 +142,19 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
       const roundMs = clock.monotonicMs();
       const leftMs = (): DurationMs =>
         durationMs(Math.max(0, everyMs - elapsedMs(roundMs, clock.monotonicMs())));
-      if (!(await stillOwnsShard())) {
-        return toResult('the next watcher took over');
-      }
+      const isOwner = await stillOwnsShard().catch(
+        logAndReturn(`Renewing the watcher ${name}`, null),
+      );
+      if (isOwner === false) return toResult('the next watcher took over');
       await sharding.pollPeers(signal);
       const assigned = sharding.selectOwn(fleet);
       probedCount = assigned.length;
       const round = async (): Promise<void> => {
         await watcher.round(assigned, leftMs());
-        // Counting the canary watcher's rounds would hide that the fleet's watcher is silent.
-        if (!canaries) emitRoundMetrics(deps.metrics, watcher.getStates(), sharding.allAlive());
+        // Counting the canary watcher's rounds would hide that the fleet's watcher is silent. So
+        // would counting those in which it cannot reach the table, and so cannot start a failover.
+        if (!canaries && isOwner)
+          emitRoundMetrics(deps.metrics, watcher.getStates(), sharding.allAlive());
         await notifyHeldChains(deps, watcher.getStates(), signal);
       };
       // Polling for wake-up signals costs reads, so only the home watcher does it.
@@ -141,6 +174,9 @@ export const handler = createHandler({ name: 'Watch', ...contract }, watch, {
   lease: make.fleetLease,
   limits: make.fleetLimits,
   workflow: make.workflow,
+  executions: make.executions,
+  approvals: make.approvals,
+  taskCanceller: make.taskCanceller,
   notify: make.notify,
   chains: make.chains,
   inspectCommand: make.localInspectCommand,

@@ -71,6 +71,7 @@ export class FakeWorld {
   readonly machines = createFakeMachines();
   /** Task tokens of the executions whose approval requests were replaced. */
   replaced: string[] = [];
+  withdrawn: string[] = [];
   readonly limits = new FakeLimits();
   slashed: string | undefined;
   clients = new Map<string, ClientInfo>();
@@ -253,7 +254,10 @@ export class FakeWorld {
       randomHex: (bytes) => (this.randoms += 1).toString(16).padStart(2 * bytes, '0'),
       settings: this.settings,
       runbooks: '',
-      taskCanceller: { sendReplaced: async (token) => void this.replaced.push(token) },
+      taskCanceller: {
+        sendReplaced: async (token) => void this.replaced.push(token),
+        sendWithdrawn: async (token) => void this.withdrawn.push(token),
+      },
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       metrics: this.measured,

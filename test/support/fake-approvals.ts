@@ -1,6 +1,7 @@
 import type { Approvals } from '../../adapters/aws/approvals.ts';
 import { BatonError } from '../../core/errors.ts';
 import { countDecision } from '../../core/approvals/count-decision.ts';
+import { withdrawnDeadlineMs } from '../../core/approvals/decision.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Baselines } from '../../core/watch/still-signing.ts';
 
@@ -36,6 +37,12 @@ export const createFakeApprovals = (
       if (records.get(record.id)?.version !== record.version) return false;
       records.set(record.id, { ...record, state: 'expired', version: record.version + 1 });
       return true;
+    },
+    withdraw: async (id) => {
+      mustBeUp('approvals');
+      const record = records.get(id);
+      if (record?.state !== 'pending') return;
+      records.set(id, { ...record, expiresAtMs: withdrawnDeadlineMs, version: record.version + 1 });
     },
     readForDisplay: async (id) => {
       mustBeUp('approvals');

@@ -73,6 +73,9 @@ export const wakeGuards = allowItems(
 /** Counts the automatic failovers of each chain. */
 export const countStarts = putItems('CountStarts', ['breaker#starts#*']);
 
+/** Writes the journal of a validator's executions. */
+export const recordAttempt = putItems('NoteAttempt', ['history#*#attempts']);
+
 /** Trips the circuit breaker for the fleet. Clearing it is a write to a different item. */
 export const tripBreaker = putItems('Freeze', ['breaker#suspicions']);
 

@@ -11,6 +11,7 @@ import {
   putItems,
   readApprovals,
   readItems,
+  recordAttempt,
   readSecret,
   wakeGuards,
   writeLease,
@@ -23,8 +24,6 @@ const readImportedVote = allowProjection('ReadImportedVote', ['vault#*'], ['pk',
 /**
  * Writes the list of attempts for operators, but not the history that the circuit breaker counts.
  */
-const recordAttempt = putItems('NoteAttempt', ['history#*#attempts']);
-
 export const failoverSteps = {
   // Only decides. None of its writes affects who may sign.
   ...lambda('Assess', {
@@ -163,6 +162,14 @@ export const failoverSteps = {
       allow('SeeExecutions', 'states:DescribeExecution', executionArns),
       describeTable,
       recordAttempt,
+      // Ends a withdrawn request by removing its deadline, and frees its slot in the hourly limits.
+      allowItems(
+        'WithdrawRequest',
+        'dynamodb:UpdateItem',
+        ['approval#*'],
+        ['pk', 'state', 'expiresAtMs', 'version'],
+      ),
+      countStarts,
       // Closes the page for an approval request that got no response.
       publishAlerts,
     ],

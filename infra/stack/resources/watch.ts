@@ -4,6 +4,7 @@
 import type { ConditionName } from '../conditions.ts';
 import { alarm, batonMetric, missingHeartbeat } from '../helpers/alarms.ts';
 import {
+  executionArns,
   getArn,
   prefixed,
   ref,
@@ -17,8 +18,10 @@ import { allow, allowItems, present } from '../helpers/iam.ts';
 import { dropEvent, lambda, retryThenDeadLetter } from '../helpers/lambda.ts';
 import {
   countStarts,
+  describeClaimant,
   publishAlerts,
   readItems,
+  recordAttempt,
   sendDeadLetters,
   sendDocument,
   startFailover,
@@ -62,6 +65,10 @@ const shardSchedule = (shard: number, condition?: ConditionName): Resource =>
 /** A vantage stack has no table of its own, and uses the home stack's. */
 const homeTable = when('Home', getArn('LeaseTable'), sub('${HomeTableArn}'));
 
+const homeExecutions = when('Home', executionArns, {
+  'Fn::Join': [':execution:', { 'Fn::Split': [':stateMachine:', sub('${HomeStateMachineArn}:*')] }],
+});
+
 const ownState = sub('watch#*#${VantageName}');
 const ownWatcher = sub('watcher#${VantageName}');
 const ownShards = sub('watcher#${VantageName}#*');
@@ -75,6 +82,7 @@ const tableStatements = [
     'pause#*',
     'breaker#*',
     'history#*',
+    'quarantine#*',
     ownState,
     'watch#*#home',
     ownShards,
@@ -86,6 +94,10 @@ const tableStatements = [
     Null: present('dynamodb:LeadingKeys'),
   }),
   allowItems('Remember', ['dynamodb:PutItem', 'dynamodb:DeleteItem'], [ownState]),
+  // Records the end of an execution that could not.
+  recordAttempt,
+  // Withdrawing a request takes its task token. Watch can neither change a request nor approve it.
+  allowItems('ReadRequest', 'dynamodb:GetItem', ['approval#*', 'approvals#*']),
   wakeGuards,
   tripBreaker,
   countStarts,
@@ -104,6 +116,9 @@ export const watch = {
     statements: [
       ...tableStatements.map((statement) => ({ ...statement, Resource: homeTable })),
       { ...startFailover, Resource: when('Home', stateMachineArn, sub('${HomeStateMachineArn}')) },
+      { ...describeClaimant, Resource: homeExecutions },
+      // The action has no resource-level permissions.
+      allow('WithdrawRequest', 'states:SendTaskFailure', '*'),
       // Reports a verdict, or that a chain cannot be observed.
       publishAlerts,
       // Pings the SSM agent of a silent holder. The document changes nothing.

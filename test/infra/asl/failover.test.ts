@@ -335,6 +335,25 @@ test('an attestation goes back to Fence, which validates it', async () => {
   expect(result.status).toBe('SUCCEEDED');
 });
 
+test.each<[string, Script]>([
+  ['approval', { RequestApproval: [{ throws: 'Withdrawn' }] }],
+  ['an attestation', { Fence: [attestable], RequestAttestation: [{ throws: 'Withdrawn' }] }],
+])('a withdrawn request for %s ends without a page or an alarm', async (purpose, script) => {
+  const { result, states, calls } = await execute(script);
+  expect(result.status).toBe('SUCCEEDED');
+  expect(states.slice(-4)).toEqual([...ending, 'Withdrawn']);
+  expect(sentTo(calls, 'Conclude')[0]?.['what']).toContain(`withdrew its request for ${purpose}`);
+});
+
+test('a retry that ends like an earlier try pages nobody', async () => {
+  const { result, states } = await execute({
+    Assess: [refused('CandidateNotReady')],
+    Conclude: [{ sentence: 'Again.', who: 'amber', next: 'baton status', repeated: true }],
+  });
+  expect(result).toMatchObject({ error: 'Refused' });
+  expect(states).not.toContain('CallPerson');
+});
+
 describe('every failure has its own end, reports who may sign, and pages an operator if the term was taken', () => {
   test.each<[string, Script, boolean]>([
     ['Refused', { Assess: [refused('Recovered')] }, false],

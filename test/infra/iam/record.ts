@@ -6,8 +6,9 @@ import { simulate } from '../../safety/sim/simulate.ts';
 import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
 import { getScenario, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/swarm.ts';
+import { runUnattended } from '../../safety/sim/unattended.ts';
 import { World } from '../../safety/sim/world.ts';
-import { makeApproval } from '../../support/core.ts';
+import { amber, makeApproval } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
@@ -261,6 +262,17 @@ const recordReinstatement = async (onCall: OnCall): Promise<void> => {
   await runFor(world, 60_000);
 };
 
+/** Watch withdraws its approval request, and records the end of a failover that lost the table. */
+const recordReconciliation = async (onCall: OnCall): Promise<void> => {
+  const recover = (world: World): void => world.machine(amber).killNode(40_000);
+  await runUnattended({ mode: 'approve', onCall, begin: recover }, 80_000);
+  const loseTable = (world: World): void => {
+    world.machine(amber).killNode(1e9);
+    world.beforeState('Fence', () => world.takeAway('dynamo', 150_000));
+  };
+  await runUnattended({ mode: 'auto', onCall, begin: loseTable }, 200_000);
+};
+
 const [likelySeed, maxSeeds] = [24, 2_000];
 
 /**
@@ -377,6 +389,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   const recorder = new Recorder(stacksForCalls());
   for (const scenario of scenarios) await simulate({ seed: 1, scenario, onCall: recorder.onCall });
   await recordRecovery(recorder.onCall);
+  await recordReconciliation(recorder.onCall);
   for (let seed = 1; seed <= seeds; seed += 1) {
     await simulate({ ...swarmOptions(seed), onCall: recorder.onCall });
   }

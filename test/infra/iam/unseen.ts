@@ -54,7 +54,6 @@ export const unseen: Readonly<Record<string, string>> = {
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
   'AssessRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
   'AssessRole ReadImportedVote ': heldByFloor,
-  'VerifyRole ReadItems dynamodb:GetItem node#*': heldByFloor,
   'VerifyRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
   'VerifyRole ReadImportedVote ': heldByFloor,
   'ReinstateRole ReadItems dynamodb:GetItem approval#*':

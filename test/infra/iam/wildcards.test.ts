@@ -35,6 +35,7 @@ const wholeResource: Readonly<Record<string, string>> = {
   'DeployerServicesPolicy CompositeAlarms':
     'for composite alarms, CloudWatch allows these only on *',
   'RequestApprovalRole EndReplaced': 'as AnswerRole',
+  'WatchRole WithdrawRequest': 'as AnswerRole',
   'SlackRole WakeExecution': 'as AnswerRole',
   'DoctorPolicy SeeMachinesAndAlarms': noResources,
   'DoctorPolicy SeeSchedules': noResources,

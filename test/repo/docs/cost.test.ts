@@ -28,7 +28,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
   });
   expect([...validators.values()]).toEqual(
     [0, 1, 2, 3].map(() => ({
-      watchReads: 10.5,
+      watchReads: 11.5,
       pageReads: 12,
       guards: { reads: 31, writes: 14 },
     })),

@@ -25,19 +25,13 @@ test.each(seeds(6))(
 
 test('two watchers repeat an expired request once, and the back-off doubles each time', async () => {
   const world = await runWithoutRepair({ seed: 1, scenario: unanswered }, 600_000);
-  const attempts = listAttempts(world).filter(({ end }) => end?.name !== 'Joined');
-  expect(attempts.map(({ end }) => end?.name)).toEqual([
-    'Expired',
-    'Expired',
-    'Expired',
-    'Expired',
-  ]);
-  const pauses = attempts
-    .slice(1)
-    .map(({ startedMs }, index) => startedMs - attempts[index]!.end!.atMs);
+  const expired = [...world.states.executions.values()].filter(({ error }) => error === 'Expired');
+  const pauses = expired.slice(1).map(({ startMs }, index) => startMs - expired[index]!.endedMs);
   expect(pauses.map((ms) => Math.round(ms / 60_000))).toEqual([1, 2, 4]);
+  const attempts = listAttempts(world).filter(({ end }) => end?.name !== 'Joined');
+  expect(attempts.map(({ folded }) => folded)).toEqual([undefined, 2]);
   // The outage spans all three back-offs.
-  expect(attempts[3]?.end?.downMs).toBeGreaterThan((1 + 2 + 4) * 60_000);
+  expect(attempts[1]?.end?.downMs).toBeGreaterThan((1 + 2 + 4) * 60_000);
   expect(JSON.stringify(world.table.items.get('breaker#starts#cometbft hub'))).not.toContain(
     attempts[0]?.execution,
   );

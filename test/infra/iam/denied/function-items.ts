@@ -28,6 +28,8 @@ export const functionItems: readonly Denied[] = [
     'watch ends a freeze': onTable('PutItem', item('breaker#clearance')),
     'watch lifts its own limit': onTable('PutItem', item('breaker#lifted#hub')),
     'watch forgets what is suspected': onTable('DeleteItem', item('breaker#suspicions')),
+    'watch writes an approval': onTable('PutItem', item('approval#1')),
+    'watch rewrites the history of failovers': onTable('PutItem', item('history#hub-1')),
     'watch pauses': onTable('PutItem', item('pause#hub-1')),
     'watch reads a vault among what it may read': onTable('BatchGetItem', {
       'dynamodb:LeadingKeys': ['config#hub-1', 'vault#hub-1'],

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { birch, cedar, t } from '../../test/support/core.ts';
+import { yieldsToPending } from './pending-request.ts';
+import { hashPlanBasis } from './attempts.ts';
+import type { Plan } from './plan.ts';
+
+const plan = {
+  term: t(1),
+  phase: 'HELD',
+  config: 'c',
+  candidate: birch,
+  cause: { kind: 'operator' },
+} as Plan;
+const move = { basis: hashPlanBasis(plan), to: birch, lowersFloor: false };
+
+test.each<[string, object, object, boolean]>([
+  ['the same move', {}, {}, true],
+  ['the same move, approved a moment ago', {}, { state: 'approved' }, true],
+  ['an operator wants another node', { candidate: cedar }, {}, false],
+  ['Watch would take another node', { candidate: cedar, cause: { kind: 'verdict' } }, {}, true],
+  ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
+  ['the term has moved on', { term: 2 }, {}, false],
+  ['an operator wants a lower starting watermark', { lower: {} }, {}, false],
+  ['an attestation waits', {}, { purpose: 'attestation', term: 2 }, true],
+  [
+    'an attestation of an older term waits',
+    { term: 3 },
+    { purpose: 'attestation', term: 2 },
+    false,
+  ],
+])('a plan joins the pending request or replaces it: %s', (_, change, pending, joins) => {
+  expect(
+    yieldsToPending(
+      { ...plan, ...change },
+      { purpose: 'approval', state: 'pending', ...pending },
+      move,
+    ),
+  ).toBe(joins);
+});

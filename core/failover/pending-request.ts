@@ -1,0 +1,23 @@
+import type { WaitingRecord } from '../safety/approval.ts';
+import { type Attempt, hashPlanBasis } from './attempts.ts';
+import type { Plan } from './plan.ts';
+
+/** A validator has at most one pending request for operators. */
+
+/**
+ * True if a new plan yields to the pending request of another running execution. Otherwise it
+ * replaces that request, because the old plan can no longer be carried out or an operator has
+ * requested a different move.
+ */
+export const yieldsToPending = (
+  plan: Plan,
+  pending: Pick<WaitingRecord, 'purpose' | 'state' | 'term'>,
+  move: Attempt['move'],
+): boolean => {
+  if (pending.purpose === 'attestation') {
+    return pending.state === 'pending' && (pending.term ?? 0) >= plan.term;
+  }
+  if (move?.basis !== hashPlanBasis(plan)) return false;
+  if (plan.cause.kind !== 'operator') return true;
+  return move.to === plan.candidate && move.lowersFloor === (plan.lower !== undefined);
+};

@@ -1,0 +1,193 @@
+import type { ValidatorConfig } from '../config/config.ts';
+import type { ExecutionName, NodeId } from '../safety/ids.ts';
+import type { Lease } from '../safety/lease.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { isMidMove } from '../safety/resumption.ts';
+import { dayMs, epochMs } from '../safety/time.ts';
+import {
+  type Attempt,
+  countTries,
+  getEndReason,
+  hasYielded,
+  isByWatch,
+  isDenied,
+} from './attempts.ts';
+import { coolDownAfter, listCountedFailovers } from './preconditions.ts';
+import { explainNotReady } from './standby.ts';
+
+/**
+ * When Watch tries again after an execution that did not restore the validator. Watch acts on this
+ * plan and `baton status` prints it, so the two cannot disagree.
+ */
+
+export interface RetryFacts {
+  readonly config: ValidatorConfig;
+  readonly lease: Lease;
+  /** Newest first. */
+  readonly attempts: readonly Attempt[];
+  /** The settled failovers. */
+  readonly history: readonly { readonly execution: string; readonly atMs: number }[];
+  /**
+   * The current outage, or null while the validator signs. `first` names its first execution, if
+   * the caller knows it.
+   */
+  readonly outage: { readonly beganMs: number; readonly first?: ExecutionName } | null;
+  readonly reports: Readonly<Record<string, NodeReport | undefined>>;
+  /** Nodes whose guards were not seen reporting. */
+  readonly silent: readonly NodeId[];
+  readonly quarantined: readonly NodeId[];
+  readonly head: number | null;
+}
+
+export type RetryPlan =
+  | { readonly state: 'first' }
+  | { readonly state: 'retry'; readonly atMs: number; readonly after: Attempt }
+  /** Nothing starts until the next outage, unless an operator starts it. */
+  | { readonly state: 'denied' | 'dry-run'; readonly after: Attempt };
+
+interface Backoff {
+  readonly initialMs: number;
+  readonly maxMs: number;
+}
+
+/** Fast at first, because the validator is down. Also applies to every unknown ending. */
+const temporary: Backoff = { initialMs: 2_000, maxMs: 120_000 };
+/** The cause lasts until an operator changes something. */
+const lasting: Backoff = { initialMs: 60_000, maxMs: 600_000 };
+/** Each try pages the approvers again. */
+const unanswered: Backoff = { initialMs: 60_000, maxMs: 1_800_000 };
+
+const backoffByReason: Readonly<Record<string, Backoff>> = {
+  Expired: unanswered,
+  AttestationExpired: unanswered,
+  Denied: lasting,
+  AttestationDeclined: lasting,
+  CircuitBreaker: lasting,
+  DryRun: lasting,
+  EvidenceImpossible: lasting,
+  KeyMissing: lasting,
+  NeedsOperator: lasting,
+  NoCandidate: lasting,
+  TableReplaced: lasting,
+  Watching: lasting,
+};
+
+/**
+ * The back-off shrinks by this factor once its cause has visibly gone. It does not drop to zero,
+ * because Assess may see more than Watch does.
+ */
+const clearedSpeedUp = 16;
+
+/** The attempts at the current outage or unfinished term, newest first. */
+export const listCurrentAttempts = (
+  facts: Pick<RetryFacts, 'lease' | 'attempts' | 'history' | 'outage'>,
+): Attempt[] => {
+  const { lease, attempts, history, outage } = facts;
+  const indexOf = (name: string | undefined): number =>
+    attempts.findIndex(({ execution }) => execution === name);
+  const claimIndex = indexOf(lease.claim);
+  const isSettled = lease.phase === 'HELD';
+  const settledMs = Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
+  const oldestIndex = Math.max(indexOf(outage?.first), isSettled ? -1 : claimIndex);
+  return attempts.filter((attempt, index) => {
+    const wasSettled = (claimIndex >= 0 && index >= claimIndex) || attempt.startedMs < settledMs;
+    if (isSettled && wasSettled) return false;
+    // An operator's refused request says nothing about what Watch should do.
+    if (!isByWatch(attempt) && !attempt.move && index !== claimIndex) return false;
+    const lastSeenMs = attempt.end?.atMs ?? attempt.move?.answerByMs ?? attempt.startedMs;
+    return index <= oldestIndex || lastSeenMs >= (outage?.beganMs ?? Infinity);
+  });
+};
+
+/**
+ * A denial or a dry run ends the retries for one outage. An unfinished move is still retried,
+ * because its holder may come back: Assess then allows only what was not denied.
+ */
+const findHold = (
+  { lease, outage }: RetryFacts,
+  current: readonly Attempt[],
+): RetryPlan | undefined => {
+  if (isMidMove(lease) || !outage) return undefined;
+  const after = current.find(
+    (attempt) =>
+      !hasYielded(attempt) &&
+      (attempt.move !== undefined || ['Denied', 'DryRun'].includes(getEndReason(attempt))),
+  );
+  const isOfThisOutage =
+    lease.phase === 'HELD' || (after?.end?.atMs ?? -Infinity) >= outage.beganMs;
+  if (!after || !isOfThisOutage) return undefined;
+  if (isDenied(after)) return { state: 'denied', after };
+  return getEndReason(after) === 'DryRun' ? { state: 'dry-run', after } : undefined;
+};
+
+const hasReadyNode = (facts: RetryFacts): boolean => {
+  const { config, lease, reports, head } = facts;
+  return config.nodes.some(
+    ({ id: node }) =>
+      (node !== lease.holder || isMidMove(lease)) &&
+      explainNotReady({
+        config,
+        node,
+        head,
+        report: reports[node],
+        build: reports[lease.holder]?.build,
+        silent: facts.silent.includes(node),
+        quarantined: facts.quarantined.includes(node),
+        isHolder: node === lease.holder,
+      }) === null,
+  );
+};
+
+/** True if what stopped the last attempt has visibly gone. */
+const isCleared = (facts: RetryFacts, reason: string): boolean => {
+  const { lease, outage, reports, silent } = facts;
+  if (reason === 'CandidateNotReady') return hasReadyNode(facts);
+  // Watch starts nothing during a pause or a freeze, so it tries again only once that has ended.
+  if (reason === 'Paused' || reason === 'FleetFrozen') return true;
+  if (reason === 'Watching') return facts.config.policy.mode !== 'watch';
+  // The holder signs after all, so only the lease remains to be settled.
+  if (lease.phase === 'RELEASED') return outage === null && reason !== 'DryRun';
+  // The holder that could not be fenced is back, and has given the proof itself.
+  return (
+    lease.phase === 'FENCING' &&
+    reports[lease.holder]?.relinquished?.term === lease.term &&
+    !silent.includes(lease.holder)
+  );
+};
+
+/** When the cool-down or the daily limit that refused an attempt at `refusedMs` ends. */
+const findLimitEndMs = (facts: RetryFacts, reason: string, refusedMs: number): number => {
+  const { config, history } = facts;
+  const counted = listCountedFailovers(history, epochMs(refusedMs)).toSorted(
+    (a, b) => b.atMs - a.atMs,
+  );
+  if (reason === 'CoolDown') {
+    const lastMs = Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
+    return lastMs + coolDownAfter(config.timing.coolDownMs, counted.length);
+  }
+  const oldest = reason === 'CircuitBreaker' ? counted[config.policy.maxPerDay - 1] : undefined;
+  return oldest ? oldest.atMs + dayMs : -Infinity;
+};
+
+/** The caller must have checked that no execution is working on the validator. */
+export const planRetry = (facts: RetryFacts): RetryPlan => {
+  const current = listCurrentAttempts(facts);
+  const hold = findHold(facts, current);
+  if (hold) return hold;
+  const [newest] = current;
+  if (!newest) return { state: 'first' };
+  const after = current.find((attempt) => !hasYielded(attempt)) ?? newest;
+  const reason = getEndReason(after);
+  const endMs = Math.max(...current.map(({ end, startedMs }) => end?.atMs ?? startedMs));
+  // Only the daily limit and the cool-down of a move away from the holder have a known end.
+  const limitEndMs = facts.outage ? findLimitEndMs(facts, reason, endMs) : -Infinity;
+  if (limitEndMs > endMs) return { state: 'retry', atMs: limitEndMs, after };
+
+  const { initialMs, maxMs } = backoffByReason[reason] ?? temporary;
+  const tries = current
+    .filter((attempt) => getEndReason(attempt) === reason)
+    .reduce((sum, attempt) => sum + countTries(attempt), 0);
+  const backoffMs = Math.min(maxMs, initialMs * 2 ** (tries - 1));
+  const delayMs = isCleared(facts, reason) ? backoffMs / clearedSpeedUp : backoffMs;
+  return { state: 'retry', atMs: endMs + Math.ceil(delayMs), after };
+};

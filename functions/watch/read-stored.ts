@@ -1,0 +1,113 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import { findSilentNodes } from '../../core/fleet/survey.ts';
+import type { ExecutionName } from '../../core/safety/ids.ts';
+import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
+import type { Observed } from '../../core/watch/decide.ts';
+import {
+  listOpenExecutions,
+  toExecutionStatus,
+  type ExecutionFacts,
+  type ExecutionStatus,
+} from '../../core/watch/executions.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { findQuarantined } from '../queries/quarantine.ts';
+import { readReports, type Reports } from '../queries/reports.ts';
+
+/** Reads the stored state of a validator that is down, or has a move in progress. */
+
+export type Stored = Pick<
+  Observed,
+  'lease' | 'paused' | 'attempts' | 'history' | 'reports' | 'silent' | 'quarantined'
+>;
+
+export const nothingStored: Stored = {
+  lease: undefined,
+  paused: false,
+  attempts: [],
+  history: [],
+  reports: {},
+  silent: [],
+  quarantined: [],
+};
+
+export const readIsPaused = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  { id }: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  getActivePause(await records.readPause(id, signal), clock.epochMs()) !== undefined;
+
+/**
+ * Only the lease and the pause must be readable. The rest decides when to try again, and must not
+ * keep the first failover from starting.
+ * @param options.previousReports the last round's, to tell which guards still report.
+ */
+export const readStored = async (
+  deps: Pick<Deps, 'records' | 'lease' | 'clock'>,
+  { config, previousReports }: { config: ValidatorConfig; previousReports: Reports },
+  signal: AbortSignal,
+): Promise<Stored> => {
+  const { records } = deps;
+  const validator = config.id;
+  const nodes = config.nodes.map(({ id }) => id);
+  const [lease, paused, attempts, history, reports, quarantined] = await Promise.all([
+    deps.lease.read(validator, signal),
+    readIsPaused(deps, config, signal),
+    records.journal
+      .readAttempts(validator, signal)
+      .catch(logAndReturn(`Reading the attempts of ${validator}`, [])),
+    records
+      .readHistory(validator, signal)
+      .catch(logAndReturn(`Reading the history of ${validator}`, [])),
+    readReports(deps, validator, nodes, signal).catch(
+      logAndReturn(`Reading the reports of ${validator}`, {}),
+    ),
+    findQuarantined(deps, validator, nodes, signal).catch(
+      logAndReturn(`Reading the quarantines of ${validator}`, nodes),
+    ),
+  ]);
+  const unchanged = findSilentNodes(nodes, [previousReports, reports]);
+  const silent = nodes.filter((node) => !previousReports[node] || unchanged.includes(node));
+  return { lease, paused, attempts, history, reports, silent, quarantined };
+};
+
+/** Each status with the time of its lookup. */
+export type CheckedExecutions = ReadonlyMap<
+  ExecutionName,
+  ExecutionStatus & { readonly checkedMs: MonotonicMs }
+>;
+
+/** Step Functions allows few lookups a second, and the journal shows an ordinary end at once. */
+const recheckMs = durationMs(14_000);
+
+/** Looks up the executions whose end the journal does not show. */
+export const checkExecutions = async (
+  { executions, clock }: Pick<Deps, 'executions' | 'clock'>,
+  { facts, known }: { facts: ExecutionFacts; known: CheckedExecutions },
+  signal: AbortSignal,
+): Promise<CheckedExecutions> => {
+  const checkedMs = clock.monotonicMs();
+  const open = listOpenExecutions(facts);
+  const isRecorded = (name: ExecutionName): boolean =>
+    facts.attempts.some(({ execution, end }) => execution === name && end !== undefined);
+  // An end is remembered until the journal shows it, so that retries continue without a journal.
+  const checked = new Map(
+    [...known].filter(([name, status]) =>
+      status.state === 'ended'
+        ? !isRecorded(name)
+        : open.includes(name) && elapsedMs(status.checkedMs, checkedMs) < recheckMs,
+    ),
+  );
+  const check = async (name: ExecutionName): Promise<void> => {
+    const found = await executions
+      .find(name, signal)
+      .catch(logAndReturn(`Reading the status of ${name}`, null));
+    // Lookups are eventually consistent, so an execution that has just started may be missing.
+    if (found === null || (found === undefined && name !== facts.lease.claim)) return;
+    checked.set(name, { ...toExecutionStatus(found, facts.nowMs), checkedMs });
+  };
+  await Promise.all(open.filter((name) => !checked.has(name)).map(check));
+  return checked;
+};
