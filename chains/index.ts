@@ -59,6 +59,8 @@ export interface Chains {
     withinMs: DurationMs,
     signal: AbortSignal,
   ): Promise<number | null>;
+  /** Whether any vantage shows that the chain has scheduled an upgrade for this height. */
+  isUpgradeHeight?(config: ValidatorConfig, height: number, signal: AbortSignal): Promise<boolean>;
   /** Absent if the vantages are not real endpoints. */
   readonly findNetworkMismatch?: typeof findNetworkMismatch;
 }
@@ -120,6 +122,13 @@ export const chains: Chains = {
       first !== undefined &&
       duties.every((duty) => encodeWatermark(duty) === encodeWatermark(first));
     return agree && duties.length >= config.policy.verdict.vantages ? first : null;
+  },
+  isUpgradeHeight: async (config, height, signal) => {
+    const probe = getProbe(config);
+    const results = await Promise.all(
+      config.vantages.map(async ({ url }) => probe.isUpgradeHeight?.(url, height, signal)),
+    );
+    return results.includes(true);
   },
   getQuietDelay: async (config, withinMs, signal) => {
     const probe = getProbe(config);

@@ -1,6 +1,8 @@
+import { logAndReturn } from '../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
+import type { WaitsFor } from '../core/watch/halted-chain.ts';
 import type { Observation } from '../core/watch/verdict.ts';
 import type { Endpoint } from './round-cache.ts';
 
@@ -32,7 +34,13 @@ export interface ProbeResult {
   readonly lastSigned: number | null;
   readonly sentence: string;
   /** For a halted chain: whose duty it is waiting for. Absent if unknown. */
-  readonly waitsFor?: 'validator' | 'others';
+  readonly waitsFor?: NonNullable<WaitsFor>;
+  /** The head is an upgrade height. */
+  readonly upgrade?: boolean;
+  /** This validator's vote would complete the round in progress. */
+  readonly decisive?: boolean;
+  /** The newest block, on chains where `head` is the last finalized one. */
+  readonly tip?: number;
   /** The chain's own evidence of a double signature by this validator. */
   readonly slashed?: string;
 }
@@ -69,6 +77,8 @@ export interface ChainProbe<Config = ValidatorConfig> {
    * or if this vantage does not know.
    */
   findAwaitedDuty?(config: Config, url: string, signal: AbortSignal): Promise<Watermark | null>;
+  /** Whether the chain has scheduled an upgrade for this height. */
+  isUpgradeHeight?(url: string, height: number, signal: AbortSignal): Promise<boolean>;
   /**
    * For chains that publish their schedule: milliseconds until the best start of a planned move
    * within `withinMs`. 0 means now, and null that this vantage does not know.
@@ -84,7 +94,7 @@ export interface ChainProbe<Config = ValidatorConfig> {
 /** Adapts the probe of a chain with a schedule, whose methods take a parsed configuration. */
 export const withParsedConfig = <Config>(
   parse: (config: ValidatorConfig) => Config,
-  probe: Required<Omit<ChainProbe<Config>, 'findAwaitedDuty'>>,
+  probe: Required<Omit<ChainProbe<Config>, 'findAwaitedDuty' | 'isUpgradeHeight'>>,
 ): ChainProbe => ({
   observe: (config, ...args) => probe.observe(parse(config), ...args),
   findSignature: (config, ...args) => probe.findSignature(parse(config), ...args),
@@ -128,6 +138,26 @@ export const unchangedHead = (
     result: { observation, head, lastSigned: memory.lastSigned, sentence: message },
     memory: { ...memory, head, stillMs, observation },
   };
+};
+
+/** With less of the stake, a validator is not assumed to be the reason for a halt. */
+const minHaltingShare = 0.1;
+
+/**
+ * For chains that do not show whose vote they wait for. A public network halts for reasons of its
+ * own, and its operators then stop their nodes on purpose, as for a Solana cluster restart.
+ * @param readShare the validator's share of the stake, from 0 to 1.
+ */
+export const attributeHalt = async (
+  reading: ProbeReading,
+  readShare: () => Promise<number>,
+): Promise<ProbeReading> => {
+  const { result, memory } = reading;
+  if (result.observation !== 'halted') return reading;
+  const share = await readShare().catch(logAndReturn("Reading the validator's stake", 1));
+  if (!(share < minHaltingShare)) return reading;
+  const sentence = `${result.sentence} With ${+(share * 100).toFixed(2)} % of the stake, this validator is not the cause.`;
+  return { result: { ...result, waitsFor: 'network', sentence }, memory };
 };
 
 export const advancedHead = (

@@ -16,6 +16,7 @@ import { parseLoweringOrder, OwnVote } from './own-vote.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
 import { toAddress } from './probe.ts';
+import { UnappliedBlock } from './unapplied-block.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 /**
@@ -49,6 +50,7 @@ export class CometbftDriver implements Driver {
   readonly #node: NodeHealth;
   readonly #voteReplay: VoteReplay;
   readonly #missDetector: MissDetector;
+  readonly #unappliedBlock: UnappliedBlock;
   readonly #keyWait: KeyWait;
   #isGateOpen = false;
   /** The term in which this node was last activated; null if unknown. */
@@ -65,6 +67,7 @@ export class CometbftDriver implements Driver {
     const address = toAddress(publicKey);
     this.#voteReplay = new VoteReplay({ clock, rpc, fetchJson, restart, address });
     this.#missDetector = new MissDetector({ clock, rpc, fetchJson, address });
+    this.#unappliedBlock = new UnappliedBlock({ clock, rpc, fetchJson });
     this.#keyWait = new KeyWait(clock);
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
@@ -143,10 +146,10 @@ export class CometbftDriver implements Driver {
     if (await this.#options.monitor?.isDead(isUnreachable)) {
       return { ...health, distress: unitDead };
     }
-    const isMissing =
-      health.synced &&
-      health.height !== null &&
-      (await this.#missDetector.check(health.height, signal));
+    if (!health.synced || health.height === null) return health;
+    const unapplied = await this.#unappliedBlock.check(health.height, signal);
+    if (unapplied) return { ...health, synced: false, distress: unapplied };
+    const isMissing = await this.#missDetector.check(health.height, signal);
     return isMissing ? { ...health, doubts: isMissing } : health;
   }
 

@@ -16,7 +16,14 @@ import { createEndpoint, type Endpoint } from '../round-cache.ts';
 import { parseCommit, type Commit } from './commit.ts';
 import { parseConfig } from './config.ts';
 import { digits, rpcReply, syncInfo } from './reply.ts';
-import { lacksVoteFrom, parseAwaitedRound } from './round.ts';
+import {
+  lacksVoteFrom,
+  parseAwaitedRound,
+  parsePosition,
+  type AwaitedRound,
+  type Position,
+} from './round.ts';
+import { getPlanPath, parsePlanHeight } from './upgrade-plan.ts';
 
 /**
  * Probes CometBFT: does the head advance, and do the validator's signatures appear in the commits?
@@ -37,7 +44,9 @@ const block = rpcReply({
   block: z.object({ evidence: z.object({ evidence: z.array(evidenceItem).max(1_000).nullish() }) }),
 });
 const validators = rpcReply({
-  validators: z.array(z.object({ address: z.string() })).max(100),
+  validators: z
+    .array(z.object({ address: z.string(), voting_power: z.coerce.number().optional() }))
+    .max(100),
   total: digits,
 });
 
@@ -139,39 +148,89 @@ const scanCommits = async (
   return { lastSigned, slashed };
 };
 
-const isInValidatorSet = async (
+/** The validator's voting power at this height, or null if it is not in the set. */
+const readPower = async (
   endpoint: Endpoint,
   height: number,
   address: string,
-): Promise<boolean> => {
+): Promise<number | null> => {
   for (let page = 1, listed = 0; page <= maxValidatorPages; page += 1) {
-    const { addresses, count, total } = await fetchCached(
+    const { powers, count, total } = await fetchCached(
       endpoint,
       `/validators?height=${height}&page=${page}&per_page=100`,
       (value) => {
         const result = validators.parse(value);
         return {
-          addresses: new Set(result.validators.map((validator) => validator.address)),
+          powers: new Map(
+            result.validators.map((entry) => [entry.address, entry.voting_power ?? 0]),
+          ),
           count: result.validators.length,
           total: result.total,
         };
       },
     );
-    if (addresses.has(address)) return true;
+    const power = powers.get(address);
+    if (power !== undefined) return power;
     listed += count;
-    if (listed >= total || count === 0) return false;
+    if (listed >= total || count === 0) return null;
   }
-  return false;
+  return null;
 };
+
+const isInValidatorSet = async (
+  endpoint: Endpoint,
+  height: number,
+  address: string,
+): Promise<boolean> => (await readPower(endpoint, height, address)) !== null;
+
+const isPlannedUpgrade = (endpoint: Endpoint, height: number): Promise<boolean> =>
+  fetchCached(endpoint, getPlanPath(height), parsePlanHeight).then(
+    (planned) => planned === height,
+    logAndReturn('Reading the upgrade plan', false),
+  );
+
+const readRound = (
+  endpoint: Endpoint,
+): Promise<{ position: Position; awaited: AwaitedRound | null }> =>
+  fetchCached(endpoint, '/consensus_state', (value) => ({
+    position: parsePosition(value),
+    awaited: parseAwaitedRound(value),
+  }));
 
 /** A healthy round ends sooner than this, even as seen from a slow vantage. */
 const stuckMs = 5_000;
 
 /**
- * The head is not advancing. If the round has other votes and lacks this validator's, the validator
- * is failing. If the round has its vote, it is waiting for others. Otherwise only the stall is
- * reported.
+ * If the round has other votes and lacks this validator's, the validator is failing. If the round
+ * has its vote, it is waiting for others. Otherwise only the stall is reported.
  */
+const observeRound = async (
+  config: ValidatorConfig,
+  endpoint: Endpoint,
+  { result, memory }: ProbeReading,
+  round: AwaitedRound,
+): Promise<ProbeReading> => {
+  const { address } = getIdentity(config);
+  const head = round.duty.height - 1;
+  const since = `The head stands at ${head} since ${Math.round(memory.stillMs / 1_000)} s`;
+  if (!lacksVoteFrom(round, address)) {
+    const message = `${since}; the round in progress has this validator's vote and waits for others.`;
+    return { result: { ...result, waitsFor: 'others', sentence: message }, memory };
+  }
+  const power = await readPower(endpoint, head, address).catch(
+    logAndReturn('Reading the validator set', null),
+  );
+  const decisive = power !== null && power > round.missingPower;
+  if (!round.othersVote || power === null) return { result: { ...result, decisive }, memory };
+  const message = `${since}: the round in progress waits for this validator's vote.`;
+  const observation = 'failing';
+  return {
+    result: { ...result, observation, decisive, waitsFor: 'validator', sentence: message },
+    memory: { ...memory, observation },
+  };
+};
+
+/** The head is not advancing. After a while, finds out why. */
 const observeStalledHead = async (
   config: ValidatorConfig,
   endpoint: Endpoint,
@@ -179,31 +238,25 @@ const observeStalledHead = async (
   head: number,
 ): Promise<ProbeReading> => {
   const unchanged = unchangedHead(previous, head, config.policy.haltAfterMs);
-  const { stillMs } = unchanged.memory;
-  if (stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return unchanged;
-  const round = await fetchCached(endpoint, '/consensus_state', parseAwaitedRound).catch(
-    logAndReturn('Reading the consensus round', null),
-  );
-  if (round?.duty.height !== head + 1) return unchanged;
-  const since = `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s`;
-  if (!lacksVoteFrom(round, getIdentity(config).address)) {
-    const message = `${since}; the round in progress has this validator's vote and waits for others.`;
-    return { ...unchanged, result: { ...unchanged.result, waitsFor: 'others', sentence: message } };
+  const { result, memory } = unchanged;
+  if (memory.stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return unchanged;
+  const [round, isPlanned] = await Promise.all([
+    readRound(endpoint).catch(logAndReturn('Reading the consensus round', null)),
+    isPlannedUpgrade(endpoint, head),
+  ]);
+  const height = round?.position.height ?? 0;
+  if (result.observation === 'halted' && height > head + 1) {
+    const message = `Its /status is stale: it shows ${head}, while its consensus is at ${height}.`;
+    const stale = unobservable(message, previous);
+    return { result: stale.result, memory: { ...stale.memory, stillMs: memory.stillMs } };
   }
-  if (
-    !round.othersVote ||
-    !(await isInValidatorSet(endpoint, head, getIdentity(config).address).catch(
-      logAndReturn('Reading the validator set', false),
-    ))
-  ) {
-    return unchanged;
-  }
-  const message = `${since}: the round in progress waits for this validator's vote.`;
-  const observation = 'failing';
-  return {
-    result: { ...unchanged.result, observation, waitsFor: 'validator', sentence: message },
-    memory: { ...unchanged.memory, observation },
-  };
+  // A vantage with the old binary has stored the upgrade's block, and never gets past committing it.
+  const isRefused = height === head && round?.position.isCommitting === true;
+  const stalled =
+    isPlanned || isRefused ? { result: { ...result, upgrade: true }, memory } : unchanged;
+  return round?.awaited?.duty.height === head + 1
+    ? observeRound(config, endpoint, stalled, round.awaited)
+    : stalled;
 };
 
 export const cometbftProbe: ChainProbe = {
@@ -263,9 +316,9 @@ export const cometbftProbe: ChainProbe = {
   findAwaitedDuty: async (config, url, signal) => {
     try {
       const endpoint = createEndpoint(url, signal);
-      const [head, round] = await Promise.all([
+      const [head, { awaited: round }] = await Promise.all([
         readHead(config, endpoint),
-        fetchCached(endpoint, '/consensus_state', parseAwaitedRound),
+        readRound(endpoint),
       ]);
       const lacksVote =
         round !== null && round.othersVote && lacksVoteFrom(round, getIdentity(config).address);
@@ -279,6 +332,7 @@ export const cometbftProbe: ChainProbe = {
       return null;
     }
   },
+  isUpgradeHeight: (url, height, signal) => isPlannedUpgrade(createEndpoint(url, signal), height),
   getHead: (config, url, signal) =>
     readHead(config, createEndpoint(url, signal)).catch(logAndReturn('Reading the head', null)),
 };

@@ -38,6 +38,8 @@ export interface AwaitedRound {
   readonly duty: Extract<Watermark, { kind: 'consensus' }>;
   /** More than a third of the power has voted, so the node is not partitioned from the others. */
   readonly othersVote: boolean;
+  /** A vote with more power than this would complete the step. */
+  readonly missingPower: number;
   /** The votes received, in the node's text format. */
   readonly votes: readonly string[];
 }
@@ -47,6 +49,19 @@ const parsePower = (bits: string): { readonly voted: number; readonly total: num
   const match = /\} (\d{1,19})\/(\d{1,19}) = /.exec(bits);
   if (!match) throw new Error('the power of the votes is not told');
   return { voted: Number(match[1]), total: Number(match[2]) };
+};
+
+export interface Position {
+  readonly height: number;
+  /** The round has decided on its block. */
+  readonly isCommitting: boolean;
+}
+
+/** @throws Error if the response has another shape. */
+export const parsePosition = (value: unknown): Position => {
+  const position = state.parse(value).round_state['height/round/step'];
+  const [height = 0, , step = 0] = position.split('/').map(Number);
+  return { height, isCommitting: step === commitStep };
 };
 
 /**
@@ -68,6 +83,7 @@ export const parseAwaitedRound = (value: unknown): AwaitedRound | null => {
   return {
     duty: { kind: 'consensus', height, round, step: incomplete.step },
     othersVote: power.voted * 3 > power.total,
+    missingPower: (power.total * 2) / 3 - power.voted,
     votes,
   };
 };

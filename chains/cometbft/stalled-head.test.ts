@@ -21,6 +21,8 @@ let config: ValidatorConfig;
 let servedRound: RoundFixture | null = null;
 let requests = 0;
 let inSet = true;
+let power = '10';
+let planReply: object = {};
 
 const status = {
   result: {
@@ -35,9 +37,17 @@ beforeAll(async () => {
     if (request.url?.startsWith('/validators') === true) {
       response.end(
         JSON.stringify({
-          result: { validators: inSet ? [{ address: own }] : [], total: inSet ? '1' : '0' },
+          result: {
+            validators: inSet ? [{ address: own, voting_power: power }] : [],
+            total: inSet ? '1' : '0',
+          },
         }),
       );
+      return;
+    }
+    if (request.url?.startsWith('/abci_query') === true) {
+      const isBeforeHead = request.url.endsWith('&height=14');
+      response.end(JSON.stringify({ result: { response: isBeforeHead ? planReply : {} } }));
       return;
     }
     if (isRound) requests += 1;
@@ -57,6 +67,8 @@ afterAll(() => closeServer(server));
 beforeEach(() => {
   requests = 0;
   inSet = true;
+  power = '10';
+  planReply = { code: 0, value: null };
 });
 
 /** The probe's result after the head has stalled this long. The validator signed the last block. */
@@ -98,6 +110,32 @@ describe('a stalled head', () => {
     inSet = false;
     expect((await probeAfterStall(30_000, waits)).observation).toBe('halted');
     expect(await chains.findAwaitedDuty(config, never)).toBe(null);
+  });
+  test.each([
+    ['7', true],
+    ['6', false],
+  ])('with 20 of 40 votes, a power of %s is decisive: %s', async (given, decisive) => {
+    power = given;
+    expect(await probeAfterStall(5_000, waits)).toMatchObject({ observation: 'failing', decisive });
+  });
+  const plan = (height: number) => ({
+    value: Buffer.from([0x0a, 6, 0x0a, 2, 0x76, 0x32, 0x18, height]).toString('base64'),
+  });
+  test.each<[string, object, RoundFixture, true | undefined]>([
+    ['has a plan for it', plan(15), waits, true],
+    ['is stuck committing it', {}, { ...waits, height: 15, step: 8 }, true],
+    ['has a plan for a later height', plan(16), waits, undefined],
+    ['has no upgrade module', { code: 6, log: 'unknown query path' }, waits, undefined],
+    ['returns a truncated plan', { value: 'CgYK' }, waits, undefined],
+  ])('is an upgrade height or not, if the vantage %s', async (_, reply, round, upgrade) => {
+    planReply = reply;
+    expect((await probeAfterStall(5_000, round)).upgrade).toBe(upgrade);
+  });
+  test('is no halt if only the status is stale, as behind a cache', async () => {
+    expect(await probeAfterStall(30_000, { ...waits, height: 40 })).toMatchObject({
+      observation: 'unobservable',
+      head: null,
+    });
   });
   test('reports the duty that the round is waiting for', async () => {
     servedRound = waits;

@@ -91,6 +91,25 @@ export const fetchWork = async (
   return { epochStart, produced, expected, slashed: entry.is_slashed };
 };
 
+const stakes = z.looseObject({
+  current_validators: z
+    .array(z.looseObject({ account_id: z.string(), stake: z.string().regex(/^\d{1,40}$/) }))
+    .max(10_000),
+});
+
+/** The account's share of this epoch's stake. */
+export const fetchStakeShare = async (
+  call: RpcCall,
+  query: { url: string; account: string },
+  signal: AbortSignal,
+): Promise<number> => {
+  const { current_validators: current } = stakes.parse(
+    await call(query.url, { method: 'validators', params: [null] }, signal),
+  );
+  const own = current.find(({ account_id: account }) => account === query.account)?.stake ?? 0;
+  return Number(own) / current.reduce((sum, { stake }) => sum + Number(stake), 0);
+};
+
 const block = z.looseObject({
   author: z.string(),
   header: z.looseObject({ height }),

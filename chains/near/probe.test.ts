@@ -134,6 +134,16 @@ describe('a probe', () => {
     expect(second.result.observation).toBe('signing');
     expect((await probe(after(second, 1))).result.observation).toBe('halted');
   });
+  test.each([
+    ['99', 'network'],
+    ['2', undefined],
+  ])('attributes a halt by stake, with %s times as much elsewhere: %s', async (times, waitsFor) => {
+    const first = await probe();
+    const own = { ...ownValidator(), stake: `1${'0'.repeat(30)}` };
+    const other = { ...own, account_id: 'other.near', stake: `${times}${'0'.repeat(30)}` };
+    replies.validators.current_validators = [own, other];
+    expect((await probe(after(first, 60_000))).result.waitsFor).toBe(waitsFor);
+  });
   test('reports the slashed flag', async () => {
     expect((await probe()).result).not.toHaveProperty('slashed');
     ownValidator().is_slashed = true;

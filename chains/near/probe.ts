@@ -3,6 +3,7 @@ import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
+  attributeHalt,
   unchangedHead,
   unobservable,
   probeFailed,
@@ -16,7 +17,14 @@ import { findBestWindow } from '../quiet-time.ts';
 import { withCache, type Endpoint } from '../round-cache.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
 import { parseConfig, type NearChain } from './config.ts';
-import { fetchAuthors, fetchStatus, fetchWork, type Inactive, type Work } from './node-rpc.ts';
+import {
+  fetchAuthors,
+  fetchStakeShare,
+  fetchStatus,
+  fetchWork,
+  type Inactive,
+  type Work,
+} from './node-rpc.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
 
 /** Probes NEAR: does the head advance, and does the validator do its expected work? */
@@ -122,7 +130,10 @@ const probe = {
       const head = await readHead(config, call, url, signal);
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
-        return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
+        return await attributeHalt(
+          unchangedHead(previous, previousHead, config.policy.haltAfterMs),
+          () => fetchStakeShare(call, { url, account: config.chain.accountId }, signal),
+        );
       }
       const work = await fetchWork(call, { url, account: config.chain.accountId }, signal);
       if ('kickedOut' in work) return observeInactive(config.chain.accountId, work, previous);

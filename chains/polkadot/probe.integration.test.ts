@@ -69,7 +69,7 @@ beforeAll(async () => {
     }
     if (method === 'state_getStorage' && first === disabledValidators) return world.disabled;
     if (method === 'chain_getHeader') {
-      const height = blockHeight(String(first));
+      const height = first === undefined ? world.head + 2 : blockHeight(first);
       const parentHash = blockHash(world.broken ? height - 2 : height - 1);
       if (height === real && world.mine.has(real)) {
         return { ...world.replies.chain_getHeader, parentHash };
@@ -183,7 +183,11 @@ describe('a probe', () => {
     const first = await probe();
     const second = await probe(after(first, 59_999));
     expect(second.result.observation).toBe('signing');
-    expect((await probe(after(second, 1))).result.observation).toBe('halted');
+    expect((await probe(after(second, 1))).result).toMatchObject({
+      observation: 'halted',
+      waitsFor: 'network',
+      tip: real + 2,
+    });
   });
   test.each<[string, () => void, string]>([
     [

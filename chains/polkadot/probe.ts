@@ -2,6 +2,7 @@ import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   advancedHead,
+  attributeHalt,
   unchangedHead,
   unobservable,
   probeFailed,
@@ -105,7 +106,12 @@ const observe = async (
   const head = await readHead(config, call, url, signal);
   const previousHead = previous?.memory.head ?? null;
   if (previous !== null && previousHead !== null && head.number <= previousHead) {
-    return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
+    const unchanged = unchangedHead(previous, previousHead, config.policy.haltAfterMs);
+    // Every validator has the same weight in finality.
+    return attributeHalt(unchanged, async () => {
+      const { validators } = await fetchAuthorship(call, { url, header: head }, signal);
+      return validators.includes(stash) ? 1 / validators.length : 0;
+    });
   }
   const from = Math.max(1, head.number - maxBlocks + 1, (previousHead ?? 0) + 1);
   const { last, index, size } = await scanBlocks({ call, url, stash, head, from }, signal);
@@ -147,10 +153,21 @@ const observe = async (
   );
 };
 
+/** Guards report their newest block, which can be far ahead of the finalized head. */
+const withTip = async (
+  reading: ProbeReading,
+  { url, signal, cache }: Endpoint,
+): Promise<ProbeReading> => {
+  const { result, memory } = reading;
+  if (result.observation !== 'failing' && result.observation !== 'halted') return reading;
+  const { number } = await fetchHeader(withCache(cache, callRpc), { url }, signal);
+  return { result: { ...result, tip: number }, memory };
+};
+
 export const polkadotProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
     try {
-      return await observe(config, endpoint, previous);
+      return await withTip(await observe(config, endpoint, previous), endpoint);
     } catch (error) {
       return probeFailed(error, previous);
     }

@@ -123,7 +123,7 @@ export const fetchBalance = async (
     ),
   ).value;
 
-/** Stake can exceed JavaScript's safe integers, so only whether it is zero is used. */
+/** Stake can exceed JavaScript's safe integers, so it is never compared exactly. */
 const account = z.looseObject({
   votePubkey: z.string(),
   nodePubkey: z.string(),
@@ -173,6 +173,21 @@ export const fetchVoteAccount = async (
     delinquent: current.every(({ votePubkey }) => votePubkey !== query.vote),
     credits: entry.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
   };
+};
+
+/** The vote account's share of all active stake. The response lists the whole cluster. */
+export const fetchStakeShare = async (
+  call: RpcCall,
+  query: { url: string; vote: string },
+  signal: AbortSignal,
+): Promise<number> => {
+  const params = [{ commitment: 'confirmed' }];
+  const { current, delinquent } = accounts.parse(
+    await call(query.url, { method: 'getVoteAccounts', params }, signal),
+  );
+  const all = [...current, ...delinquent];
+  const own = all.find(({ votePubkey }) => votePubkey === query.vote)?.activatedStake ?? 0;
+  return own / all.reduce((sum, { activatedStake }) => sum + activatedStake, 0);
 };
 
 const address = z.string().max(44);

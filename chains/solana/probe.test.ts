@@ -137,6 +137,16 @@ describe('a probe', () => {
     expect(second.result.observation).toBe('signing');
     expect((await probe(after(second, 1))).result.observation).toBe('halted');
   });
+  test.each([
+    [99, 'network'],
+    [2, undefined],
+  ])('attributes a halt by stake, with %i times as much elsewhere: %s', async (times, waitsFor) => {
+    const first = await probe();
+    const activatedStake = times * account().activatedStake;
+    const other = { ...account(), votePubkey: identity, activatedStake };
+    replies.getVoteAccounts.delinquent.push(other);
+    expect((await probe(after(first, 60_000))).result.waitsFor).toBe(waitsFor);
+  });
   test.each<[string, () => void, string]>([
     [
       'without the account',

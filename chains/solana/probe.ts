@@ -3,6 +3,7 @@ import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
+  attributeHalt,
   unchangedHead,
   unobservable,
   probeFailed,
@@ -25,6 +26,7 @@ import {
   fetchLeaderSlots,
   fetchSlot,
   fetchSlotMs,
+  fetchStakeShare,
   fetchVoteAccount,
   type VoteAccount,
 } from './node-rpc.ts';
@@ -180,7 +182,11 @@ const probe = {
       const head = await readHead(config, withCache(cache, callRpc), url, signal);
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
-        return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
+        const query = { url, vote: config.chain.voteAccount };
+        return await attributeHalt(
+          unchangedHead(previous, previousHead, config.policy.haltAfterMs),
+          () => fetchStakeShare(withCache(cache, callRpc), query, signal),
+        );
       }
       const account = await fetchVoteAccount(
         callRpc,

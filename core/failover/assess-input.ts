@@ -11,6 +11,7 @@ import type { VerdictState } from '../watch/verdict.ts';
 import type { Attempt } from './attempts.ts';
 import type { Frozen } from './breaker.ts';
 import type { Cause, Plan } from './plan.ts';
+import type { Obstacle } from './stuck-standby.ts';
 
 export interface OnwardMove {
   /** The holder when the execution began. It is the last choice. */
@@ -39,6 +40,8 @@ export interface AssessInput {
   readonly duty?: DutyNumbering;
   /** Whose duty a halted chain waits for. Absent or null if unknown. */
   readonly waitsFor?: WaitsFor;
+  /** The height that a standby must have passed to do better than the holder, if there is one. */
+  readonly obstacle?: Obstacle | null;
   readonly paused: { readonly by: string; readonly reason: string } | null;
   /** Set while the circuit breaker freezes the fleet. */
   readonly frozen: Frozen | null;

@@ -117,6 +117,7 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       // ReleaseKey quarantines the holder before the release, which may then fail.
       quarantined: node !== lease.holder && input.quarantined.includes(node),
       isHolder: node === lease.holder,
+      obstacle: input.obstacle ?? null,
     });
     return {
       node,
@@ -192,7 +193,7 @@ export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
   if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
     return refuseLowering(`term ${lease.term} is ${lease.phase}; fail over first`);
   }
-  if (waitsFor !== 'validator') {
+  if (waitsFor !== 'validator' && waitsFor !== 'network') {
     return refuseLowering('the vantages do not show a halted chain that waits for this validator');
   }
   if ('why' in lowering) return refuseLowering(lowering.why, adviseFailBack(config, loweringInput));

@@ -164,6 +164,7 @@ const findWaiver = (input: AssessInput, lease: Lease): string | null => {
 const waitsForLabels = {
   validator: 'waits for this validator',
   others: 'waits for others',
+  network: 'the whole network has stopped',
   null: 'cause unknown',
 } as const;
 
@@ -190,15 +191,22 @@ const checkChain = ({
     'The chain has halted, and nothing shows that it waits for this validator.',
     `If it does: baton failover ${config.id}`,
   );
+  const network = refuse(
+    'ChainHalted',
+    'The whole network has stopped, as for an upgrade or a restart, and nothing shows that a failover would end the halt.',
+    `If it would: baton failover ${config.id}`,
+  );
   const operatorOverrides =
-    waitsFor === null && request.cause.kind === 'operator' && !request.onward;
-  const refusal = waitsFor === 'others' ? others : unknown;
+    (waitsFor === null || waitsFor === 'network') &&
+    request.cause.kind === 'operator' &&
+    !request.onward;
+  const refusals = { validator: null, others, network, null: unknown };
   const seen = `halted; ${waitsForLabels[`${waitsFor}`]}`;
   const result = toResult(
     'chain',
     seen,
     'not halted, or it waits for this validator',
-    waitsFor === 'validator' ? null : refusal,
+    refusals[`${waitsFor}`],
   );
   return waiveIf(operatorOverrides ? 'a person asks' : null, result);
 };

@@ -3,6 +3,7 @@ import { areBuildsCompatible } from '../guard/builds.ts';
 import { reportsDistress } from '../compat/legacy-text.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
+import { explainStuck, type Obstacle } from './stuck-standby.ts';
 
 /** Checks whether a node is ready to take over. */
 
@@ -18,6 +19,7 @@ interface Candidate {
   readonly silent?: boolean;
   /** True if the candidate is the current holder, which needs a new term. */
   readonly isHolder?: boolean;
+  readonly obstacle?: Obstacle | null;
 }
 
 interface StandbyPrecondition {
@@ -36,6 +38,7 @@ export const checkStandby = ({
   silent,
   quarantined = false,
   isHolder = false,
+  obstacle = null,
 }: Candidate): StandbyPrecondition[] => {
   if (!report) {
     return [
@@ -89,6 +92,16 @@ export const checkStandby = ({
           ? `it is ${behind} behind the head, at most ${maxLag} allowed`
           : null,
     },
+    ...(obstacle === null
+      ? []
+      : [
+          {
+            gate: 'progress',
+            seen: `at ${height ?? '?'}`,
+            required: `past ${obstacle.height}`,
+            why: explainStuck(report, obstacle),
+          },
+        ]),
     {
       gate: 'disk',
       seen: `${diskFreeBytes ?? '?'} bytes free`,

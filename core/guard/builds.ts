@@ -4,7 +4,7 @@
  * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
  * overlap.
  */
-const protocols = { oldest: 1, newest: 2 } as const;
+const protocols = { oldest: 1, newest: 3 } as const;
 
 const rangePattern = / \(protocols (\d{1,3})-(\d{1,3})\)$/;
 const maxBuildLength = 80;
@@ -24,3 +24,7 @@ export const areBuildsCompatible = (builds: readonly string[]): boolean => {
     builds.map((build) => Number(rangePattern.exec(build)?.[end] ?? 1));
   return Math.max(...bounds(1)) <= Math.min(...bounds(2));
 };
+
+/** From protocol 3 on, a guard reports `synced` only if its node has applied its newest block. */
+export const checksAppliedBlock = (build: string): boolean =>
+  Number(rangePattern.exec(build)?.[2] ?? 1) >= 3;

@@ -11,6 +11,8 @@ export type DistressCode =
   | 'RecordLost'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
   | 'FloorHolds'
+  /** The node has stored a block that it cannot apply, as an old binary does at an upgrade. */
+  | 'BlockNotApplied'
   /** Active-active: the node's membership is void, because the table was restored or replaced. */
   | 'TableReplaced';
 

@@ -275,6 +275,26 @@ export const validateLastDuty = (options: {
 };
 
 /**
+ * The last duty that the fenced node may have signed, when too few vantages respond to check its
+ * record against the chain. The record is used as it is only if no vantage or node knows of a block
+ * above it. Otherwise it is raised to the estimate from those views, so the result is too low only
+ * if the record is stale and all of them lag too.
+ * @param options `lastDuty` has passed `validateLastDuty`, and `head` is from the vantages that
+ * respond.
+ */
+export const boundLastDuty = (
+  options: Omit<Parameters<typeof findLastPossibleDuty>[0], 'evidence'> & {
+    readonly lastDuty: Watermark;
+    readonly head: number;
+  },
+): Watermark | null => {
+  const { lastDuty, duty, head, nodes } = options;
+  if (getLastCoveredHeight(lastDuty, duty) >= raiseHeadToNodes(head, nodes)) return lastDuty;
+  const estimate = findLastPossibleDuty({ ...options, evidence: {} });
+  return estimate && maxWatermark(lastDuty, estimate);
+};
+
+/**
  * The highest watermark below a duty: a holder that starts there may sign that duty. Null if there
  * is no such watermark.
  */

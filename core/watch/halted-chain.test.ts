@@ -11,6 +11,9 @@ describe('whose duty a halted chain waits for', () => {
     [['validator', 'validator', 'others'], null],
     [['others', 'others', 'validator'], null],
     [[null, null], null],
+    [['network', null], 'network'],
+    [['network', 'validator'], 'network'],
+    [['network', 'validator', 'validator'], 'validator'],
   ] as const)('%j is %j', (observed, expected) => {
     expect(findAgreedCause(observed, 2)).toBe(expected);
   });

@@ -3,19 +3,23 @@ import type { NodeReport } from '../safety/report.ts';
 
 /** Decides whether a failover can restart a halted chain. */
 
-/** Whose duty the chain waits for, or null if unknown. */
-export type WaitsFor = 'validator' | 'others' | null;
+/**
+ * Whose duty the chain waits for, or null if unknown. `network` means an upgrade or a restart of the
+ * whole network, during which a holder that is down is normal.
+ */
+export type WaitsFor = 'validator' | 'others' | 'network' | null;
 
 /**
  * Combines the vantages' views of the consensus round in progress. As many must agree as a verdict
- * needs, and none may contradict them.
+ * needs, and none may contradict them. One is enough to show that the whole network has stopped.
  */
 export const findAgreedCause = (observed: readonly WaitsFor[], needed: number): WaitsFor => {
   const count = (cause: WaitsFor): number => observed.filter((value) => value === cause).length;
   const validator = count('validator');
   const others = count('others');
   if (validator >= needed && others === 0) return 'validator';
-  return others >= needed && validator === 0 ? 'others' : null;
+  if (others >= needed && validator === 0) return 'others';
+  return count('network') > 0 ? 'network' : null;
 };
 
 /** True if the term's starting watermark is what keeps the holder from signing. */

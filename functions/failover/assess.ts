@@ -7,6 +7,7 @@ import { hashPlanBasis, createAttempt, type Attempt } from '../../core/failover/
 import { getActivePause } from '../../core/failover/pause.ts';
 import { isStillPlanned } from '../../core/failover/planned-move.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
+import { findObstacle } from '../../core/failover/stuck-standby.ts';
 import { findUnsettledMove } from '../../core/failover/unsettled.ts';
 import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -27,7 +28,12 @@ import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';
-import { probeAll, probeUntilVerdict, type FreshVerdict } from '../watch/probe-vantages.ts';
+import {
+  probeAll,
+  probeUntilVerdict,
+  type FreshVerdict,
+  type ProbeDeps,
+} from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
@@ -65,16 +71,16 @@ const getConfirmingStates = async (
  * new block then tells whether the fenced node is still signing.
  */
 const probeMidMove = async (
-  deps: Pick<Deps, 'chains' | 'clock'>,
+  deps: ProbeDeps,
   config: ValidatorConfig,
   signal: AbortSignal,
 ): Promise<FreshVerdict> => {
   const first = { memories: {}, agoMs: 0 };
-  const { sample, head, waitsFor } = await probeAll(deps.chains, config, first, signal);
+  const { sample, head, waitsFor, upgradeHeight } = await probeAll(deps, config, first, signal);
   const state = evaluateSample(sample, config.policy.verdict);
   return state === 'signing'
     ? probeUntilVerdict(deps, { config, requireNewBlock: true }, signal)
-    : { state, head, waitsFor };
+    : { state, head, waitsFor, upgradeHeight };
 };
 
 /** Waits for the nodes that could get the key. A move in progress prefers its own candidate. */
@@ -170,6 +176,8 @@ const observe = async (
   ]);
   const isClaimedByOther =
     lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
+  const isAutomaticMove =
+    input.cause.kind !== 'operator' && lease !== undefined && !isMidMove(lease);
   const relinquishes = acceptsEvidence(config.policy, 'relinquished');
   const [
     reports,
@@ -181,6 +189,7 @@ const observe = async (
     window,
     claimRunning,
     tableIdentity,
+    outage,
   ] = await Promise.all([
     // Read the reports again: the verdict may have taken a while, and its head must not be
     // compared with older heights.
@@ -195,6 +204,11 @@ const observe = async (
     lease && config.custody === 'release'
       ? inspectTableIdentity(deps, { config, lease, relinquishes }, signal)
       : null,
+    isAutomaticMove
+      ? deps.records.journal
+          .readOutage(config.id, homeVantage, signal)
+          .catch(logAndReturn('Reading the outage', undefined))
+      : undefined,
   ]);
   const awaited =
     input.lowerFloor === true ? await deps.chains.findAwaitedDuty(config, signal) : null;
@@ -219,6 +233,7 @@ const observe = async (
     head: verdict.head,
     duty: getDutyNumbering(config),
     waitsFor,
+    obstacle: isAutomaticMove ? findObstacle(verdict, outage) : null,
     paused: getActivePause(pause, deps.clock.epochMs()) ?? null,
     frozen,
     history,

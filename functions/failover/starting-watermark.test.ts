@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { amber, makeLease, proof, t } from '../../test/support/core.ts';
+import { amber, birch, makeLease, makeReport, proof, t } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
@@ -79,5 +79,56 @@ describe('the starting watermark after a node whose record shows its last vote',
 
   test('is never below the previous one', async () => {
     expect(await getStartingWatermark({ signed: [], head: 120, mark: at(40) })).toEqual(at(122));
+  });
+});
+
+describe('the starting watermark with one of two vantages dead', () => {
+  interface Views {
+    /** The remaining vantage's head, or null if it is dead too. */
+    readonly vantage: number | null;
+    readonly candidate: number | null;
+    /** Null if the proof names no last vote. */
+    readonly record?: Watermark | null;
+    readonly signed?: boolean;
+  }
+  const release = ({ vantage, candidate, record = last, signed = false }: Views) => {
+    const world = new FakeWorld();
+    world.reports.clear();
+    world.signedAbove = signed || null;
+    const deps = world.deps();
+    const findSignature = async (_: unknown, name: string) =>
+      name === world.config.vantages[0]?.name
+        ? { signed, head: vantage, whole: vantage !== null }
+        : { signed: false, head: null, whole: false };
+    const lease = makeLease({
+      term: t(2),
+      phase: 'FENCED',
+      watermark: at(50),
+      evidence: { ...proof({ node: amber }), watermark: record ?? undefined },
+    });
+    const report = makeReport({ node: birch, height: candidate });
+    return requireStartingWatermark(
+      { ...deps, chains: { ...deps.chains, findSignature } },
+      { config: world.config, lease, head: null, candidate: report },
+      never,
+    );
+  };
+
+  test.each<[string, Views, Watermark]>([
+    ['the last vote, if no view has a block above it', { vantage: 80, candidate: 80 }, last],
+    ['above the vantage, if the chain has advanced', { vantage: 90, candidate: 89 }, at(92)],
+    ['above the candidate, if the vantage lags', { vantage: 80, candidate: 84 }, at(86)],
+  ])('is %s', async (_, views, expected) => {
+    expect(await release(views)).toEqual(expected);
+  });
+  test.each<[string, Views]>([
+    ['the proof names no last vote', { vantage: 90, candidate: 90, record: null }],
+    ['the chain contradicts the record', { vantage: 90, candidate: 90, signed: true }],
+    ['the record is older than its term', { vantage: 90, candidate: 90, record: at(40, 0) }],
+    ['the vantage is far behind the candidate', { vantage: 80, candidate: 86 }],
+    ['the candidate shows no height', { vantage: 80, candidate: null }],
+    ['the other vantage is dead too', { vantage: null, candidate: 80 }],
+  ])('is not guessed if %s', async (_, views) => {
+    await expect(release(views)).rejects.toMatchObject({ code: 'WatermarkUnknown' });
   });
 });

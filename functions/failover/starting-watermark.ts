@@ -7,6 +7,7 @@ import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.t
 import { type NodeReport, getHandover } from '../../core/safety/report.ts';
 import { locateGuard } from '../../core/safety/table-identity.ts';
 import {
+  boundLastDuty,
   getLastCoveredHeight,
   computeStartingWatermark,
   maxWatermark,
@@ -74,6 +75,29 @@ const verifyAgainstChain = async (
   const recent = await chains.hasSignedAbove(config, Math.max(end, head - recentHeights), signal);
   const confirmed = validateLastDuty({ lastDuty, before, signedAbove: recent });
   return confirmed && (maxWatermark(confirmed, estimateWatermark(head, duty)) ?? undefined);
+};
+
+/**
+ * Checks the last duty that the proof names when only a minority of the vantages responds. The
+ * candidate's node is the second view of the chain. Without a record, nothing is estimated from so
+ * few views.
+ */
+const verifyWithFewVantages = async (
+  { chains }: Pick<Deps, 'chains'>,
+  { config, lastDuty, before }: ClaimedWatermark,
+  nodes: NodeHeights,
+  signal: AbortSignal,
+): Promise<Watermark | undefined> => {
+  const duty = getDutyNumbering(config);
+  const end = getLastCoveredHeight(lastDuty, duty);
+  const results = await Promise.all(
+    config.vantages.map(({ name }) => chains.findSignature(config, name, end, signal)),
+  );
+  const heads = results.flatMap(({ head }) => head ?? []);
+  const signedAbove = results.some(({ signed }) => signed);
+  if (heads.length === 0 || !validateLastDuty({ lastDuty, before, signedAbove })) return undefined;
+  const margin = config.policy.watermarkMargin;
+  return boundLastDuty({ lastDuty, duty, head: Math.max(...heads), margin, nodes }) ?? undefined;
 };
 
 /**
@@ -161,8 +185,14 @@ export const requireStartingWatermark = async (
     requireNearHead({ config, lastDuty, before: lease.watermark ?? null, head: knownHead });
   const votes = [...loggedVotes, ...findVotes({}, [fencedReport])];
   const before = raiseToVotes({ config, lease, head: knownHead }, votes);
-  const verified =
-    lastDuty && (await verifyAgainstChain(deps, { config, lastDuty, before, head }, signal));
+  const claimed = lastDuty && { config, lastDuty, before, head };
+  const canUseFew = head === null && typeof options.candidate?.height === 'number';
+  // In parallel, because each waits for the vantage that does not respond.
+  const [byMajority, byFew] = await Promise.all([
+    claimed && verifyAgainstChain(deps, claimed, signal),
+    claimed && canUseFew ? verifyWithFewVantages(deps, claimed, nodes, signal) : undefined,
+  ]);
+  const verified = byMajority ?? byFew;
   const evidence = verified === undefined ? {} : { watermark: verified };
   // The node's record may be too low but never too high, so it is a lower bound.
   const lowerBound = maxWatermark(before, lastDuty ?? null);

@@ -4,8 +4,7 @@ import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import type { Sample, Verdict } from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
-import type { Deps } from '../middleware/deps.ts';
-import { probeAll, type ProbeRound } from './probe-vantages.ts';
+import { probeAll, type ProbeDeps, type ProbeRound } from './probe-vantages.ts';
 
 /** The accumulated probe results for one validator. */
 export interface ProbeHistory {
@@ -35,7 +34,7 @@ export interface ProbeVerdict extends LatestProbe {
 
 /** Probes once more from every vantage, and appends the sample to the history. */
 export const probeAgain = async (
-  { clock, chains }: Pick<Deps, 'clock' | 'chains'>,
+  deps: ProbeDeps,
   options: {
     config: ValidatorConfig;
     before: ProbeHistory;
@@ -45,10 +44,10 @@ export const probeAgain = async (
   signal: AbortSignal,
 ): Promise<LatestProbe> => {
   const { config, before } = options;
-  const probedMs = clock.monotonicMs();
+  const probedMs = deps.clock.monotonicMs();
   const agoMs = before.probedMs === null ? 0 : elapsedMs(before.probedMs, probedMs);
   const result = await probeAll(
-    chains,
+    deps,
     config,
     { memories: before.memories, agoMs },
     signal,

@@ -1,17 +1,23 @@
-import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import type { RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import {
+  crossCheck,
+  isIdle,
+  needsReports,
+  noReports,
+  type GuardReports,
+} from '../../core/watch/cross-check.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import { findAgreedCause, type WaitsFor } from '../../core/watch/halted-chain.ts';
-import {
-  computeVerdict,
-  type Observation,
-  type Sample,
-  type VerdictState,
-} from '../../core/watch/verdict.ts';
+import { computeVerdict, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { readReports } from '../queries/reports.ts';
+
+export type ProbeDeps = Pick<Deps, 'chains' | 'clock' | 'records' | 'lease'>;
 
 export interface ProbeRound {
   readonly sample: Sample;
@@ -23,16 +29,40 @@ export interface ProbeRound {
   readonly messages: readonly string[];
   /** On a halted chain: whose duty it is waiting for, if the vantages agree. */
   readonly waitsFor: WaitsFor;
+  /** The upgrade height at which the chain stands, or null. */
+  readonly upgradeHeight: number | null;
   /** A vantage's report that this validator double-signed, or null. */
   readonly slashed: string | null;
 }
 
+const readGuardReports = async (
+  deps: ProbeDeps,
+  { id, nodes, custody }: ValidatorConfig,
+  signal: AbortSignal,
+): Promise<GuardReports> => {
+  const [lease, reports] = await Promise.all([
+    custody === 'release' ? deps.lease.read(id, signal) : undefined,
+    readReports(
+      deps,
+      id,
+      nodes.map((node) => node.id),
+      signal,
+    ),
+  ]);
+  const all = Object.values(reports).filter((report) => report !== undefined);
+  return {
+    holder: lease && reports[lease.holder],
+    standbys: all.filter(({ node }) => node !== lease?.holder),
+  };
+};
+
 /**
  * Probes from every vantage concurrently. A probe never throws: a failure becomes `unobservable`.
+ * Anything against the validator is then cross-checked with its guards' reports.
  * @param round the shared cache, if this probe is part of a round over the whole fleet.
  */
 export const probeAll = async (
-  chains: Chains,
+  deps: ProbeDeps,
   config: ValidatorConfig,
   before: { readonly memories: ProbeMemories; readonly agoMs: number },
   signal: AbortSignal,
@@ -43,7 +73,7 @@ export const probeAll = async (
       const memory = before.memories[name];
       return {
         name,
-        ...(await chains.probe(
+        ...(await deps.chains.probe(
           config,
           name,
           memory === undefined ? null : { memory, agoMs: before.agoMs },
@@ -53,34 +83,37 @@ export const probeAll = async (
       };
     }),
   );
-  const observations: Record<string, Observation> = {};
-  const memories: Record<string, ProbeMemory | undefined> = {};
-  for (const { name, result, memory } of probes) {
-    observations[name] = result.observation;
-    memories[name] = memory;
-  }
-  const heads = probes.flatMap(({ result }) => (result.head === null ? [] : [result.head]));
+  const seen = probes.map(({ name, result, memory }) => ({
+    ...result,
+    name,
+    stillMs: memory.stillMs,
+  }));
+  const guards = needsReports(seen)
+    ? await readGuardReports(deps, config, signal).catch(
+        logAndReturn(`Reading the reports of ${config.id}`, noReports),
+      )
+    : noReports;
+  const { views, upgradeHeight } = crossCheck(seen, guards, config.policy);
+  const heads = views.flatMap(({ head }) => head ?? []);
   const signed = probes.flatMap(({ result }) => result.lastSigned ?? []);
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
-    sample: { observations },
-    idle: probes
-      .filter(
-        ({ result, memory }) =>
-          result.observation === 'unobservable' && result.head !== null && memory.stillMs > 0,
-      )
-      .map(({ name }) => name),
-    memories,
+    sample: {
+      observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
+    },
+    idle: views.filter(isIdle).map(({ name }) => name),
+    memories: Object.fromEntries(probes.map(({ name, memory }) => [name, memory])),
     head: heads.length === 0 ? null : Math.max(...heads),
     waitsFor: findAgreedCause(
-      probes.map(({ result }) => result.waitsFor ?? null),
+      views.map(({ waitsFor }) => waitsFor ?? null),
       config.policy.verdict.vantages,
     ),
+    upgradeHeight,
     slashed:
       probes.flatMap(({ name, result }) =>
         result.slashed === undefined ? [] : [`${name}: ${result.slashed}`],
       )[0] ?? null,
-    messages: probes.map(({ name, result }) => `${name}: ${toOneLine(result.sentence)}`),
+    messages: views.map(({ name, sentence }) => `${name}: ${toOneLine(sentence)}`),
   };
 };
 
@@ -99,7 +132,19 @@ export interface FreshVerdict {
   readonly state: VerdictState;
   readonly head: number | null;
   readonly waitsFor: WaitsFor;
+  readonly upgradeHeight: number | null;
 }
+
+/** A validator that signed up to an upgrade height has missed nothing, even if its node is dead. */
+const isAtUpgrade = async (
+  { chains }: ProbeDeps,
+  config: ValidatorConfig,
+  { state, head }: FreshVerdict,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  state === 'healthy' &&
+  head !== null &&
+  (await chains.isUpgradeHeight?.(config, head, signal)) === true;
 
 /**
  * Probes until there is a verdict. That needs a new block, which shows whether the validator's
@@ -112,7 +157,7 @@ export interface FreshVerdict {
  * the next block.
  */
 export const probeUntilVerdict = async (
-  deps: Pick<Deps, 'chains' | 'clock'>,
+  deps: ProbeDeps,
   {
     config,
     requireNewBlock,
@@ -129,7 +174,12 @@ export const probeUntilVerdict = async (
   let memories: ProbeMemories = {};
   let gathered: Gathered = { sample: null, uncounted: [] };
   let firstHead: number | null = null;
-  let latest: FreshVerdict = { state: 'unobservable', head: null, waitsFor: null };
+  let latest: FreshVerdict = {
+    state: 'unobservable',
+    head: null,
+    waitsFor: null,
+    upgradeHeight: null,
+  };
   const intervalMs = durationMs(Math.min(maxProbeIntervalMs, Math.ceil(config.timing.probeMs / 2)));
   const maxProbes = Math.ceil(maxVerdictMs / intervalMs);
   const startedMs = deps.clock.monotonicMs();
@@ -141,7 +191,7 @@ export const probeUntilVerdict = async (
   ) {
     const agoMs = elapsedMs(probedMs, deps.clock.monotonicMs());
     probedMs = deps.clock.monotonicMs();
-    const result = await probeAll(deps.chains, config, { memories, agoMs }, signal);
+    const result = await probeAll(deps, config, { memories, agoMs }, signal);
     memories = result.memories;
     gathered = gatherSample(result, gathered.uncounted, config.policy.verdict);
     const { state } = computeVerdict(
@@ -149,8 +199,19 @@ export const probeUntilVerdict = async (
       { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },
       'suspect',
     );
-    latest = { state, head: result.head, waitsFor: result.waitsFor };
-    if (probe === 0 && confirms.includes(state)) return { ...latest, state: 'failing' };
+    latest = {
+      state,
+      head: result.head,
+      waitsFor: result.waitsFor,
+      upgradeHeight: result.upgradeHeight,
+    };
+    if (
+      probe === 0 &&
+      confirms.includes(state) &&
+      !(await isAtUpgrade(deps, config, latest, signal))
+    ) {
+      return { ...latest, state: 'failing' };
+    }
     firstHead ??= result.head;
     const isHeadUnchanged = firstHead !== null && result.head === firstHead;
     if (

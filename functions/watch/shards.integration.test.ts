@@ -78,7 +78,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
           probes.push({ validator: config.id, by: options.shard, atMs: world.clock.monotonicMs() });
         }
         const observation = failing.has(config.id) ? 'failing' : 'signing';
-        const seen = { head: 1, lastSigned: 1 };
+        const seen = { head: world.head, lastSigned: world.head };
         return {
           result: { ...seen, observation, sentence: '.' },
           memory: { ...seen, observation, stillMs: 0 },

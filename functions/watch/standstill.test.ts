@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { advancedHead, unchangedHead } from '../../chains/probe.ts';
-import { amber, makeReport, robin, run } from '../../test/support/core.ts';
+import { updateOutage } from '../../core/watch/outage.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import { amber, birch, makeReport, robin, run } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from '../failover/assess.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
@@ -93,6 +95,28 @@ describe('Assess', () => {
   test('refuses Watch but not an operator when it is unknown whom the chain waits for', async () => {
     expect(await runAssess(halted(), verdict)).toBe('ChainHalted');
     expect(await runAssess(halted(), operator)).toBe('proceed');
+  });
+  test('refuses Watch but not an operator if the whole network has stopped', async () => {
+    const stopped = (world: FakeWorld): void => {
+      silent(world);
+      world.waitsFor = 'network';
+    };
+    expect(await runAssess(halted(stopped), verdict)).toBe('ChainHalted');
+    expect(await runAssess(halted(stopped), operator)).toBe('proceed');
+  });
+  test.each([
+    [96, verdict, 'CandidateNotReady'],
+    [97, verdict, 'proceed'],
+    [96, operator, 'proceed'],
+  ])('after misses from height 96 to 100, checks a standby at %i', async (height, cause, code) => {
+    const world = new FakeWorld();
+    world.observe = () => 'failing';
+    world.head = 100;
+    world.reports.set(birch, makeReport({ node: birch, signing: false, height }));
+    const round = { state: 'failing', checks: ['failing'], head: 100, nowMs: 1 } as const;
+    const outage = updateOutage(undefined, { ...round, lastSigned: 95 });
+    await world.deps().records.journal.writeOutage(world.config.id, homeVantage, outage);
+    expect(await runAssess(world, cause)).toBe(code);
   });
   test('trusts Watch about a halt that takes longer to detect than Assess may probe', async () => {
     const withVerdict = (state: 'halted' | 'suspect') => (world: FakeWorld) => {

@@ -1,4 +1,5 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
+import { bytesField, int32Field, int64Field, readFields, stringField } from '../protobuf.ts';
 
 /** Decodes the privval requests of CometBFT 0.37 to 1.x. */
 
@@ -47,49 +48,6 @@ const firstUnknownField = 9;
 const lastField = 2 ** 29 - 1;
 
 export const voteTypes = { prevote: 1, precommit: 2, proposal: 32 } as const;
-
-type FieldReader = (reader: BinaryReader, wire: WireType) => void;
-
-/** Reads a message, and skips unknown fields as protobuf requires. */
-const readFields = (bytes: Uint8Array, fields: Readonly<Record<number, FieldReader>>): void => {
-  const reader = new BinaryReader(bytes);
-  while (reader.pos < reader.len) {
-    const [field, wire] = reader.tag();
-    const read = fields[field];
-    if (read) read(reader, wire);
-    // `skip` would accept a varint of any length.
-    else if (wire === WireType.Varint) reader.uint64();
-    else reader.skip(wire, field);
-  }
-};
-
-const requireWireType = (wire: WireType, expected: WireType): void => {
-  if (wire !== expected) throw new Error(`wire type ${wire} where ${expected} was expected`);
-};
-const stringField =
-  (set: (value: string) => void): FieldReader =>
-  (reader, wire) => {
-    requireWireType(wire, WireType.LengthDelimited);
-    set(reader.string());
-  };
-const bytesField =
-  (set: (value: Uint8Array) => void): FieldReader =>
-  (reader, wire) => {
-    requireWireType(wire, WireType.LengthDelimited);
-    set(reader.bytes());
-  };
-const int64Field =
-  (set: (value: bigint) => void): FieldReader =>
-  (reader, wire) => {
-    requireWireType(wire, WireType.Varint);
-    set(BigInt(reader.int64()));
-  };
-const int32Field =
-  (set: (value: number) => void): FieldReader =>
-  (reader, wire) => {
-    requireWireType(wire, WireType.Varint);
-    set(reader.int32());
-  };
 
 const readTimestamp = (bytes: Uint8Array): Timestamp => {
   let seconds = 0n;

@@ -1,5 +1,10 @@
 import type { Chains } from '../../../chains/index.ts';
-import { advancedHead, unchangedHead, unobservable } from '../../../chains/probe.ts';
+import {
+  advancedHead,
+  unchangedHead,
+  unobservable,
+  type ProbeReading,
+} from '../../../chains/probe.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { toAddress } from '../../../chains/cometbft/probe.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
@@ -28,6 +33,14 @@ const stuckMs = 5_000;
 interface View {
   readonly head: number;
   readonly signed: (height: number) => boolean;
+}
+
+interface Upgrade {
+  readonly height: number;
+  /** The chain has a plan for it, which `halt-height` does not leave. */
+  readonly isPlanned: boolean;
+  /** `gathering`: the vantages have upgraded, and this validator's vote would not be enough. */
+  stage: 'stopped' | 'gathering' | 'over';
 }
 
 export interface ChainOptions {
@@ -75,6 +88,11 @@ export class Chain {
   /** The nodes that have requested the awaited vote. */
   readonly #requested = new Set<Machine>();
 
+  #upgrade: Upgrade | null = null;
+  #onUpgrade: ((height: number) => void) | null = null;
+  /** The head at which every vantage hangs, in a round that lacks this validator's vote. */
+  #hungAt: number | null = null;
+
   constructor(options: ChainOptions) {
     this.#options = options;
   }
@@ -93,6 +111,31 @@ export class Chain {
     if (this.#awaited === null) return null;
     const { height, step } = this.#awaited;
     return { kind: 'consensus', height, round: 0, step: step === voteTypes.prevote ? 2 : 3 };
+  }
+
+  /** The block in progress becomes the upgrade height. See upgrade.ts. */
+  stopForUpgrade(
+    { isPlanned }: Pick<Upgrade, 'isPlanned'>,
+    onStop: (height: number) => void,
+  ): void {
+    this.#upgrade = { height: this.head + 1, isPlanned, stage: 'stopped' };
+    this.#onUpgrade = onStop;
+  }
+
+  gatherAfterUpgrade(): void {
+    if (this.#upgrade?.stage === 'stopped') this.#upgrade.stage = 'gathering';
+  }
+
+  resumeAfterUpgrade(): void {
+    if (this.#upgrade) this.#upgrade.stage = 'over';
+    this.#height(this.head + 1);
+  }
+
+  hangVantages(lengthMs: number): void {
+    this.#hungAt = this.head;
+    this.#options.scheduler.after(lengthMs, 'vantages', () => {
+      this.#hungAt = null;
+    });
   }
 
   /**
@@ -184,6 +227,11 @@ export class Chain {
 
   #height(height: number): void {
     const { scheduler, random } = this.#options;
+    if (this.#onUpgrade) {
+      this.#onUpgrade(this.head);
+      this.#onUpgrade = null;
+      return;
+    }
     if (this.#needed) {
       this.#await(height, voteTypes.prevote);
       this.#requestAwaitedVote();
@@ -267,12 +315,35 @@ export class Chain {
   #view(staleMs: number, key: string): View {
     const { maxViewLag, random, scheduler } = this.#options;
     // A head that has not moved for a while is known everywhere.
-    const maxLag =
-      this.#awaited !== null && scheduler.nowMs - this.#lastBlockMs > blockMs ? 0 : maxViewLag;
+    const isStill =
+      this.#upgrade?.height === this.head ||
+      (this.#awaited !== null && scheduler.nowMs - this.#lastBlockMs > blockMs);
+    const maxLag = isStill ? 0 : maxViewLag;
     const lag = staleMs > 0 ? maxLag : random.int(maxLag + 1);
     return {
-      head: this.head - lag,
+      head: this.#hungAt ?? this.head - lag,
       signed: (height) => !this.blindToSignatures && this.#commits.get(height)?.has(key) === true,
+    };
+  }
+
+  /** What the real probe learns from `/consensus_state` and the upgrade plan. */
+  #observeStall(still: ProbeReading): ProbeReading {
+    const { result, memory } = still;
+    if (memory.stillMs < stuckMs) return still;
+    const upgrade = this.#upgrade?.height === result.head ? this.#upgrade : null;
+    if (upgrade?.stage === 'stopped') return { result: { ...result, upgrade: true }, memory };
+    const decisive = this.#awaited !== null || this.#hungAt !== null;
+    if (!decisive && upgrade?.stage !== 'gathering') return still;
+    const observation = 'failing';
+    return {
+      result: {
+        ...result,
+        observation,
+        decisive,
+        waitsFor: 'validator',
+        upgrade: upgrade?.isPlanned === true,
+      },
+      memory: { ...memory, observation },
     };
   }
 
@@ -310,13 +381,7 @@ export class Chain {
           const { head, signed } = await observe(config, vantage, signal);
           const known = before?.memory.head ?? null;
           if (before !== null && known !== null && head <= known) {
-            const still = unchangedHead(before, known, config.policy.haltAfterMs);
-            if (this.#awaited === null || still.memory.stillMs < stuckMs) return still;
-            const observation = 'failing';
-            return {
-              result: { ...still.result, observation, waitsFor: 'validator' },
-              memory: { ...still.memory, observation },
-            };
+            return this.#observeStall(unchangedHead(before, known, config.policy.haltAfterMs));
           }
           let lastSigned: number | null = null;
           for (let height = known === null ? head - 2 : known; height < head; height += 1) {
@@ -352,6 +417,8 @@ export class Chain {
         const known = heads.filter((head) => head !== null);
         return known.length * 2 > heads.length ? Math.max(...known) : null;
       },
+      isUpgradeHeight: async (_, height) =>
+        this.#upgrade?.isPlanned === true && this.#upgrade.height === height,
       findAwaitedDuty: async () => this.awaitedDuty,
       // At every third height, duties are due for the next six seconds.
       getQuietDelay: async (config, _within, signal) => {

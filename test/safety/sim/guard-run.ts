@@ -33,6 +33,7 @@ import type { Caller, Wire, connected } from './network.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
+import { respondAtUpgrade, type NodeAtUpgrade } from './node-at-upgrade.ts';
 import { withSession, type CredentialSource } from './sts.ts';
 import type { SimDisk } from './disk.ts';
 
@@ -102,6 +103,7 @@ interface GuardHost {
   readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
   readonly synced: boolean;
+  readonly upgrade: NodeAtUpgrade | null;
   killNode(downMs: number): void;
 }
 
@@ -405,6 +407,7 @@ export class GuardRun {
       },
       fetchJson: async (_, path) => {
         if (!machine.nodeUp) throw new Error('the node is down');
+        if (machine.upgrade) return respondAtUpgrade(machine.upgrade, path);
         if (path === '/consensus_state') return machine.options.round();
         const commitHeight = /^\/commit\?height=(\d+)$/.exec(path)?.[1];
         if (commitHeight !== undefined) return machine.options.commit(Number(commitHeight));

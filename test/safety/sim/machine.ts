@@ -7,6 +7,7 @@ import {
   type Daemon,
   type MachineOptions,
 } from './guard-run.ts';
+import type { NodeAtUpgrade } from './node-at-upgrade.ts';
 import { Proc } from './proc.ts';
 import { connected } from './network.ts';
 import type { CredentialSource } from './sts.ts';
@@ -45,6 +46,7 @@ export class Machine {
   stopReportMs = 500;
   /** Null for an instance role, whose credentials are always valid. Read when a guard starts. */
   credentials: CredentialSource | null = null;
+  upgrade: NodeAtUpgrade | null = null;
   line = connected;
   chainCut = false;
   #boots = 0;
@@ -129,6 +131,8 @@ export class Machine {
 
   startNode(): void {
     if (!this.up || this.nodeMasked || this.nodeUp) return;
+    // The old binary exits when it replays the upgrade's block.
+    if (this.upgrade?.stage === 'refused') return;
     this.nodeUp = true;
     this.synced = false;
     this.#after(catchUpMs, () => {
@@ -265,7 +269,7 @@ export class Machine {
    * thaws.
    */
   requestSignature(duty: Vote | Proposal): void {
-    if (!this.nodeUp) return;
+    if (!this.nodeUp || this.upgrade) return;
     if (this.frozen) {
       if (this.#afterThaw.length < 2) {
         this.#afterThaw.push(() => {

@@ -387,6 +387,26 @@ export const functionBugs: readonly Bug[] = [
     catchers: [test('functions/failover/fence-command.test.ts')],
   },
   {
+    name: 'old-binary-counts-as-upgraded',
+    story:
+      'A standby that looks synced at an upgrade height gets the key, whatever its guard checks.',
+    edits: [edit('core/watch/cross-check.ts', ' && checksAppliedBlock(report.build)', '')],
+    catchers: [test('core/watch/cross-check.test.ts')],
+  },
+  {
+    name: 'one-vantage-confirms-any-record',
+    story:
+      "With one vantage left, the fenced node's record is used although the chain is above it.",
+    edits: [
+      edit(
+        'core/safety/watermark.ts',
+        'return estimate && maxWatermark(lastDuty, estimate);',
+        'return lastDuty;',
+      ),
+    ],
+    catchers: [test('functions/failover/starting-watermark.test.ts')],
+  },
+  {
     name: 'limit-is-not-enforced',
     story: 'Watch starts a failover although the hourly limit is reached.',
     edits: [

@@ -1,0 +1,141 @@
+import { describe, expect, test } from 'vitest';
+import { amber, birch, makeConfig, makeReport } from '../../test/support/core.ts';
+import { appendProtocols } from '../guard/builds.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { crossCheck, needsReports, noReports, type VantageView } from './cross-check.ts';
+import { evaluateSample } from './verdict.ts';
+
+type View = Partial<VantageView>;
+type Node = Partial<NodeReport>;
+
+const { policy } = makeConfig();
+const signing: View = { observation: 'signing' };
+const missing: View = { observation: 'failing' };
+const dead: View = { observation: 'unobservable', head: null };
+const idle: View = { observation: 'unobservable', stillMs: 2_000 };
+const halted: View = { observation: 'halted', stillMs: 60_000 };
+const waiting: View = { observation: 'failing', stillMs: 8_000, waitsFor: 'validator' };
+const crashed: Node = { distress: 'ValidatorDown: it is down.', synced: false, height: null };
+const oldBinary: Node = { distress: 'BlockNotApplied: it is stuck.', synced: false };
+
+const toViews = (views: readonly View[]): VantageView[] =>
+  views.map((view, index) => ({
+    name: `v${index}`,
+    observation: 'signing',
+    sentence: '',
+    head: 100,
+    stillMs: 0,
+    ...view,
+  }));
+
+/** The round's observation, and `network` if a halt is put down to the whole network. */
+const check = (views: readonly View[], holder: Node, standby: Node, rules = policy): string => {
+  const build = appendProtocols('b');
+  const guards = {
+    holder: makeReport({ node: amber, signing: true, height: 100, build, ...holder }),
+    standbys: [makeReport({ node: birch, signing: false, height: 100, build, ...standby })],
+  };
+  const seen = toViews(views);
+  const checked = crossCheck(seen, needsReports(seen) ? guards : noReports, rules).views;
+  const observations = Object.fromEntries(checked.map((view) => [view.name, view.observation]));
+  const isNetwork = checked.some(({ waitsFor }) => waitsFor === 'network');
+  return `${evaluateSample({ observations }, rules.verdict)}${isNetwork ? ', network' : ''}`;
+};
+const both = (view: View): View[] => [view, view];
+
+type Case = [title: string, views: View[], holder: Node, standby: Node, expected: string];
+const testCases = (cases: Case[]): void => {
+  test.each(cases)('%s', (_, views, holder, standby, expected) => {
+    expect(check(views, holder, standby)).toBe(expected);
+  });
+};
+
+describe('vantages that are behind', () => {
+  const ahead = { height: 102 };
+  const finality = { ...halted, tip: 140 };
+  testCases([
+    ['hang in a round while the nodes advance', both(waiting), ahead, ahead, 'unobservable'],
+    ['hang together with the standby', both(waiting), ahead, {}, 'unobservable'],
+    ['show no halt while the nodes advance', both(halted), {}, ahead, 'unobservable'],
+    ['are believed at one block', both(waiting), { height: 101 }, {}, 'failing'],
+    ['do not excuse a holder that reports its crash', both(halted), crashed, ahead, 'halted'],
+    ['replay old misses', both(missing), {}, { height: 121 }, 'unobservable'],
+    ['are believed at a small lag', both(missing), {}, { height: 120 }, 'failing'],
+    [
+      "are not overruled by the suspect's own height",
+      both(missing),
+      { height: 999 },
+      {},
+      'failing',
+    ],
+    ['are compared by their newest block', both(finality), {}, { height: 140 }, 'halted'],
+    [
+      'show no halt while another advances',
+      [halted, { observation: 'unobservable', head: 110 }],
+      {},
+      {},
+      'unobservable',
+    ],
+    [
+      'do not hide misses behind an old signature',
+      [{ ...signing, head: 90, stillMs: 5_000 }, missing, missing],
+      {},
+      {},
+      'failing',
+    ],
+  ]);
+});
+
+describe('with one of two vantages dead', () => {
+  testCases([
+    ["the holder's report of a crash confirms a miss", [missing, dead], crashed, {}, 'failing'],
+    ['and a round that waits for it', [waiting, dead], crashed, {}, 'failing'],
+    ['a holder that reports no problem does not', [missing, dead], {}, {}, 'unobservable'],
+    ['a report alone is not enough', [idle, dead], crashed, {}, 'unobservable'],
+    ['nor with both dead', both(dead), crashed, {}, 'unobservable'],
+    ['a signature outweighs the report', [signing, dead], crashed, {}, 'signing'],
+    ['a halt stays a halt', [halted, dead], crashed, {}, 'halted'],
+  ]);
+  test.each([
+    [1, [idle, dead]],
+    [3, [missing, dead, dead]],
+  ])('the report replaces one vantage and never the last: %i needed', (vantages, views) => {
+    const rules = { ...policy, verdict: { ...policy.verdict, vantages } };
+    expect(check(views, crashed, {}, rules)).toBe('unobservable');
+  });
+});
+
+describe('at an upgrade height', () => {
+  const stuck = { ...halted, upgrade: true };
+  const gathering = { ...waiting, upgrade: true, decisive: false };
+  const needed = { ...gathering, decisive: true };
+  const excused = 'unobservable, network';
+  const oldGuard = { build: 'b (protocols 1-2)' };
+  testCases([
+    ['a holder that is down is normal', both(stuck), crashed, {}, 'halted, network'],
+    ['so is a vote that would not end the halt', both(gathering), crashed, {}, excused],
+    ['also with one vantage restarting', [gathering, dead], crashed, {}, excused],
+    ['an upgraded standby gives the vote that ends it', both(needed), crashed, {}, 'failing'],
+    ['also for a holder with the old binary', both(needed), oldBinary, {}, 'failing'],
+    ['a standby with the old binary cannot', both(needed), crashed, oldBinary, excused],
+    ['nor one that is migrating', both(needed), crashed, { synced: false, height: null }, excused],
+    ['nor one that is short of the height', both(needed), crashed, { height: 99 }, excused],
+    ["an old guard's `synced` shows nothing", both(needed), crashed, oldGuard, excused],
+    ['a guard reveals `halt-height`, which has no plan', both(waiting), oldBinary, {}, excused],
+    ['vantages may stay behind at it', both(stuck), crashed, { height: 110 }, 'halted'],
+    [
+      'a long wait for an old standby is a halt',
+      both({ ...needed, stillMs: 60_000 }),
+      crashed,
+      oldBinary,
+      'halted, network',
+    ],
+  ]);
+  test('an ordinary halt still counts against a crashed holder, whatever its weight', () => {
+    expect(check(both({ ...waiting, decisive: false }), crashed, oldGuard)).toBe('failing');
+  });
+});
+
+test('a healthy validator costs no read of its reports', () => {
+  expect([both(signing), [signing, dead], both(idle)].map(toViews).some(needsReports)).toBe(false);
+});
