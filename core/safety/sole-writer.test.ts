@@ -138,7 +138,10 @@ describe('a starting guard', () => {
       how: 'h',
     } as const;
     const fenced = makeLease({ term: t(4), phase: 'FENCED', evidence });
-    expect(checkWith(fenced)).toBe(null);
+    expect(checkTakeover(state, nowAt(0, { lease: fenced }))).toBe(null);
+    // A guard that has relinquished is alive, so a copy must not displace it.
+    const alive = stored({ armedTerm: t(3), relinquished: { term: t(4), watermark: null } });
+    expect(checkTakeover(seenAt(0, alive), nowAt(0, { lease: fenced }))).toContain('35158 ms');
     expect(checkWith({ ...fenced, term: t(3) })).toContain('NodeUnproven');
     expect(checkWith({ ...fenced, evidence: { ...evidence, node: birch } })).toContain(
       'NodeUnproven',

@@ -11,10 +11,10 @@ import { isFromThisDisk, type WriterRecord } from './writer-record.ts';
  *
  *     new ── takes over ──▶ writer ── a write is refused ──▶ displaced
  *
- * A new guard takes over once the previous writer has ended (writer-record.ts), or has been silent
- * for longer than it could hold a term. Each write is conditional on the report that it replaces.
- * Two machines resumed from one memory image share the writer id and every counter, but the table
- * refuses one of them.
+ * A new guard takes over once the previous writer has ended (writer-record.ts), is fenced, or has
+ * been silent for longer than it could hold a term. Each write is conditional on the report that it
+ * replaces. Two machines resumed from one memory image share the writer id and every counter, but
+ * the table refuses one of them.
  */
 
 /**
@@ -117,20 +117,21 @@ export const onReportRead = (
 const mayHoldTerm = ({ armedTerm, relinquished }: NodeReport): boolean =>
   (armedTerm ?? 0) > (relinquished?.term ?? 0);
 
-/** True if a later term has a proof against this node, or has gone to another one after it. */
-const isFencedSince = ({ node, armedTerm }: NodeReport, lease: Lease | undefined): boolean => {
-  if (lease === undefined || lease.term <= (armedTerm ?? 0) || lease.phase === 'FENCING')
-    return false;
-  return lease.phase === 'FENCED' ? lease.evidence?.node === node : lease.holder !== node;
-};
+const isLaterTerm = ({ armedTerm }: NodeReport, lease: Lease): boolean =>
+  lease.term > (armedTerm ?? 0);
+
+/** True if the lease has a proof that the report's writer cannot sign in the term that it declared. */
+const isFenced = (report: NodeReport, lease: Lease | undefined): boolean =>
+  lease?.phase === 'FENCED' && lease.evidence?.node === report.node && isLaterTerm(report, lease);
 
 /**
  * A guard that is unarmed, or relies on peer promises, keeps signing without the table. Its silence
- * proves nothing until its node has been fenced.
+ * counts only when another node holds a later term.
  */
 const maySignWithoutTable = (report: NodeReport, lease: Lease | undefined): boolean => {
-  const stopsByItself = report.armed && report.asks === undefined;
-  return !stopsByItself && mayHoldTerm(report) && !isFencedSince(report, lease);
+  if ((report.armed && report.asks === undefined) || !mayHoldTerm(report)) return false;
+  const settled = lease?.phase === 'HELD' || lease?.phase === 'RELEASED';
+  return !(settled && lease.holder !== report.node && isLaterTerm(report, lease));
 };
 
 /**
@@ -166,6 +167,7 @@ export const getRemainingWaitMs = (
   input: TakeoverInput,
 ): DurationMs | null => {
   if (report === undefined || input.ended) return durationMs(0);
+  if (mayHoldTerm(report) && isFenced(report, input.lease)) return durationMs(0);
   if (maySignWithoutTable(report, input.lease)) return null;
   const silentMs = elapsedMs(sinceMs, input.nowMs);
   return durationMs(Math.max(0, requiredSilenceMs(report, input) - silentMs));

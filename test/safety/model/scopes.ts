@@ -309,6 +309,12 @@ export const scopes: readonly Scope[] = [
     armed: false,
   }),
   clone('clone-memory', 'a machine that is resumed twice from its memory', memoryClone),
+  clone('clone-memory-restart', 'the same, and one guard is killed with a report in flight', {
+    ...memoryClone,
+    starts: 2,
+    exactClocks: true,
+    meetMs: 4,
+  }),
   clone(
     'reboot',
     'unarmed guards crash and shut down; machines reboot and are copied',
