@@ -57,3 +57,24 @@ test.each<[string, (string | null)[], boolean[]]>([
   }
   expect(found).toEqual(expected);
 });
+
+test.each([
+  [
+    'LoadState=masked\nActiveState=inactive',
+    false,
+    'a.service is masked, so it cannot be started.',
+  ],
+  [
+    'LoadState=not-found\nActiveState=inactive',
+    false,
+    'a.service is not-found, so it cannot be started.',
+  ],
+  ['LoadState=loaded\nActiveState=inactive', false, undefined],
+  ['LoadState=loaded\nActiveState=inactive', true, 'a.service is inactive.'],
+  ['LoadState=loaded\nActiveState=active', true, undefined],
+  ['', true, undefined],
+])('findStandbyDistress: %j, must run: %s', async (properties, mustRun, message) => {
+  const systemctl = { properties: async () => parseProperties(properties) };
+  const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
+  expect((await monitor.findStandbyDistress({ mustRun }))?.message).toBe(message);
+});

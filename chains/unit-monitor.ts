@@ -4,9 +4,12 @@ import { elapsedMs, type Clock, type MonotonicMs } from '../core/safety/time.ts'
 
 const windowMs = 15_000;
 const minCrashes = 2;
+/** Each read starts a process, and a standby is in no hurry. */
+const standbyReadMs = 2_000;
 
 interface UnitStatus {
   readonly state: string;
+  readonly loadState: string;
   /** NaN if systemd did not respond. */
   readonly restarts: number;
   readonly isRestartPending: boolean;
@@ -20,6 +23,7 @@ export class UnitMonitor {
   #samples: readonly { readonly atMs: MonotonicMs; readonly restarts: number }[] = [];
   #restartsWhenLost: number | null = null;
   #isDead = false;
+  #standby: { readonly atMs: MonotonicMs; readonly distress: Distress | null } | null = null;
 
   constructor(
     systemctl: Pick<Systemctl, 'properties'>,
@@ -32,10 +36,11 @@ export class UnitMonitor {
   }
 
   async #read(): Promise<UnitStatus> {
-    const names = ['ActiveState', 'SubState', 'NRestarts'];
+    const names = ['ActiveState', 'SubState', 'NRestarts', 'LoadState'];
     const properties = await this.#systemctl.properties(this.#unit, names);
     return {
       state: properties.get('ActiveState') ?? 'unknown',
+      loadState: properties.get('LoadState') ?? 'unknown',
       restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
       isRestartPending: properties.get('SubState')?.startsWith('auto-restart') === true,
     };
@@ -46,7 +51,29 @@ export class UnitMonitor {
    * recent restarts count too.
    */
   async findDistress(): Promise<Distress | null> {
-    const { state, restarts } = await this.#read();
+    return this.#evaluate(await this.#read());
+  }
+
+  /**
+   * Why a standby's unit could not sign after a move, or null. An unknown state is no obstacle.
+   * @param options.mustRun false if the driver starts the unit when it activates.
+   */
+  async findStandbyDistress({ mustRun }: { readonly mustRun: boolean }): Promise<Distress | null> {
+    const atMs = this.#clock.monotonicMs();
+    if (this.#standby && elapsedMs(this.#standby.atMs, atMs) < standbyReadMs) {
+      return this.#standby.distress;
+    }
+    const status = await this.#read();
+    let distress: Distress | null = null;
+    if (status.loadState === 'masked' || status.loadState === 'not-found') {
+      const message = `${this.#unit} is ${status.loadState}, so it cannot be started.`;
+      distress = { code: 'UnitUnavailable', message };
+    } else if (mustRun && status.state !== 'unknown') distress = this.#evaluate(status);
+    this.#standby = { atMs, distress };
+    return distress;
+  }
+
+  #evaluate({ state, restarts }: UnitStatus): Distress | null {
     const nowMs = this.#clock.monotonicMs();
     const recent = this.#samples.filter(({ atMs }) => elapsedMs(atMs, nowMs) <= windowMs);
     this.#samples = [...recent, { atMs: nowMs, restarts }];

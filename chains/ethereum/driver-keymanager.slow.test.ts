@@ -432,3 +432,9 @@ describe('health', () => {
     );
   });
 });
+
+test('a standby reports a client that rejects its token', async () => {
+  client.up = true;
+  writeFileSync(join(folder, 'token'), 'wrong');
+  expect((await createDriver().health(false, signal)).distress?.code).toBe('ClientUnreachable');
+});

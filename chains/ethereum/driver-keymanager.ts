@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import type { Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
@@ -297,13 +298,30 @@ export class KeymanagerDriver implements Driver {
     return false;
   }
 
+  /** A stopped client is no obstacle, because `activate` starts it. One that runs must respond. */
+  async #findStandbyDistress(listError: string | null): Promise<Distress | null> {
+    const { config, systemctl } = this.#options;
+    if (listError === null) return null;
+    if (await systemctl.isDown(config.unit)) {
+      return this.#monitor.findStandbyDistress({ mustRun: false });
+    }
+    return {
+      code: 'ClientUnreachable',
+      message: `${config.unit} runs, but does not list its keys. Check chain.keymanager: ${listError.slice(0, 300)}`,
+    };
+  }
+
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const { config, systemctl } = this.#options;
     const { synced, height, isReachable } = await checkBeaconHealth(config.chain.beacon, signal);
+    let listError: string | null = null;
     if (!this.#open) {
       const loadedKeys = await this.#keymanager
         .listLoaded(config.chain.publicKeys)
-        .catch(logAndReturn('Listing the keys of the client', []));
+        .catch((error: Error) => {
+          listError = error.message;
+          return logAndReturn('Listing the keys of the client', [])(error);
+        });
       // The guard did not import these keys, and nothing may sign here.
       if (loadedKeys.length > 0 && !this.#isOpen()) {
         await systemctl.kill(config.unit);
@@ -334,7 +352,9 @@ export class KeymanagerDriver implements Driver {
         },
       };
     }
-    const unitFault = isHolder ? await this.#monitor.findDistress() : null;
+    const unitFault = isHolder
+      ? await this.#monitor.findDistress()
+      : await this.#findStandbyDistress(listError);
     if (unitFault !== null) return { synced, height, distress: unitFault };
     if (isHolder && isReachable && this.#proposerError !== null) {
       const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';

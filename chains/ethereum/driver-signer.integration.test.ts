@@ -32,6 +32,7 @@ let stop: AbortController;
 let running: Promise<void>;
 let driver: Driver;
 let maySign: boolean;
+let clientState: string;
 let beaconUrl: string;
 let closeBeacon: () => Promise<void>;
 const world = makeBeaconState();
@@ -55,7 +56,7 @@ const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => 
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
     clock: systemClock,
-    systemctl: undefined as never,
+    systemctl: { properties: async () => new Map([['ActiveState', clientState]]) } as never,
     maySign: () => maySign,
   });
 };
@@ -72,6 +73,7 @@ beforeEach(async () => {
   Object.assign(world, makeBeaconState());
   port = await freePort();
   maySign = true;
+  clientState = 'active';
   await start();
 });
 afterEach(async () => {
@@ -209,5 +211,12 @@ describe('the configuration', () => {
     [{ mode: 'keymanager' }, 'chain.keymanager is not set: mode keymanager needs it'],
   ])('%o is incomplete', async (chain, message) => {
     await expect(createDriver(chain)).rejects.toThrow(message);
+  });
+});
+
+test('a standby reports a validator client that is down', async () => {
+  clientState = 'failed';
+  await vi.waitFor(async () => {
+    expect((await driver.health(false, never)).distress?.message).toBe('client.service is failed.');
   });
 });

@@ -2,6 +2,7 @@ import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Declaration, Driver, DriverOptions, Health } from '../driver.ts';
+import type { UnitMonitor } from '../unit-monitor.ts';
 import type { EthereumNode } from './config.ts';
 import { toEthereumWatermark } from './watermark.ts';
 import { loadBls } from './signer/bls.ts';
@@ -18,7 +19,10 @@ import { getSlashablePosition, type BlsOutcome } from './signer/signer.ts';
 export type SignerDriverOptions = Pick<
   DriverOptions<EthereumNode>,
   'config' | 'state' | 'clock' | 'maySign' | 'unitUid' | 'containerUid'
->;
+> & {
+  /** Without it, the guard does not notice a validator client that is down. */
+  readonly monitor?: Pick<UnitMonitor, 'findStandbyDistress'>;
+};
 
 /** A third of a slot. A vote that waits longer for the table is late anyway. */
 const maxWaitMs = 4_000;
@@ -103,8 +107,12 @@ export class SignerDriver implements Driver {
   }
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    // Nothing starts the client after a move, so it must already run on the standby.
+    const fault = isHolder
+      ? null
+      : await this.#options.monitor?.findStandbyDistress({ mustRun: true });
     const health = await this.#host.health(
-      { isActivated: isHolder && this.#isGateOpen, fault: null },
+      { isActivated: isHolder && this.#isGateOpen, fault: fault ?? null },
       signal,
     );
     return this.#ceiling.wantsReport ? { ...health, wantsReport: true } : health;

@@ -26,16 +26,18 @@ export const ethereum: Chain = {
   node,
   probe: ethereumProbe,
   driver: async () => {
-    const [{ SignerDriver }, { KeymanagerDriver }] = await Promise.all([
+    const [{ SignerDriver }, { KeymanagerDriver }, { UnitMonitor }] = await Promise.all([
       import('./driver-signer.ts'),
       import('./driver-keymanager.ts'),
+      import('../unit-monitor.ts'),
     ]);
     return (options) => {
       const chain = parseNode(options.config.chain);
       const config = { ...options.config, chain };
       if (chain.mode === 'signer') {
         if (chain.signerPort === undefined) throw missingFieldError('signerPort', chain);
-        return new SignerDriver({ ...options, config });
+        const monitor = new UnitMonitor(options.systemctl, config.unit, options.clock);
+        return new SignerDriver({ ...options, config, monitor });
       }
       if (chain.keymanager === undefined) throw missingFieldError('keymanager', chain);
       return new KeymanagerDriver({ ...options, config });

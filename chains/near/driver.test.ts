@@ -32,7 +32,7 @@ afterEach(() => {
   rpc.close();
 });
 
-test('a neard started without its key is not restarted by the next demotion', async () => {
+const createDriver = (): { driver: NearDriver; clock: VirtualClock; did: string[] } => {
   const clock = new VirtualClock();
   const did: string[] = [];
   let up = true;
@@ -71,7 +71,20 @@ test('a neard started without its key is not restarted by the next demotion', as
       rpc: `http://127.0.0.1:${(rpc.address() as AddressInfo).port}`,
     },
   });
-  const signal = new AbortController().signal;
+  return { driver, clock, did };
+};
+
+const { signal } = new AbortController();
+
+test('a standby reports that neard would look for the key elsewhere', async () => {
+  const { driver } = createDriver();
+  expect((await driver.health(false, signal)).distress).toBeNull();
+  writeFileSync(join(home, 'config.json'), JSON.stringify({ validator_key_file: 'own.json' }));
+  expect((await driver.health(false, signal)).distress?.message).toContain('validator_key_file');
+});
+
+test('a neard started without its key is not restarted by the next demotion', async () => {
+  const { driver, clock, did } = createDriver();
   for (let round = 0; round < 3; round += 1) await clock.run(driver.demote(signal));
   expect(did).toEqual(['stop', 'start']);
 });

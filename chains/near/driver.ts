@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import { validatorDown } from '../../core/guard/distress.ts';
+import { formatDistress, validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe, writeNew } from '../../adapters/os/key-files.ts';
@@ -92,11 +92,8 @@ export class NearDriver implements Driver {
     this.#lifecycle.begin();
     const { chain, paths, unit } = this.#options;
     const key = readOwnKey(activation.key, chain);
-    if (!this.#usesGuardKeyFile()) {
-      throw new Error(
-        `GuardRefused: validator_key_file in config.json of neard must be ${join(paths.keyDir, keyFileName)}`,
-      );
-    }
+    const obstacle = this.#checkKeyFile();
+    if (obstacle) throw new Error(formatDistress(obstacle));
     await this.#waitForWatermark(activation, signal);
     this.#startedWithoutKey = false;
     writeNew(join(paths.keyDir, keyFileName), key);
@@ -128,6 +125,13 @@ export class NearDriver implements Driver {
       logFailure('Reading the config.json of neard', error);
       return false;
     }
+  }
+
+  #checkKeyFile(): Distress | null {
+    if (this.#usesGuardKeyFile()) return null;
+    const file = join(this.#options.paths.keyDir, keyFileName);
+    const message = `validator_key_file in config.json of neard must be ${file}`;
+    return { code: 'GuardRefused', message };
   }
 
   #configFile(): string {
@@ -265,7 +269,7 @@ export class NearDriver implements Driver {
         this.#lifecycle.isActivationRequested ||
         (status.validator_account_id ?? null) === null
       ) {
-        return { ...progress, distress: null };
+        return { ...progress, distress: isHolder ? null : this.#checkKeyFile() };
       }
       // It got a key from somewhere else. Demote it before reporting.
       await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
@@ -277,7 +281,11 @@ export class NearDriver implements Driver {
         },
       };
     } catch (error) {
-      return { synced: false, height: null, distress: isHolder ? validatorDown(error) : null };
+      return {
+        synced: false,
+        height: null,
+        distress: isHolder ? validatorDown(error) : this.#checkKeyFile(),
+      };
     }
   }
 

@@ -19,7 +19,9 @@ beforeEach(() => {
 const hash = `0x${'12'.repeat(32)}`;
 const never = new AbortController().signal;
 
-const startGuard = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClock } => {
+const startGuard = (
+  node: { mode?: 'insert-key'; replies?: Record<string, unknown> } = {},
+): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClock } => {
   const clock = new VirtualClock();
   const machine = {
     up: false,
@@ -39,12 +41,13 @@ const startGuard = (): { driver: PolkadotDriver; units: NodeUnits; clock: Virtua
     units,
     run: async () => ({ exitCode: 1, stdout: '' }),
     clearWatermark: () => undefined,
-    call: async () => {
+    call: async (_, { method }) => {
+      if (node.replies && method in node.replies) return node.replies[method];
       throw new Error('nobody answers');
     },
     chain: {
       kind: 'polkadot',
-      mode: 'distinct-keys',
+      mode: node.mode ?? 'distinct-keys',
       stash: hash,
       sessionKeys: `0x${'12'.repeat(64)}`,
       babeKey: hash,
@@ -90,4 +93,18 @@ test('a new term does not start it below the starting watermark', async () => {
     clock.run(driver.activate({ key: Buffer.from('{}'), floor, isResumed: false }, never)),
   ).rejects.toThrow();
   expect(units.starts).toBe(0);
+});
+
+test.each([
+  ['Full', 'the node was not started with --validator'],
+  ['Authority', 'must start the node with --keystore-path'],
+])('a standby with the role %s reports what an activation would refuse', async (role, message) => {
+  const replies = {
+    system_health: { peers: 1, isSyncing: false, shouldHavePeers: true },
+    system_nodeRoles: [role],
+    chain_getHeader: { number: '0x10', parentHash: hash, digest: { logs: [] } },
+    author_hasSessionKeys: false,
+  };
+  const { driver } = startGuard({ mode: 'insert-key', replies });
+  expect((await driver.health(false, never)).distress?.message).toContain(message);
 });

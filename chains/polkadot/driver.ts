@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import { validatorDown, type Distress } from '../../core/guard/distress.ts';
+import { formatDistress, validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../adapters/os/key-files.ts';
@@ -40,6 +40,8 @@ import { UnregisteredCache } from './unregistered-cache.ts';
 const tickMs = durationMs(100);
 const maxWaitMs = 30_000;
 const maxStartMs = 20_000;
+/** A node's options change only when it restarts. */
+const launchCheckMs = 10_000;
 /** One minute of blocks: what a node may have voted for and then lost in a power cut. */
 const marginBlocks = 10;
 /**
@@ -78,6 +80,7 @@ export class PolkadotDriver implements Driver {
    * voted, and remembers its votes.
    */
   #sawKeys = false;
+  #launchPassedMs: MonotonicMs | null = null;
 
   constructor(options: PolkadotOptions) {
     this.#options = options;
@@ -134,13 +137,31 @@ export class PolkadotDriver implements Driver {
     });
   }
 
-  async #startWithoutKeys(signal: AbortSignal): Promise<void> {
-    const { chain, unit, units, paths } = this.#options;
-    if (!(await units.property(unit, 'ExecStart')).includes(paths.keyDir)) {
-      throw new Error(
-        `GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`,
-      );
+  async #checkKeystorePath(): Promise<Distress | null> {
+    const { unit, units, paths } = this.#options;
+    if ((await units.property(unit, 'ExecStart')).includes(paths.keyDir)) return null;
+    const message = `${unit} must start the node with --keystore-path ${paths.keyDir}`;
+    return { code: 'GuardRefused', message };
+  }
+
+  /** What `activate` would refuse about how the node was started. */
+  async #checkLaunch(signal: AbortSignal): Promise<Distress | null> {
+    const { chain, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const checkedMs = this.#launchPassedMs;
+    if (checkedMs !== null && elapsedMs(checkedMs, nowMs) < launchCheckMs) return null;
+    if (!(await isAuthority(this.#call, chain.rpc, signal))) {
+      return { code: 'GuardRefused', message: 'the node was not started with --validator' };
     }
+    const obstacle = chain.mode === 'insert-key' ? await this.#checkKeystorePath() : null;
+    if (obstacle === null) this.#launchPassedMs = nowMs;
+    return obstacle;
+  }
+
+  async #startWithoutKeys(signal: AbortSignal): Promise<void> {
+    const { chain } = this.#options;
+    const obstacle = await this.#checkKeystorePath();
+    if (obstacle) throw new Error(formatDistress(obstacle));
     await this.#start(() => fetchHealth(this.#call, chain.rpc, signal), signal);
   }
 
@@ -396,6 +417,11 @@ export class PolkadotDriver implements Driver {
         height: (await fetchHeader(this.#call, { url: chain.rpc }, signal)).number,
       };
       const hasKeys = await this.#hasKeys(signal);
+      const obstacle = isHolder
+        ? null
+        : await this.#checkLaunch(signal).catch(
+            logAndReturn('Checking how the node was started', null),
+          );
       if (chain.mode === 'distinct-keys') {
         if (!isHolder) await this.#refreshRegistration(signal);
         if (!isHolder && (await this.#stopIfStartedEarly(signal))) {
@@ -405,7 +431,7 @@ export class PolkadotDriver implements Driver {
           ...progress,
           synced: progress.synced && hasKeys,
           distress: hasKeys
-            ? null
+            ? obstacle
             : {
                 code: 'SessionKeysMissing',
                 message: 'the keystore has not the keys of this node.',
@@ -423,7 +449,7 @@ export class PolkadotDriver implements Driver {
         };
       }
       if (isHolder || this.#lifecycle.isActivationRequested || !hasKeys)
-        return { ...progress, distress: null };
+        return { ...progress, distress: obstacle };
       // It got the keys from somewhere else. Demote it before reporting.
       await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
       return {

@@ -356,6 +356,10 @@ export class SolanaDriver implements Driver {
           },
         };
       }
+      if (identity !== chain.identity && identity !== chain.spareIdentity) {
+        const message = `the validator runs as ${identity}, but chain.spareIdentity is ${chain.spareIdentity}.`;
+        return { synced, height, distress: { code: 'IdentityUnknown', message } };
+      }
       if (isHolder || this.#lifecycle.isActivationRequested || identity !== chain.identity) {
         return { synced, height, distress: null };
       }

@@ -170,7 +170,9 @@ export class SystemdDriver implements Driver {
       timeoutMs: config.timing.stopMs,
     });
     const health = exitCode === 0 ? parseHealth(stdout) : null;
-    const unitFault = isHolder ? await this.#monitor.findDistress() : null;
+    const unitFault = isHolder
+      ? await this.#monitor.findDistress()
+      : await this.#monitor.findStandbyDistress({ mustRun: false });
     const healthFault =
       health === null
         ? { code: 'HealthUnknown', message: 'the health command gave no answer.' }
