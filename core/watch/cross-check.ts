@@ -87,7 +87,10 @@ const discardIfBehindNodes = (
   if (own === null || !isAccusing(view)) return view;
   // While blocks arrive, the suspect's own height must not be enough to excuse its misses.
   const newest = getMaxHeight([...guards.standbys, isStalled(view) ? guards.holder : undefined]);
-  if (newest <= own + (isStalled(view) ? 1 : Math.max(maxLag, minLagLimit))) return view;
+  // A round whose block has reached a standby waits for nobody.
+  const isRoundOver = view.waitsFor === 'validator' && getMaxHeight(guards.standbys) > own;
+  const tolerance = isStalled(view) ? 1 : Math.max(maxLag, minLagLimit);
+  if (!isRoundOver && newest <= own + tolerance) return view;
   const sentence = `It is at ${own}, behind the validator's nodes at ${newest}.`;
   if (!reportsDown(guards)) return toBlind(view, sentence);
   // The holder is down by its own report. Only this vantage's account of the halt is out of date.

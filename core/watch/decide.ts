@@ -13,7 +13,7 @@ import {
   listUnrecordedEnds,
   type ExecutionStatuses,
 } from './executions.ts';
-import type { Sample, VerdictState } from './verdict.ts';
+import { evaluateSample, type Sample, type VerdictState } from './verdict.ts';
 
 /**
  * What a watcher does about one validator in one round. The decision depends only on the stored
@@ -26,7 +26,7 @@ export interface Observed extends Omit<RetryFacts, 'lease' | 'outage'> {
   readonly details: string;
   /** The latest probes, oldest first. */
   readonly samples: readonly Sample[];
-  /** The chain has halted, and the holder's guard is silent or reports that it does not sign. */
+  /** The chain has halted for no other known reason, and the holder's guard is silent or down. */
   readonly holderDown: boolean;
   /** Undefined if there is none, or if this round had no reason to read it. */
   readonly lease: Lease | undefined;
@@ -94,13 +94,12 @@ export interface Decision {
 /** How many consecutive unobservable rounds trigger a page. */
 export const unobservableRounds = 6;
 
-const isUnobservable = (samples: readonly Sample[]): boolean =>
+/** Includes misses that too few vantages can confirm, for which no failover starts. */
+const isUnobservable = ({ samples, config }: Observed): boolean =>
   samples.length >= unobservableRounds &&
   samples
     .slice(-unobservableRounds)
-    .every(({ observations }) =>
-      Object.values(observations).every((observation) => observation === 'unobservable'),
-    );
+    .every((sample) => evaluateSample(sample, config.policy.verdict) === 'unobservable');
 
 const wait = (reason: Reason, message: string): Decision => ({ reason, message, actions: [] });
 
@@ -112,13 +111,15 @@ const isAlertOnly = ({ policy, custody }: ValidatorConfig): boolean =>
   policy.mode === 'watch' || custody === 'gate';
 
 /** Pages once for each streak, and only about what no execution will report. */
-const shouldPage = ({ config, verdict, samples, paged, paused }: Observed): boolean =>
-  !paged &&
-  !paused &&
-  verdict !== 'healthy' &&
-  ((verdict === 'failing' && isAlertOnly(config)) ||
+const shouldPage = (observed: Observed): boolean => {
+  const { config, verdict, paged, paused } = observed;
+  if (paged || paused || verdict === 'healthy') return false;
+  return (
+    (verdict === 'failing' && isAlertOnly(config)) ||
     verdict === 'halted' ||
-    isUnobservable(samples));
+    isUnobservable(observed)
+  );
+};
 
 /** Why the validator needs no execution, or null if it needs one. */
 const findReasonToIdle = (observed: Observed): Decision | null => {

@@ -195,8 +195,10 @@ export const observe = async (
     mayBeDown ? getSharedEpisode(deps, { validator, vantage }, episode, signal) : episode,
   ]);
   const { lease, attempts, reports } = stored;
+  const { waitsFor } = probe.result;
+  const mayWaitForHolder = state === 'halted' && waitsFor !== 'network' && waitsFor !== 'others';
   const holder =
-    state === 'halted' && lease
+    mayWaitForHolder && lease
       ? await readHolderStatus(deps, { lease, before: before.holder }, signal)
       : null;
   const nowMs = deps.clock.epochMs();

@@ -50,6 +50,18 @@ describe('Watch', () => {
   test('starts none if the holder is blocked by its watermark, because the next one would be too', async () => {
     expect(await startedIn(halted(distressed('FloorHolds: the chain waits.')))).toEqual([]);
   });
+  test('pages instead if the whole network has stopped, as for a cluster restart', async () => {
+    const world = halted(distressed('ValidatorDown: it is down.'));
+    world.waitsFor = 'network';
+    expect(await startedIn(world)).toEqual([]);
+    expect(world.notices).toEqual(['Baton: hub-1 is halted']);
+  });
+  test('pages if only one of two vantages can see the misses, and the holder is silent', async () => {
+    const world = halted(silent);
+    world.observe = (vantage) => (vantage === 'east' ? 'failing' : 'unobservable');
+    expect(await startedIn(world)).toEqual([]);
+    expect(world.notices).toEqual(['Baton: hub-1 is unobservable']);
+  });
   test("detects a halt that takes longer than one watcher's lifetime", async () => {
     const world = halted(silent);
     const deps = world.deps();

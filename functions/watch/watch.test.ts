@@ -114,7 +114,7 @@ describe('watch', () => {
       (world) => {
         world.observe = (vantage) => (vantage === 'east' ? 'failing' : 'unobservable');
       },
-      0,
+      1,
     ],
     [
       'a term in motion is left to its driver',

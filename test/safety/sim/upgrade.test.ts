@@ -46,6 +46,7 @@ describe('a chain upgrade', () => {
       { upgradedMs: { [birch]: 10_000 }, cosmovisor: [amber, birch] },
       moved,
     ],
+    ['moves it once the standby upgrades', { upgradedMs: { [birch]: 130_000 } }, moved],
     [
       'starts nothing for a validator that the chain waits for, if the standby is old',
       { upgradedMs: { [amber]: late }, cosmovisor: [amber], isNeeded: true },
