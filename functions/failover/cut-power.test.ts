@@ -1,8 +1,16 @@
 import { expect, test } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { encodeTakeoverWait } from '../../core/guard/takeover-wait.ts';
+import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { amber, fencing, makeConfig, makeReport } from '../../test/support/core.ts';
+import {
+  amber,
+  fencing,
+  makeApproval,
+  makeConfig,
+  makeLease,
+  makeReport,
+} from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { call, fenceInput } from '../../test/support/failover.ts';
 import { fence } from './fence.ts';
@@ -82,6 +90,63 @@ test('the power stays on while it is unknown who shares the machine', async () =
   world.machines.readNeighbours = () => Promise.reject(new Error('no answer'));
   await call(world, fence, { ...fenceInput, waitedMs: 60_000 });
   expect(world.powerOffs).toBe(0);
+});
+
+/** Another validator holds its term on amber, and its guard is silent. */
+const createSharedWorld = (approvers = ['role/approver']) => {
+  const world = new FakeWorld();
+  world.config = makeConfig({ policy: { mode: 'auto', approvers } });
+  world.lease = fencing();
+  world.reports.set(amber, makeReport({ armed: false }));
+  const other = validatorId.parse('hub-2');
+  world.machines.readNeighbours = async () => [other];
+  const deps = world.deps();
+  deps.records.readConfig = async (id) => ({ config: { ...world.config, id }, hash: '' });
+  const lease = {
+    ...deps.lease,
+    read: async (id: string) => (id === other ? makeLease() : world.lease),
+  };
+  const runPass = (waitedMs: number) =>
+    call(world, fence, { ...fenceInput, waitedMs }, { ...deps, lease });
+  return { world, runPass };
+};
+
+test('approval is requested once an unknown neighbour has had time to turn out stopped', async () => {
+  const { world, runPass } = createSharedWorld();
+  expect(await runPass(10_000)).not.toHaveProperty('neighbours');
+  expect(await runPass(45_000)).toMatchObject({ state: 'pending', neighbours: ['hub-2'] });
+  expect(world.powerOffs).toBe(0);
+});
+
+test.each([
+  ['pending', 'pending', 0],
+  ['denied', 'exhausted', 0],
+  ['approved', 'pending', 1],
+] as const)(
+  'past the deadline, a request that is %s leaves the fence %s',
+  async (state, result, offs) => {
+    const { world, runPass } = createSharedWorld();
+    await runPass(10_000);
+    const { claim: execution, term } = fencing();
+    const neighbours = [validatorId.parse('hub-2')];
+    const fields = { execution, term, node: amber, neighbours, state, expiresAtMs: Infinity };
+    world.approvals.set('cut', makeApproval(fields));
+    expect(await runPass(600_000)).toMatchObject({ state: result });
+    expect(world.powerOffs).toBe(offs);
+  },
+);
+
+test('without approvers, the fence ends and names the neighbour', async () => {
+  expect(await createSharedWorld([]).runPass(120_000)).toMatchObject({
+    state: 'exhausted',
+    sentence: expect.stringMatching(/also stop hub-2.*policy\.approvers is empty/) as string,
+  });
+});
+
+test('a terminated instance needs no approval', async () => {
+  const { world, runPass } = createSharedWorld();
+  world.powerState = 'terminated';
+  expect(await runPass(10_000)).toMatchObject({ state: 'fenced', kind: 'powered-off' });
 });
 
 test.each([

@@ -23,6 +23,20 @@ import { readSignsOfLife } from './signs-of-life.ts';
  */
 const neighbourGraceMs = memberSilenceMs + 2_000;
 
+/** Nothing signs on a terminated instance, and that state cannot be stale. Read once in a pass. */
+const isTerminated = async ({
+  deps,
+  config,
+  lease,
+  pass,
+  signal,
+}: ProofSearch): Promise<boolean> => {
+  const { holder } = lease;
+  if (!config.nodes.some(({ id, power }) => id === holder && power === true)) return false;
+  pass.instanceState ??= await deps.power.state(holder, signal, findNodeSite(config, holder));
+  return pass.instanceState === 'terminated';
+};
+
 /** Returns why other validators on the machine prevent the cut, or null if none does. */
 const checkNeighbours = async (search: ProofSearch): Promise<string | null> => {
   const { deps, config, lease, planHash, pass, waitedMs, signal } = search;
@@ -31,7 +45,7 @@ const checkNeighbours = async (search: ProofSearch): Promise<string | null> => {
     const state = getNeighbourState(neighbour, heartbeat, waitedMs);
     return state === 'stopped' ? [] : [{ id: neighbour.config.id, state }];
   });
-  if (active.length === 0) return null;
+  if (active.length === 0 || (await isTerminated(search))) return null;
   const neighbours = [...new Set(active.map(({ id }) => id))];
   const approval = checkCutApproval(await deps.approvals.findOpen(config.id, signal), {
     lease,

@@ -38,6 +38,7 @@ export interface Pass {
   /** The holder's report that Watch saw unchanged after a wake-up signal. */
   readonly silence?: Silence | undefined;
   isPingFinished?: boolean;
+  instanceState?: string;
   readonly progress: FenceProgress;
   /** As of the latest poll. */
   obstacle?: CutObstacle | undefined;
