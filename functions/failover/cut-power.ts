@@ -12,7 +12,7 @@ import { decidePowerCut } from '../../core/failover/power-cut.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import type { Proof } from '../../core/safety/proofs.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
-import { noProof, type ProofSearch } from './proof-search.ts';
+import { noProof, type CutObstacle, type ProofSearch } from './proof-search.ts';
 import { readSignsOfLife } from './signs-of-life.ts';
 
 /** Seeks the evidence `powered-off`, once nothing gentler is likely and no neighbour pays for it. */
@@ -22,6 +22,12 @@ import { readSignsOfLife } from './signs-of-life.ts';
  * asked sooner unless one is seen to be alive.
  */
 const neighbourGraceMs = memberSilenceMs + 2_000;
+
+/** Why the power stays on for now. */
+interface Refusal {
+  readonly reason: string;
+  readonly obstacle?: CutObstacle;
+}
 
 /** Nothing signs on a terminated instance, and that state cannot be stale. Read once in a pass. */
 const isTerminated = async ({
@@ -38,7 +44,7 @@ const isTerminated = async ({
 };
 
 /** Returns why other validators on the machine prevent the cut, or null if none does. */
-const checkNeighbours = async (search: ProofSearch): Promise<string | null> => {
+const checkNeighbours = async (search: ProofSearch): Promise<Refusal | null> => {
   const { deps, config, lease, planHash, pass, waitedMs, signal } = search;
   const active = (await readNeighbours(deps, config, lease.holder, signal)).flatMap((neighbour) => {
     const heartbeat = neighbour.report && trackHeartbeat(pass.progress, neighbour.report, waitedMs);
@@ -56,25 +62,27 @@ const checkNeighbours = async (search: ProofSearch): Promise<string | null> => {
   if (approval === 'approved') return null;
 
   const blockedMs = (pass.progress.blockedMs ??= waitedMs);
-  const reason = `the cut would also stop ${neighbours.join(', ')}, which may still sign on this machine`;
-  if (approval === 'refused') return `${reason}, and it was not approved`;
-  if (config.policy.approvers.length === 0) return `${reason}, and policy.approvers is empty`;
+  const sharing = `the cut would also stop ${neighbours.join(', ')}, which may still sign on this machine`;
+  if (approval === 'refused') return { reason: `${sharing}, and it was not approved` };
+  if (config.policy.approvers.length === 0) {
+    return { reason: `${sharing}, and policy.approvers is empty` };
+  }
+  const reason = `${sharing}, so it needs an approval`;
+  if (approval === 'pending') return { reason, obstacle: { kind: 'approval-pending' } };
   const isRequestDue =
     active.some(({ state }) => state === 'signing') ||
     waitedMs >= Math.min(blockedMs + neighbourGraceMs, config.timing.fenceDeadlineMs);
-  if (approval === 'pending') pass.obstacle = { kind: 'approval-pending' };
-  else if (isRequestDue) pass.obstacle = { kind: 'approval-needed', neighbours };
-  return `${reason}, so it needs an approval`;
+  return isRequestDue ? { reason, obstacle: { kind: 'approval-needed', neighbours } } : { reason };
 };
 
-/** Returns why the power must stay on for now, or null if it may be cut. */
-const checkCut = async (search: ProofSearch): Promise<string | null> => {
-  const { pass } = search;
-  pass.obstacle = undefined;
-  if (pass.progress.cutMs === undefined) {
+/** Returns null if the power may be cut now. */
+const checkCut = async (search: ProofSearch): Promise<Refusal | null> => {
+  if (search.pass.progress.cutMs === undefined) {
     const decision = decidePowerCut(await readSignsOfLife(search));
-    if (decision.action === 'spare') pass.obstacle = { kind: 'holder-signs' };
-    if (decision.action !== 'cut') return decision.reason;
+    if (decision.action === 'wait') return { reason: decision.reason };
+    if (decision.action === 'spare') {
+      return { reason: decision.reason, obstacle: { kind: 'holder-signs' } };
+    }
   }
   return checkNeighbours(search);
 };
@@ -101,8 +109,9 @@ export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const request = { validator: lease.validator, node: lease.holder, term: lease.term, power };
   const powerSwitch = getPowerSwitch(deps, power, findNodeSite(config, lease.holder));
   if (!pass.ordered) {
-    const obstacle = await checkCut(search);
-    if (obstacle !== null) return noProof(obstacle);
+    const refusal = await checkCut(search);
+    pass.obstacle = refusal?.obstacle;
+    if (refusal) return noProof(refusal.reason);
     // Another proof may have arrived during the checks.
     signal.throwIfAborted();
     pass.ordered = await powerSwitch.off(request, signal);

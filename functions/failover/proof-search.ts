@@ -40,7 +40,7 @@ export interface Pass {
   isPingFinished?: boolean;
   instanceState?: string;
   readonly progress: FenceProgress;
-  /** As of the latest poll. */
+  /** As of the latest poll whose reads succeeded. */
   obstacle?: CutObstacle | undefined;
   /** EC2 is still stopping the machine. */
   stopping?: boolean;
