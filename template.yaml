@@ -1014,6 +1014,13 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ signed#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: NoteFault
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ quarantine#*#notes ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CountStarts
                 Effect: Allow
                 Action: dynamodb:PutItem
@@ -1572,8 +1579,17 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, config#*, quarantine#* ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, quarantine#*, fleet, pause#*, breaker#*, watch#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: CallGuards
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, call ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - Sid: Quarantine
                 Effect: Allow
                 Action: dynamodb:PutItem
@@ -1604,6 +1620,20 @@ Resources:
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt RejoinLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  RejoinSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Takes back quarantined nodes that work again.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt RejoinFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{"sweep":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
 
   InspectDocument:
     Type: AWS::SSM::Document
@@ -4012,6 +4042,7 @@ Resources:
                   - !Sub ${WatchFunction.Arn}:stable
                   - !If [ Home, !GetAtt SurveyFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasAlertTest, !GetAtt AlertTestFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ Home, !GetAtt RejoinFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasDrills, !GetAtt DrillFunction.Arn, !Ref AWS::NoValue ]

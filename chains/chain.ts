@@ -76,6 +76,8 @@ export interface Chain extends ChainRules {
    * The node runs on the holder and on standbys. Otherwise the guard starts it only on the holder.
    */
   readonly standbyRuns?: true;
+  /** The daemon cannot run without the key, so a standby's health says nothing about it. */
+  readonly runsOnlyWithKey?: true;
   /**
    * The validator signs once per block and not in between, so a planned move best begins right
    * after a block.

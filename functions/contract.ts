@@ -250,6 +250,18 @@ export const rejoin = {
   output: z.strictObject({ state: z.enum(['rejoined', 'quarantined']), sentence }),
 };
 
+/** The scheduled event. */
+export const rejoinSweep = {
+  input: z.strictObject({ sweep: z.literal(true) }),
+  output: z.strictObject({ sentence }),
+};
+
+/** The function Rejoin serves the workflow and a schedule. */
+export const rejoinFunction = {
+  input: z.union([rejoin.input, rejoinSweep.input]),
+  output: z.union([rejoin.output, rejoinSweep.output]),
+};
+
 export const reinstate = {
   /**
    * Includes the plan and its approval, because a plan that lowers the watermark is applied in this

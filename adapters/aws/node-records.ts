@@ -1,5 +1,10 @@
 import * as z from 'zod';
-import { quarantine, type Quarantine } from '../../core/failover/quarantine.ts';
+import {
+  quarantine,
+  quarantineNotes,
+  type Quarantine,
+  type QuarantineNotes,
+} from '../../core/failover/quarantine.ts';
 import { clientInfo, type ClientInfo } from '../../core/guard/client.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
@@ -13,6 +18,9 @@ import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { matchExactly, putReport } from './report.ts';
 
 const clientItem = z.strictObject({ client: clientInfo });
+
+const notesKey = (validator: ValidatorId, node: NodeId): string =>
+  `${itemKeys.quarantine(validator, node)}#notes`;
 
 type NodeKey = Pick<NodeReport, 'validator' | 'node'>;
 
@@ -96,6 +104,23 @@ export const nodeRecords = (table: Table) => ({
     signal?: AbortSignal,
   ): Promise<Quarantine | undefined> {
     return readParsed(table, itemKeys.quarantine(validator, node), quarantine, signal);
+  },
+
+  readQuarantineNotes(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<QuarantineNotes | undefined> {
+    return readParsed(table, notesKey(validator, node), quarantineNotes, signal);
+  },
+
+  async writeQuarantineNotes(
+    validator: ValidatorId,
+    node: NodeId,
+    notes: QuarantineNotes,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(table, notesKey(validator, node), notes, null, signal);
   },
 
   /** Returns false if the node has been fenced in a later term. */

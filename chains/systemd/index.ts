@@ -15,6 +15,7 @@ export const systemd: Chain = {
         config: { ...options.config, chain: parseNode(options.config.chain) },
       });
   },
+  runsOnlyWithKey: true,
   getPublicKey: () => null,
   getCommands: (chain) => {
     const { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand } =

@@ -9,6 +9,8 @@ export interface Distress {
 export type DistressCode =
   /** The guard has relinquished the term that the lease gives it, and needs a new one. */
   | 'RecordLost'
+  /** The guard could not check its node. */
+  | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
   | 'FloorHolds'
   /** The node has stored a block that it cannot apply, as an old binary does at an upgrade. */

@@ -3,17 +3,15 @@ import {
   amber,
   birch,
   driven,
-  fencing,
   makeLease,
   makeReport,
   proof,
   robin,
   t,
 } from '../../test/support/core.ts';
-import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
+import { never, verdictRequest, type FakeWorld } from '../../test/support/deps.ts';
 import { call, failingWorld, fencedWorld } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
-import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
 
 /** A fenced node is not a candidate until Rejoin or an operator has readmitted it. */
@@ -68,33 +66,5 @@ describe('a node that was fenced', () => {
     world.quarantines.set(birch, record);
     await expect(release(world)).rejects.toMatchObject({ code: 'CandidateNotReady' });
     expect(world.released).toEqual([]);
-  });
-});
-
-describe('a node that rejoins', () => {
-  const rejoining = async (
-    before: Parameters<FakeWorld['quarantines']['set']>[1] | undefined,
-    done = true,
-  ): Promise<FakeWorld> => {
-    const world = new FakeWorld();
-    world.lease = fencing({ phase: 'HELD', holder: birch });
-    if (before) world.quarantines.set(amber, before);
-    world.rejoinResult = done
-      ? { outcome: 'done', output: { ok: true } }
-      : { outcome: 'failed', reason: 'OldTerm' };
-    await call(world, rejoin, { ...driven, node: amber });
-    return world;
-  };
-  test('leaves quarantine, and the record shows who ended it', async () => {
-    expect((await rejoining(record)).quarantines.get(amber)).toMatchObject({
-      term: 1,
-      ended: { by: 'rejoin' },
-    });
-    expect((await rejoining(undefined)).quarantines.size).toBe(0);
-  });
-  test('stays quarantined if the command did not verify it, or if a newer term has fenced it', async () => {
-    expect((await rejoining(record, false)).quarantines.get(amber)).toEqual(record);
-    const newer = { ...record, term: t(3) };
-    expect((await rejoining(newer)).quarantines.get(amber)).toEqual(newer);
   });
 });

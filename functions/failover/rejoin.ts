@@ -1,134 +1,58 @@
 import type { z } from 'zod';
-import { createHash } from 'node:crypto';
-import { findNodeSite } from '../../core/config/site.ts';
-import type { NodeId } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { encodeWatermark } from '../../core/safety/watermark.ts';
+import { isQuarantined } from '../../core/failover/quarantine.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { rejoin as contract } from '../contract.ts';
-import type { Deps } from '../middleware/deps.ts';
+import { rejoin as contract, rejoinFunction } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { runDocument } from './run-document.ts';
-
-const waitMs = durationMs(45_000);
-const downInstanceStates: readonly string[] = [
-  'stopping',
-  'stopped',
-  'shutting-down',
-  'terminated',
-];
+import { explainCommand, startUnits, tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
+import { rejoinSweep } from './rejoin-sweep.ts';
 
 /**
- * The bounds for the node's own watermark: at least what the fence command read there, and at most
- * the term's starting watermark.
+ * Makes the old holder a standby, if it shows that it works. Otherwise it stays in quarantine, which
+ * is safe and does not fail the failover.
  */
-const getWatermarkBounds = (
-  { evidence, watermark }: Lease,
-  node: NodeId,
-): { Least: string; Most: string } => {
-  const provenWatermark =
-    evidence?.kind === 'stopped' && evidence.node === node ? evidence.watermark : undefined;
-  return {
-    Least: provenWatermark ? encodeWatermark(provenWatermark) : 'none',
-    Most: watermark ? encodeWatermark(watermark) : 'none',
-  };
-};
-
-const endQuarantine = async (
-  { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  { validator, term }: Lease,
-  node: NodeId,
-  signal: AbortSignal,
+export const rejoin: Task<typeof contract, RejoinNeed> = async (
+  input,
+  deps,
+  signal,
+  remainingMs,
 ) => {
-  const record = await records.readQuarantine(validator, node, signal);
-  if (record === undefined || record.ended || record.term > term) return;
-  const ended = {
-    by: 'rejoin',
-    reason: 'The node verified its state and its guard runs.',
-    atMs: clock.epochMs(),
-  };
-  await records.writeQuarantine(validator, node, { ...record, ended }, signal);
-};
-
-/**
- * Tells the old holder to become a standby. An unreachable node stays fenced, which is safe and
- * does not fail the failover.
- */
-export const rejoin: Task<
-  typeof contract,
-  'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'
-> = async (input, deps, signal, remainingMs) => {
+  const { validator, node } = input;
   const lease = await requireOwnedLease(deps, input, signal);
-  const quarantined = (reason: string): z.input<typeof contract.output> => ({
+  const quarantined = (obstacle: string): z.input<typeof contract.output> => ({
     state: 'quarantined',
-    sentence: `${input.node} stays in quarantine: ${reason}. Repair it by hand, then: baton readmit ${input.validator} ${input.node}`,
+    sentence: `${node} stays in quarantine: ${obstacle}. If you know that it works: baton readmit ${validator} ${node}`,
   });
-  if (lease.holder === input.node) return quarantined('it is the holder itself');
-  const { config } = await requireConfig(deps, input.validator, signal);
-  const node = config.nodes.find(({ id }) => id === input.node);
-  if (!node) return quarantined('it is not a node of this validator any more');
-  const site = findNodeSite(config, input.node);
-  if (
-    node.power === true &&
-    downInstanceStates.includes(await deps.power.state(input.node, signal, site))
-  ) {
-    return quarantined('it is powered off');
+  if (lease.holder === node) return quarantined('it is the holder itself');
+  const [{ config }, record] = await Promise.all([
+    requireConfig(deps, validator, signal),
+    deps.records.readQuarantine(validator, node, signal),
+  ]);
+  if (!config.nodes.some(({ id }) => id === node)) {
+    return quarantined('it is not a node of this validator any more');
   }
+  if (record && record.term > lease.term) return quarantined('it was fenced again in a later term');
 
-  const buildNonce = (attempt: number): string =>
-    createHash('sha256')
-      .update(
-        [
-          'rejoin',
-          input.validator,
-          input.term,
-          input.claim,
-          ...(attempt === 0 ? [] : [attempt]),
-        ].join('/'),
-      )
-      .digest('hex')
-      .slice(0, 32);
-  const send = (attempt: number): Promise<string> =>
-    deps.rejoinCommand.sendOnce(
-      {
-        node: input.node,
-        site,
-        validator: input.validator,
-        term: input.term,
-        nonce: buildNonce(attempt),
-        extraParameters: getWatermarkBounds(lease, input.node),
-      },
-      signal,
-    );
-  try {
-    const result = await runDocument({
-      clock: deps.clock,
-      send,
-      result: (commandId) =>
-        deps.rejoinCommand.result({ commandId, node: input.node, site }, signal),
-      // A node that refuses because of its record or the term would refuse every retry too.
-      isFinal: (outcome) =>
-        outcome.outcome === 'failed' && (outcome.code ?? 'Refused') !== 'Refused',
-      limitMs: Math.min(waitMs, remainingMs()),
-      signal,
-    });
-    if (result.outcome === 'pending') return quarantined('no answer');
-    if (result.outcome !== 'done') return quarantined(result.reason);
-    await endQuarantine(deps, lease, input.node, signal);
-    return {
-      state: 'rejoined',
-      sentence: `${getNodeName({ config }, input.node)} is a standby again.`,
-    };
-  } catch (error) {
-    return quarantined((error as Error).message);
+  const attempt = { config, lease, node, id: input.claim, remainingMs };
+  if (record && isQuarantined(record)) {
+    const exit = { ...attempt, record, isRetry: false, isValidatorDown: false };
+    const obstacle = await tryEndQuarantine(deps, exit, signal);
+    if (obstacle !== null) return quarantined(obstacle);
+  } else {
+    // An operator's readmission does not unmask the units that a fence command masked.
+    const result = await startUnits(deps, attempt, signal);
+    if (result.outcome !== 'done') return quarantined(explainCommand(result));
   }
+  return { state: 'rejoined', sentence: `${getNodeName({ config }, node)} is a standby again.` };
 };
 
-export const handler = createHandler({ name: 'Rejoin', ...contract }, rejoin, {
+export const rejoinOrSweep: Task<typeof rejoinFunction, RejoinNeed> = (input, ...rest) =>
+  'sweep' in input ? rejoinSweep(input, ...rest) : rejoin(input, ...rest);
+
+export const handler = createHandler({ name: 'Rejoin', ...rejoinFunction }, rejoinOrSweep, {
   clock: make.clock,
+  randomHex: make.randomHex,
   records: make.records,
   lease: make.lease,
   power: () => make.power('rejoin'),

@@ -26,6 +26,7 @@ import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
+import { recordFault } from './record-fault.ts';
 
 const describeNextSteps = ({ holder, candidate, lower, resumes }: Plan): string => {
   if (lower) return `${holder} will sign from a lower floor`;
@@ -196,7 +197,10 @@ export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | Precheck
   if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 
   const write = buildWrite({ plan, config, lease }, reports, attempt);
-  const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(write, signal);
+  const [{ validator, term, claim, holder, candidate }] = await Promise.all([
+    deps.lease.mustWrite(write, signal),
+    recordFault(deps, { config, plan, lease, reports }, signal),
+  ]);
 
   const nextSteps = replaceIdsWithNames(
     { config },

@@ -49,6 +49,9 @@ export interface HandlerSpec<I extends z.ZodType, O extends z.ZodType> {
  */
 const scheduledFunctions = ['Watch', 'Survey'];
 
+/** Nor does it count those of Rejoin's schedule, which are not steps of a failover. */
+const sweep = z.object({ sweep: z.literal(true) });
+
 const getLogMessage = (value: unknown): string =>
   value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
 
@@ -66,9 +69,9 @@ export const loggingMiddleware = (name: string, { clock, metrics }: Pick<Deps, M
     before: () => {
       startedMs = clock.monotonicMs();
     },
-    after: ({ response }: { response: unknown }) => {
+    after: ({ event, response }: { event?: unknown; response: unknown }) => {
       logger.info(getLogMessage(response), { function: name });
-      recordOutcome('Done');
+      if (!sweep.safeParse(event).success) recordOutcome('Done');
     },
     onError: ({ error }: { error: Error | null }) => {
       logger.error(error?.message ?? 'unknown', {

@@ -86,8 +86,8 @@ mainSteps:
           if [ -e "$root$mark" ]; then
             own=$(parts <"$root$mark")
             [ -n "$own" ] || refuse "its watermark cannot be read" WatermarkUnknown
-          elif [ "$(fact STANDBY_RUNS)" = yes ] || [ "$SSM_Least" != none ]; then
-            # A daemon that signs by itself keeps its own record; a guard that signs has held, and has one.
+          elif { [ "$(fact STANDBY_RUNS)" = yes ] && [ "${SSM_Most%%-*}" != slot ]; } || [ "$SSM_Least" != none ]; then
+            # A daemon that signs by itself, as on every chain that counts slots, keeps its own record; a guard that signs has held, and has one.
             refuse "its watermark is gone" WatermarkUnknown
           fi
           if [ -n "$own" ]; then

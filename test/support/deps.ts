@@ -11,7 +11,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { addSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
 import type { Pause } from '../../core/failover/pause.ts';
-import type { Quarantine } from '../../core/failover/quarantine.ts';
+import type { Quarantine, QuarantineNotes } from '../../core/failover/quarantine.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
@@ -75,6 +75,7 @@ export class FakeWorld {
   readonly limits = new FakeLimits();
   slashed: string | undefined;
   clients = new Map<string, ClientInfo>();
+  quarantineNotes = new Map<string, QuarantineNotes>();
   quarantines = new Map<string, Quarantine>();
   approvals = new Map<string, ApprovalRecord>();
   /** The chain baselines taken when an attestation was requested. */
@@ -211,6 +212,8 @@ export class FakeWorld {
       readClient: async (_, node) => this.clients.get(node),
       readPause: async () => this.#give('pause', this.paused),
       readQuarantine: async (_, node) => this.#give('quarantine', this.quarantines.get(node)),
+      readQuarantineNotes: async (_, node) => this.quarantineNotes.get(node),
+      writeQuarantineNotes: async (_, node, notes) => void this.quarantineNotes.set(node, notes),
       writeQuarantine: async (_, node, record) => {
         this.#up('quarantine');
         const newer = (this.quarantines.get(node)?.term ?? 0) > record.term;

@@ -102,6 +102,8 @@ export const failoverSteps = {
         'table',
       ]),
       logVotes,
+      // Records how the holder failed, but can neither begin nor end a quarantine.
+      putItems('NoteFault', ['quarantine#*#notes']),
       // Frees the slot of a failover that its last check refused.
       countStarts,
       // Can raise the term and remove the previous term's sealed key, but cannot change `holder`.

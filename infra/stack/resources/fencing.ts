@@ -19,10 +19,11 @@ import {
   readItems,
   sendDeadLetters,
   sendDocument,
+  wakeGuards,
   writeLease,
   type DocumentId,
 } from '../helpers/statements.ts';
-import { keepWarm, retryPolicy, schedule } from '../helpers/triggers.ts';
+import { everyMinute, keepWarm, retryPolicy, schedule } from '../helpers/triggers.ts';
 
 const ssmDocument = (name: string): Resource => ({
   Type: 'AWS::SSM::Document',
@@ -101,12 +102,29 @@ export const fencing = {
     timeoutSeconds: 100,
     memoryMb: 256,
     statements: [
-      readItems(['lease#*', 'config#*', 'quarantine#*']),
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'quarantine#*',
+        'fleet',
+        'pause#*',
+        'breaker#*',
+        'watch#*',
+      ]),
+      wakeGuards,
       putItems('Quarantine', ['quarantine#*']),
       ...runDocument('RejoinDocument'),
       describeInstances,
       assumeReachRole('rejoin'),
     ],
+  }),
+  RejoinSchedule: schedule({
+    condition: 'Home',
+    description: 'Takes back quarantined nodes that work again.',
+    ...everyMinute,
+    target: getArn('RejoinFunction'),
+    input: '{"sweep":true}',
   }),
 
   InspectDocument: ssmDocument('inspect'),

@@ -30,6 +30,7 @@ export const schedulerRoles = {
           stableAlias('Watch'),
           when('Home', getArn('SurveyFunction')),
           when('HasAlertTest', getArn('AlertTestFunction')),
+          when('Home', getArn('RejoinFunction')),
           when('Home', getArn('FenceTestFunction')),
           when('HasSlack', getArn('AnnounceFunction')),
           when('HasDrills', getArn('DrillFunction')),

@@ -273,6 +273,20 @@ const recordReconciliation = async (onCall: OnCall): Promise<void> => {
   await runUnattended({ mode: 'auto', onCall, begin: loseTable }, 200_000);
 };
 
+/**
+ * A failover that is first refused because KMS is away. A vantage is away during Verify, and SSM
+ * during Rejoin, whose schedule later takes the old holder back.
+ */
+const recordRefusalAndLateRejoin = async (onCall: OnCall): Promise<void> => {
+  const world = new World({ seed: 1, scenario: getScenario('watched'), onCall });
+  boot(world);
+  world.beforeState('CheckRelease', () => world.takeAway('kms', 10_000, 'errors'));
+  world.beforeState('Verify', () => world.takeAway('vantage east', 10_000, 'errors'));
+  world.beforeState('Rejoin', () => world.takeAway('ssm', 10_000, 'errors'));
+  world.scheduler.after(4_200, 'fault', () => world.scenario.begin(world));
+  await runFor(world, 200_000);
+};
+
 const [likelySeed, maxSeeds] = [24, 2_000];
 
 /**
@@ -394,6 +408,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
     await simulate({ ...swarmOptions(seed), onCall: recorder.onCall });
   }
   await recordWatchOnly(recorder.onCall);
+  await recordRefusalAndLateRejoin(recorder.onCall);
   await recordReinstatement(recorder.onCall);
   await runWithoutRepair(
     { seed: 1, scenario: concurrentRequests, onCall: recorder.onCall },

@@ -191,7 +191,9 @@ describe('the watermark of a rejoining node', () => {
       nodePath('etc/baton/hub-1.env'),
       formatFacts({ validator: 'hub-1', unit: 'x.service', standbyRuns: true }),
     );
-    expect(run('rejoin', 4, { SSM_Most: 'slot-99' })).toMatchObject({
+    // Solana, NEAR and Polkadot run on a standby too, and their guards store no watermark.
+    expect(run('rejoin', 4, { SSM_Most: 'slot-99' })).toMatchObject({ code: 0 });
+    expect(run('rejoin', 4, { SSM_Most: 'consensus-99-0-3' })).toMatchObject({
       code: 1,
       last: { code: 'WatermarkUnknown' },
     });

@@ -20,7 +20,7 @@ import { assess } from '../../../functions/failover/assess.ts';
 import * as contract from '../../../functions/contract.ts';
 import { fence } from '../../../functions/failover/fence.ts';
 import { reinstate } from '../../../functions/failover/reinstate.ts';
-import { rejoin } from '../../../functions/failover/rejoin.ts';
+import { rejoinOrSweep } from '../../../functions/failover/rejoin.ts';
 import { releaseOrCheck } from '../../../functions/failover/release-key.ts';
 import { requestApproval } from '../../../functions/failover/request-approval.ts';
 import { settle } from '../../../functions/failover/settle.ts';
@@ -88,7 +88,7 @@ const handlers: Readonly<Record<string, HandlerEntry>> = Object.fromEntries(
     defineHandler('ReleaseKey', contract.releaseKeyFunction, releaseOrCheck),
     defineHandler('Verify', contract.verify, verify),
     defineHandler('Settle', contract.settle, settle),
-    defineHandler('Rejoin', contract.rejoin, rejoin),
+    defineHandler('Rejoin', contract.rejoinFunction, rejoinOrSweep),
     defineHandler('Reinstate', contract.reinstate, reinstate),
     defineHandler('Conclude', contract.conclude, conclude),
     defineHandler('Watch', contract.watch, watch),

@@ -30,3 +30,15 @@ test.each<[string, (world: World) => void]>([
   expect(world.lease()).toMatchObject({ holder: amber, term: 1, phase: 'HELD' });
   expect(downtimeMs).toBe(0);
 });
+
+test('a node that Rejoin could not reach becomes a standby once it is back', async () => {
+  const begin = (world: World): void => {
+    world.beforeState('Rejoin', () => world.takeAway('ssm', 60_000, 'errors'));
+    requestSwitchover(world);
+  };
+  const { world } = await runUnattended({ mode: 'auto', begin }, 200_000);
+  expect(listAttempts(world)[0]?.end?.what).toContain('amber stays in quarantine');
+  expect(world.table.items.get(`quarantine#hub-1#${amber}`)).toMatchObject({
+    ended: { M: { by: { S: 'rejoin' } } },
+  });
+});

@@ -7,6 +7,7 @@ import type { NodeReport } from '../../../core/safety/report.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
 import { amber } from '../../support/core.ts';
+import { homeVantage } from '../../../core/watch/shard.ts';
 import { Chain } from './chain.ts';
 import { observeServices, type OnCall, type Services } from './clients.ts';
 import { enrolValidator, publicKey, secrets, validator } from './enrolment.ts';
@@ -386,11 +387,12 @@ export class World {
     });
   }
 
-  /** Invokes Watch every minute, as EventBridge Scheduler does. */
+  /** Invokes Watch every minute, and at home Rejoin too, as EventBridge Scheduler does. */
   startWatch(vantage: string, afterMs: number): void {
     this.watchers.add(vantage);
     this.scheduler.after(afterMs, 'schedule', () => {
       void this.lambda.invoke('Watch', { vantage }, undefined);
+      if (vantage === homeVantage) void this.lambda.invoke('Rejoin', { sweep: true }, undefined);
       this.startWatch(vantage, 60_000);
     });
   }

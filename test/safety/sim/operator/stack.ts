@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../../adapters/aws/items.ts';
+import { homeVantage } from '../../../../core/watch/shard.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
@@ -133,6 +134,7 @@ export class Stack {
     this.#watchers.add(vantage);
     const invoke = (): void => {
       void this.lambda.invoke('Watch', { vantage }, undefined);
+      if (vantage === homeVantage) void this.lambda.invoke('Rejoin', { sweep: true }, undefined);
       this.#shared.scheduler.after(60_000, 'schedule', invoke);
     };
     invoke();

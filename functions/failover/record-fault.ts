@@ -1,0 +1,43 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { getChain } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { Plan } from '../../core/failover/plan.ts';
+import { findHolderFault } from '../../core/failover/quarantine.ts';
+import { nextTerm } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { Deps } from '../middleware/deps.ts';
+
+const writeTimeoutMs = durationMs(1_500);
+
+/**
+ * Records how the holder failed, for Rejoin. Only the report from before the fence shows that: a
+ * guard that has relinquished describes a standby. It never fails, because the failover matters more.
+ */
+export const recordFault = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  move: {
+    readonly config: ValidatorConfig;
+    readonly plan: Plan;
+    readonly lease: Lease;
+    readonly reports: readonly (NodeReport | undefined)[];
+  },
+  signal: AbortSignal,
+): Promise<void> => {
+  const { config, plan, lease, reports } = move;
+  if (lease.term !== plan.term || lease.phase !== plan.phase) return;
+  const fault = findHolderFault(plan, {
+    report: reports.find((report) => report?.node === plan.holder),
+    runsOnlyWithKey: getChain(config).runsOnlyWithKey === true,
+  });
+  if (fault === null) return;
+  await records
+    .writeQuarantineNotes(
+      config.id,
+      plan.holder,
+      { fault: { ...fault, term: nextTerm(plan.term) } },
+      AbortSignal.any([signal, clock.timeout(writeTimeoutMs)]),
+    )
+    .catch(logAndReturn("Recording the holder's fault", undefined));
+};

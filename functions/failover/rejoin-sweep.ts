@@ -1,0 +1,87 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import { isQuarantined } from '../../core/failover/quarantine.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { formatList } from '../../core/view/format.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
+import type { rejoinSweep as contract } from '../contract.ts';
+import type { Deps } from '../middleware/deps.ts';
+import type { Task } from '../middleware/handler.ts';
+import { readFreeze } from '../queries/breaker.ts';
+import { tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
+
+/** Retries Rejoin for every quarantined node of the fleet. A schedule runs it every minute. */
+
+const maxConcurrent = 50;
+/** Leaves the first attempt to the execution that fenced the node. */
+const graceMs = 30_000;
+/** A command that failed is sent again after this time, or as soon as a new guard reports. */
+const resendMs = 180_000;
+
+interface Sweep {
+  readonly deps: Pick<Deps, RejoinNeed>;
+  readonly signal: AbortSignal;
+  readonly remainingMs: () => number;
+}
+
+/** Returns true if the node became a standby. */
+const retryNode = async (
+  { deps, signal, remainingMs }: Sweep,
+  config: ValidatorConfig,
+  node: NodeId,
+): Promise<boolean> => {
+  const { records } = deps;
+  const record = await records.readQuarantine(config.id, node, signal);
+  if (!record || !isQuarantined(record)) return false;
+  const nowMs = deps.clock.epochMs();
+  if (nowMs < record.atMs + config.timing.quarantineMs + graceMs) return false;
+  const [lease, pause, frozen, watchRecord, report] = await Promise.all([
+    deps.lease.read(config.id, signal),
+    records.readPause(config.id, signal),
+    readFreeze(deps, signal),
+    records.readWatch(config.id, homeVantage, signal),
+    records.readReport(config.id, node, signal),
+  ]);
+  if (!lease || lease.holder === node || lease.term < record.term) return false;
+  if (frozen || getActivePause(pause, nowMs)) return false;
+  const isValidatorDown =
+    lease.phase === 'FENCING' || lease.phase === 'FENCED' || watchRecord?.state === 'failing';
+  const id = `sweep/${Math.floor(nowMs / resendMs)}/${report?.writer ?? ''}`;
+  const attempt = { config, lease, node, id, remainingMs, record, isRetry: true, isValidatorDown };
+  return (await tryEndQuarantine(deps, attempt, signal)) === null;
+};
+
+const retryValidator = async (sweep: Sweep, validator: ValidatorId): Promise<string[]> => {
+  const config = (await sweep.deps.records.readConfig(validator, sweep.signal))?.config;
+  if (config?.custody !== 'release') return [];
+  const rejoined = await Promise.all(
+    config.nodes.map(async ({ id, name }) => {
+      const what = `${name} of ${validator}`;
+      const isBack = await retryNode(sweep, config, id).catch(
+        logAndReturn(`Rejoining ${what}`, false),
+      );
+      return isBack ? [what] : [];
+    }),
+  );
+  return rejoined.flat();
+};
+
+export const rejoinSweep: Task<typeof contract, RejoinNeed> = async (
+  _,
+  deps,
+  signal,
+  remainingMs,
+) => {
+  // The next sweep tries again, and other alarms report a table that does not respond.
+  const fleet = await deps.records.readFleet(signal).catch(logAndReturn('Reading the fleet', []));
+  const rejoined = await mapConcurrently(fleet, maxConcurrent, (validator) =>
+    retryValidator({ deps, signal, remainingMs }, validator).catch(
+      logAndReturn(`Reading ${validator}`, []),
+    ),
+  );
+  return {
+    sentence: `Nodes that became standbys again: ${formatList(rejoined.flat()) || 'none'}.`,
+  };
+};
