@@ -1,3 +1,4 @@
+import { Neighbour } from '../../test/safety/sim/neighbour.ts';
 import { machineLost } from './machine-faults.ts';
 import { minuteMs } from './outages.ts';
 import type { Stage, UptimeEvent } from './stage.ts';
@@ -27,6 +28,17 @@ export const incidents: readonly UptimeEvent[] = [
     begin: (stage) => {
       stage.breakDaemon(stage.machine('holder'));
       stage.after(laterMs, () => stage.requestMove());
+    },
+  },
+  {
+    id: 'incident/neighbour-guard-broken',
+    title: "The guard of another validator on the holder's machine cannot start again",
+    faults: 1,
+    quick: true,
+    begin: (stage) => {
+      const machine = stage.machine('holder');
+      stage.neighbour = new Neighbour(stage.world, machine.options.node.id);
+      stage.breakGuard(machine);
     },
   },
   {

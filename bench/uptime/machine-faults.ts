@@ -6,6 +6,7 @@ import type { Role, Stage, UptimeEvent } from './stage.ts';
 export interface MachineFault {
   readonly id: string;
   readonly title: string;
+  readonly reason?: string;
   readonly inject: (stage: Stage, machine: Machine) => void;
 }
 
@@ -83,6 +84,13 @@ const machineFaults: readonly MachineFault[] = [
       });
     },
   },
+  {
+    id: 'guard-broken',
+    title: 'its guard cannot start again',
+    reason:
+      'The guard is one more part that can fail. The validator is down until the failover, which in mode `approve` waits for the approval.',
+    inject: (stage, machine) => stage.breakGuard(machine),
+  },
   crashAndBoot(10),
   reset,
   crashAndBoot(180),
@@ -103,10 +111,11 @@ const machineFaults: readonly MachineFault[] = [
 
 const quickIds = ['daemon-crash', 'guard-crash-reporting', 'reset-30s', 'lost', 'no-aws-30s'];
 
-const toEvent = (role: Role, { id, title, inject }: MachineFault): UptimeEvent => ({
+const toEvent = (role: Role, { id, title, reason, inject }: MachineFault): UptimeEvent => ({
   id: `${role}/${id}`,
   title: role === 'holder' ? `Holder: ${title}` : 'Standby: any of the above',
   faults: 1,
+  reason,
   quick: role === 'holder' && quickIds.includes(id),
   begin: (stage) => inject(stage, stage.machine(role)),
 });

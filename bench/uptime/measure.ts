@@ -113,8 +113,10 @@ export const measure = async (
       needlessPowerOffs += 1;
     }
   }
+  const downtimeMs =
+    stage.neighbour?.downtimeMs ?? signatures.getDowntimeMs(from.ms, scheduler.nowMs);
   const measurement: Measurement = {
-    seconds: Math.round(signatures.getDowntimeMs(from.ms, scheduler.nowMs) / 1_000),
+    seconds: Math.round(downtimeMs / 1_000),
     recovered: signatures.isSigning(scheduler.nowMs),
     missedDuties: signatures.countMissed(from.height, chain.head),
     reachedStep: stage.waitingFaults === 0,

@@ -1,6 +1,7 @@
 import type { Call } from '../../test/safety/sim/clients.ts';
 import type { HostFault } from '../../test/safety/sim/faults.ts';
 import type { Machine } from '../../test/safety/sim/machine.ts';
+import type { Neighbour } from '../../test/safety/sim/neighbour.ts';
 import type { OutageKind, ServiceName } from '../../test/safety/sim/service-outages.ts';
 import type { World } from '../../test/safety/sim/world.ts';
 
@@ -15,7 +16,7 @@ export interface UptimeEvent {
   readonly title: string;
   /** One fault, or a coincidence of two. */
   readonly faults: 1 | 2;
-  /** Why Baton can be worse than no Baton in this coincidence. */
+  /** Why Baton can be worse than no Baton here. It is printed, and excuses nothing. */
   readonly reason?: string | undefined;
   /** Part of `--quick`. */
   readonly quick?: boolean;
@@ -34,6 +35,8 @@ export class Stage {
   busyUntilMs: number;
   /** How many faults still wait for their step of a move. */
   waitingFaults = 0;
+  /** If set, this validator's downtime is measured instead. */
+  neighbour: Neighbour | null = null;
   readonly #broken = new Set<Machine>();
   #onCall: ((call: Call) => boolean) | null = null;
 
@@ -87,6 +90,13 @@ export class Stage {
       this.world.scheduler.after(crashLoopMs, 'event', kill);
     };
     kill();
+  }
+
+  /** The guard exits, and systemd cannot start it again. */
+  breakGuard(machine: Machine): void {
+    this.world.log(`The guard of ${machine.name} cannot start.`);
+    machine.startGuard = () => undefined;
+    machine.killGuard();
   }
 
   /** What the person does who looks after the node without Baton. */
