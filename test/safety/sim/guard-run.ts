@@ -99,6 +99,7 @@ interface GuardHost {
   readonly daemon: Daemon | null;
   readonly name: string;
   readonly place: string;
+  readonly identity: string | null;
   readonly line: typeof connected;
   readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
@@ -253,6 +254,7 @@ export class GuardRun {
       config.custody === 'gate'
         ? createMemberTable(parts, this.#machine.disk.asDisk(), restart)
         : null;
+    const { place, identity } = this.#machine;
     const reporter = new Reporter({
       confirmStop: unit && (() => unit.confirmStop()),
       config,
@@ -260,7 +262,8 @@ export class GuardRun {
       writer: this.#machine.options.random.hex(16),
       memory: new WriterFile({
         stateDir: dirname(watermarkFile),
-        place: this.#machine.place,
+        place,
+        boot: identity === null ? null : { machine: identity, id: place },
         disk: this.#machine.disk.asDisk(),
       }),
       deleteWatermark: () => {

@@ -47,6 +47,11 @@ export class Machine {
   /** Null for an instance role, whose credentials are always valid. Read when a guard starts. */
   credentials: CredentialSource | null = null;
   upgrade: NodeAtUpgrade | null = null;
+  /**
+   * What its firmware shows, as on EC2. Null for a virtual machine that cannot be told from a copy.
+   * Read when a guard starts.
+   */
+  identity: string | null;
   line = connected;
   chainCut = false;
   #boots = 0;
@@ -56,6 +61,8 @@ export class Machine {
 
   constructor(options: MachineOptions) {
     this.options = options;
+    // A copy has the node's id, but a name of its own.
+    this.identity = options.node.id.startsWith('i-') ? options.node.name : null;
     this.disk = new SimDisk({
       random: options.random,
       onTear: () => {
@@ -314,6 +321,15 @@ export class Machine {
         if (this.guard === running) this.#dropGuard();
         then();
       });
+    });
+  }
+
+  /** An orderly shutdown, as before a reboot: the guard is stopped first. */
+  shutDown(then: () => void): void {
+    this.options.log(`${this.name} shuts down.`);
+    this.stopGuard(this.program('systemd'), () => {
+      this.#goDown();
+      then();
     });
   }
 

@@ -27,6 +27,8 @@ export interface RunOptions extends WorldOptions {
   readonly outage?: PlannedOutage;
   /** What happens to the holder once the validator has recovered. Baton must recover again. */
   readonly nextFailure?: 'killNode' | 'crash';
+  /** The machines are virtual ones, whose guards cannot prove that a crash was a reboot. */
+  readonly unidentified?: boolean;
 }
 
 export interface Outcome {
@@ -116,6 +118,7 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
     checker.afterEvent();
   };
   const hasViolation = (): boolean => checker.violations.length > 0;
+  if (options.unidentified) for (const machine of world.machines.values()) machine.identity = null;
   begin(world);
   // A start without faults, so that the holder signs before anything happens.
   world.faults.enabled = false;

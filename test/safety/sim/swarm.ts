@@ -76,5 +76,6 @@ export const swarmOptions = (seed: number): RunOptions => {
     watched: random.chance(0.25),
     ...(random.chance(0.25) && { outage: drawOutage(random) }),
     ...(random.chance(0.2) && { nextFailure: random.pick(['killNode', 'crash'] as const) }),
+    unidentified: random.chance(0.5),
   };
 };
