@@ -6,6 +6,7 @@ import { isAlreadyApproved } from '../safety/resumption.ts';
 import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { chooseCandidate, checkLowering } from './candidate.ts';
+import { needsOwnFence } from './holder-term.ts';
 import { planRestart, planResumption, type Restart } from './interrupted.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
 import type { Plan, NamedNode } from './plan.ts';
@@ -65,7 +66,7 @@ const findFirstRefusal = (results: readonly PreconditionResult[]): Refusal | nul
 
 /** The description that approvers read. */
 const describePlan = (
-  { validator, holder, candidate, cause, lower, resumes }: Plan,
+  { validator, holder, candidate, cause, lower, resumes, fencesHolder }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
   const label = (id: NodeId): string => `${nodeName(config, id)} (${id})`;
@@ -74,15 +75,20 @@ const describePlan = (
   if (lower) {
     return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
+  if (fencesHolder) {
+    return `Plan: ${label(holder)} has restarted, and its guard cannot rule out that the previous one still signs. Fence that node, then give it the key of ${validator} back in a new term.${reason}`;
+  }
   if (resumes && candidate === holder) {
     return `Plan: ${resumes.claim} ended before it released the key of ${validator}. Give the key back to ${label(holder)} in a new term.${reason}`;
   }
   if (resumes?.keepsTerm === true) {
     return `Plan: ${resumes.claim} ended before it released the key of ${validator}. ${label(holder)} has stopped, so let ${label(candidate)} sign in term ${(lease as Lease).term}.${reason}`;
   }
+  const hasGivenUp = (reports[holder]?.relinquished?.term ?? 0) >= (lease as Lease).term;
+  const newTerm = hasGivenUp ? ', which has given up its term, a new one' : ' the key again';
   const action =
     candidate === holder
-      ? `give ${label(holder)}, which has given up its term, a new one`
+      ? `give ${label(holder)}${newTerm}`
       : `fence ${label(holder)}, then let ${label(candidate)} sign`;
   return `Plan: ${action} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}.${reason}`;
 };
@@ -166,6 +172,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
     const gates = toPreconditions(results);
     return { decision: 'refused', ...refusal, ...(restart && { restart }), gates };
   }
+  const fencesHolder = candidate === lease.holder && !lower && needsOwnFence(input, lease);
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -184,6 +191,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
     },
     ...(lower ? { lower } : {}),
     ...(resumes && { resumes }),
+    ...(fencesHolder && { fencesHolder }),
     config: input.configHash,
   };
   return {

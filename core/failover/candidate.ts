@@ -4,6 +4,7 @@ import type { Lease } from '../safety/lease.ts';
 import { isAlreadyApproved } from '../safety/resumption.ts';
 import { formatDuty } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
+import { needsOwnFence, needsTermToHold } from './holder-term.ts';
 import { findRestriction, isInterrupted } from './interrupted.ts';
 import {
   adviseFailBack,
@@ -62,8 +63,12 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   // to no other node.
   // While the fleet is frozen, the purpose of a failover is to fence the holder.
   const mayGoBack = isInterrupted(input, lease) && input.frozen === null;
+  const isHolderUnproven = needsOwnFence(input, lease);
   const holderNeedsNewTerm =
-    mayGoBack || (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+    mayGoBack ||
+    isHolderUnproven ||
+    needsTermToHold(input, lease) ||
+    (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
   if (to === lease.holder && !holderNeedsNewTerm) {
     return noCandidate(
       'candidate',
@@ -130,12 +135,12 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   const allowed = standbys.filter(({ node }) => restriction?.allows(node) ?? true);
   const [ready] = allowed.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
   // The last resort is a holder whose guard runs. Its daemon may not start without the key.
-  const best =
-    ready ??
-    allowed.find(
-      ({ node }) =>
-        mayGoBack && node === lease.holder && input.reports[node] && !input.silent.includes(node),
-    );
+  const isGuardRunning =
+    isHolderUnproven ||
+    (mayGoBack &&
+      input.reports[lease.holder] !== undefined &&
+      !input.silent.includes(lease.holder));
+  const best = ready ?? allowed.find(({ node }) => isGuardRunning && node === lease.holder);
   const reasons = standbys
     .map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`)
     .join('; ');

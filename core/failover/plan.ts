@@ -39,6 +39,8 @@ export const plan = z.strictObject({
    * that term over, with its proof, instead of taking a new one.
    */
   resumes: z.strictObject({ claim: executionName, keepsTerm: z.boolean() }).optional(),
+  /** Set if the candidate is the holder, and its guard can continue only after a proof. */
+  fencesHolder: z.literal(true).optional(),
   /** The hash of the validator's configuration at planning time. */
   config: z.string().length(64),
 });

@@ -260,6 +260,27 @@ test('a living holder is reinstated if Fence itself fails', async () => {
   expect(states).not.toContain('ReleaseKey');
 });
 
+test('a holder that needs a proof against itself is fenced, and Assess then plans its new term', async () => {
+  const plan = { ...proceed.plan, candidate: amber };
+  const { result, states } = await execute({
+    Assess: [
+      { ...proceed, plan: { ...plan, fencesHolder: true } },
+      { ...proceed, plan, approvalRequired: false },
+    ],
+    TakeTerm: [{ state: 'taken', ...driven, holder: amber, candidate: amber, sentence: 'Took.' }],
+    Reinstate: [reinstated],
+  });
+  const steps = ['Assess', 'Fenced', 'Reinstate', 'ReleaseKey'];
+  expect(result.status).toBe('SUCCEEDED');
+  expect(states.filter((state) => steps.includes(state))).toEqual([
+    'Assess',
+    'Fenced',
+    'Fenced',
+    'Assess',
+    'Reinstate',
+  ]);
+});
+
 describe('a holder whose guard a fence command has stopped', () => {
   const restart = { term: 2, claim: 'earlier', node: amber };
   const nobody = { ...(refused('CandidateNotReady') as object), restart };
@@ -627,7 +648,7 @@ describe('the definition', () => {
     ).toEqual([
       ["{% $states.input.state = 'taken' and $exists($plan.lower) %}", 'Reinstate'],
       [
-        "{% $states.input.state = 'taken' and $states.input.candidate = $states.input.holder %}",
+        "{% $states.input.state = 'taken' and $states.input.candidate = $states.input.holder and $not($exists($plan.fencesHolder)) %}",
         'Reinstate',
       ],
       ["{% $states.input.state = 'taken' %}", 'Fence'],
