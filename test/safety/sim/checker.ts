@@ -350,6 +350,11 @@ export class InvariantChecker {
   }
 
   onEnd(execution: Execution, result: RunResult): void {
+    // Its request was no longer needed, so it claims no move.
+    if (result.status === 'SUCCEEDED' && execution.entered.has('Withdrawn')) {
+      this.#options.log(`Execution ${execution.name} is withdrawn.`);
+      return;
+    }
     if (result.status === 'SUCCEEDED') {
       const { holder, term } = result.output as { holder: string; term: number };
       this.#options.log(`Execution ${execution.name} succeeds: ${this.#getName(holder)} signs.`);
