@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import type { ExecutionName, NodeId } from '../safety/ids.ts';
+import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { RecordedVote } from '../safety/recorded-votes.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -83,6 +83,8 @@ export interface AssessInput {
   readonly dryRun: boolean;
   /** Requires approval even under policy `auto`. */
   readonly approvalAlways: boolean;
+  /** The other validators that cutting the holder's power would stop. */
+  readonly neighbours?: readonly ValidatorId[];
 }
 
 export const refusalCodes = [

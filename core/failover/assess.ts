@@ -9,6 +9,7 @@ import { chooseCandidate, checkLowering } from './candidate.ts';
 import { needsOwnFence } from './holder-term.ts';
 import { planRestart, planResumption, type Restart } from './interrupted.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
+import { describeSharing } from './neighbours.ts';
 import type { Plan, NamedNode } from './plan.ts';
 import {
   refuse,
@@ -66,12 +67,13 @@ const findFirstRefusal = (results: readonly PreconditionResult[]): Refusal | nul
 
 /** The description that approvers read. */
 const describePlan = (
-  { validator, holder, candidate, cause, lower, resumes, fencesHolder }: Plan,
+  { validator, holder, candidate, cause, neighbours, lower, resumes, fencesHolder }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
   const label = (id: NodeId): string => `${nodeName(config, id)} (${id})`;
+  const sharing = neighbours ? ` ${describeSharing(nodeName(config, holder), neighbours)}` : '';
   // A hypothetical request has no reason.
-  const reason = cause.reason === '' ? '' : ` Reason: ${cause.reason}`;
+  const reason = cause.reason === '' ? sharing : `${sharing} Reason: ${cause.reason}`;
   if (lower) {
     return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
@@ -173,6 +175,9 @@ export const assessRequest = (input: AssessInput): Assessment => {
     return { decision: 'refused', ...refusal, ...(restart && { restart }), gates };
   }
   const fencesHolder = candidate === lease.holder && !lower && needsOwnFence(input, lease);
+  const { neighbours = [] } = input;
+  const isProven = resumes?.keepsTerm === true && lease.phase === 'FENCED';
+  const mayCutPower = (candidate !== lease.holder || fencesHolder) && !isProven;
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -192,6 +197,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...(lower ? { lower } : {}),
     ...(resumes && { resumes }),
     ...(fencesHolder && { fencesHolder }),
+    ...(mayCutPower && neighbours.length > 0 ? { neighbours: [...neighbours] } : {}),
     config: input.configHash,
   };
   return {

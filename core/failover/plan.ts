@@ -41,6 +41,8 @@ export const plan = z.strictObject({
   resumes: z.strictObject({ claim: executionName, keepsTerm: z.boolean() }).optional(),
   /** Set if the candidate is the holder, and its guard can continue only after a proof. */
   fencesHolder: z.literal(true).optional(),
+  /** The other validators that sign on the holder's machine, if Baton may cut its power. */
+  neighbours: z.array(validatorId).min(1).optional(),
   /** The hash of the validator's configuration at planning time. */
   config: z.string().length(64),
 });

@@ -65,6 +65,7 @@ const taskStates: readonly string[] = [
   'CheckRelease',
   'TakeTerm',
   'Fence',
+  'RequestCutApproval',
   'RequestAttestation',
   'ReleaseKey',
   'Reinstate',

@@ -18,6 +18,7 @@ import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../queries/breaker.ts';
+import { listSigningNeighbours } from '../queries/neighbours.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
 import { wakeAndWaitForReports, readReports, type Reports } from '../queries/reports.ts';
@@ -162,7 +163,8 @@ const observe = async (
   const requireNewBlock = input.lowerFloor === true || (input.kind === 'failover' && needsVerdict);
   // Probe the chain and wait for the standbys' reports in parallel, because the validator is down
   // meanwhile.
-  const [verdict, guardStatus] = await Promise.all([
+  const [neighbours, verdict, guardStatus] = await Promise.all([
+    lease && listSigningNeighbours(deps, config, lease.holder, signal),
     lease && isMidMove(lease)
       ? probeMidMove(deps, config, signal)
       : getConfirmingStates(deps, input, lease, signal).then((confirms) =>
@@ -225,6 +227,7 @@ const observe = async (
   return {
     config,
     configHash: hash,
+    neighbours: neighbours ?? [],
     lease,
     reports,
     silent: guardStatus.silent,

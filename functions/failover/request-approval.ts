@@ -34,14 +34,15 @@ const describeRequest = (
     const node = getNodeName({ config }, input.node);
     return `${describeSharing(node, input.neighbours)} Cut it anyway? Nothing else proves that ${node} cannot sign for ${plan.validator}.`;
   }
-  const reason = `Why: ${plan.cause.reason}`;
+  const holder = getNodeName({ config }, plan.holder);
+  const sharing = plan.neighbours ? `${describeSharing(holder, plan.neighbours)} ` : '';
+  const reason = `${sharing}Why: ${plan.cause.reason}`;
   if (plan.lower) {
-    return `Let ${getNodeName({ config }, plan.holder)} sign for ${plan.validator} from a lower floor. ${describeLoweringRisk(plan.lower)} ${reason}`;
+    return `Let ${holder} sign for ${plan.validator} from a lower floor. ${describeLoweringRisk(plan.lower)} ${reason}`;
   }
   if (plan.candidate === plan.holder) {
-    return `Give ${getNodeName({ config }, plan.holder)} a new term for ${plan.validator}. ${reason}`;
+    return `Give ${holder} a new term for ${plan.validator}. ${reason}`;
   }
-  const holder = getNodeName({ config }, plan.holder);
   return `Stop ${holder}, then let ${getNodeName({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
 };
 
@@ -62,11 +63,11 @@ const identifyRequest = (
     const id = planHash.slice(0, 32);
     return { id, purpose: 'approval', planHash, token: noToken, term, node, neighbours };
   }
-  const { purpose, planHash, token } = input;
+  const { purpose, planHash, token, plan } = input;
   const id = createHash('sha256').update(`${purpose}/${token}`).digest('hex').slice(0, 32);
   return input.purpose === 'attestation'
     ? { id, purpose, planHash, token, term: input.term, node: input.node }
-    : { id, purpose, planHash, token };
+    : { id, purpose, planHash, token, ...(plan.neighbours && { neighbours: plan.neighbours }) };
 };
 
 /** Stores the approval request and notifies the approvers. */

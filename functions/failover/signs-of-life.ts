@@ -65,7 +65,7 @@ const readAgentLife = async (search: ProofSearch): Promise<AgentLife> => {
  */
 const keepsSigning = async (search: ProofSearch): Promise<boolean> => {
   const { deps, lease, report, plan, signal } = search;
-  const isUrgent = plan === undefined || plan.kind === 'failover';
+  const isUrgent = plan === undefined || (plan.kind === 'failover' && plan.resumes === undefined);
   if (isUrgent || report === undefined || report.floor >= lease.term) return false;
   if (!report.signing || (report.armed && report.asks === undefined)) return false;
   const watched = await deps.records

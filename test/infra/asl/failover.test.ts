@@ -343,6 +343,23 @@ test("Fence's wait is counted from the new term, over its own passes", async () 
   expect(waited).toEqual([0, 3_000]);
 });
 
+test.each<[string, Step]>([
+  ['is requested', { approvalId: 'a'.repeat(32), sentence: 'Waiting.' }],
+  ['cannot be requested', { throws: 'ApproverNotAllowed' }],
+])('Fence goes on when the approval of a power cut %s', async (_, step) => {
+  const { calls, result } = await execute({
+    Fence: [
+      { state: 'pending', neighbours: ['hub-2'], pass: 2, waitedMs: 12_000, sentence: 'Shared.' },
+      { state: 'fenced', kind: 'powered-off', pass: 3, waitedMs: 15_000, sentence: 'Off.' },
+    ],
+    RequestCutApproval: [step],
+  });
+  expect(sentTo(calls, 'RequestCutApproval')).toMatchObject([
+    { purpose: 'power', term: 2, neighbours: ['hub-2'] },
+  ]);
+  expect(result.status).toBe('SUCCEEDED');
+});
+
 test('an attestation goes back to Fence, which validates it', async () => {
   const { calls, result } = await execute({
     Fence: [

@@ -51,6 +51,7 @@ const inputs = {
   Assess: assess.input,
   RequestApproval: requestApproval.input,
   RequestAttestation: requestApproval.input,
+  RequestCutApproval: requestApproval.input,
   CheckRelease: checkRelease.input,
   TakeTerm: takeTerm.input,
   Fence: fence.input,

@@ -72,7 +72,7 @@ export class SimEc2 {
 
   #start(machine: Machine): ReturnType<Instances['start']> {
     const previous = toState(machine.power);
-    if (machine.power === 'stopped') machine.boot();
+    machine.startInstance();
     return { previous, current: toState(machine.power) };
   }
 

@@ -19,6 +19,7 @@ export type Power = 'running' | 'stopping' | 'stopped' | 'hibernated' | 'pending
 
 const restartMs = 1_000;
 const catchUpMs = 1_500;
+const startInstanceMs = 30_000;
 const stopLimitMs = 3_000;
 
 export class Machine {
@@ -220,6 +221,17 @@ export class Machine {
       this.#after(this.stopReportMs, () => {
         if (this.power === 'stopping') this.#setPower('stopped');
       });
+    });
+  }
+
+  /** EC2 StartInstances. */
+  startInstance(): void {
+    this.wake();
+    if (this.power !== 'stopped' || this.destroyed) return;
+    this.options.log(`EC2 begins to start ${this.name}.`);
+    this.#setPower('pending');
+    this.#after(startInstanceMs, () => {
+      if (this.power === 'pending') this.boot();
     });
   }
 
