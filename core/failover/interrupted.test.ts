@@ -222,7 +222,23 @@ describe('a term that is still RELEASED', () => {
     ['is left alone without vantages', { lease, verdict: 'unobservable' }, 'Unobservable'],
     ['is failed over from if its holder fails', { lease }, 'amber, new term, asks'],
     ['not in mode watch', { lease, config: inMode('watch') }, 'Watching'],
-    ['after the cool-down', { lease: releasedAt(99_999_000) }, 'CoolDown'],
+    [
+      'not if its watermark is why a halted chain waits',
+      {
+        lease,
+        verdict: 'halted',
+        waitsFor: 'validator',
+        reports: { ...reports, [birch]: makeReport({ node: birch, distress: 'FloorHolds: x' }) },
+      },
+      'NeedsOperator',
+    ],
+    ['not before the deadline of Verify', { lease: releasedAt(99_881_000) }, 'CoolDown'],
+    ['but after it', { lease: releasedAt(99_880_000) }, 'amber, new term, asks'],
+    [
+      'only after the cool-down if its execution has tried what it could',
+      { lease: releasedAt(99_880_000), attempts: [makeAttempt('one', 'NotSigning')] },
+      'CoolDown',
+    ],
     [
       'within the daily limit',
       {

@@ -1,3 +1,4 @@
+import { reportsDistress } from '../compat/legacy-text.ts';
 import type { ExecutionName, NodeId, Term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
@@ -36,16 +37,31 @@ export const planResumption = (input: AssessInput, lease: Lease): Plan['resumes'
   };
 };
 
+/** Operators lower the watermark or fail back then, and a new term would void their plan. */
+const isHeldByWatermark = ({ verdict, reports, request }: AssessInput, lease: Lease): boolean =>
+  lease.phase === 'RELEASED' &&
+  verdict === 'halted' &&
+  request.onward === undefined &&
+  reportsDistress(reports[lease.holder], 'FloorHolds');
+
 /** Limits the nodes to which Baton may give the key without an operator's request. */
 export interface Restriction {
   readonly allows: (node: NodeId) => boolean;
   readonly refusal: Refusal;
 }
 
-/** What operators have decided about an interrupted move, or null if it may go to any node. */
+/** What only an operator may do about an unfinished term, or null if any node may get the key. */
 export const findRestriction = (input: AssessInput, lease: Lease): Restriction | null => {
   const { config, request, attempts = [] } = input;
-  if (request.cause.kind === 'operator' || !isInterrupted(input, lease)) return null;
+  if (request.cause.kind === 'operator') return null;
+  if (isHeldByWatermark(input, lease)) {
+    const message = `The floor of term ${lease.term} keeps the holder from signing, and would stop the next holder too.`;
+    return {
+      allows: () => false,
+      refusal: refuse('NeedsOperator', message, `baton status ${config.id}`),
+    };
+  }
+  if (!isInterrupted(input, lease)) return null;
   const next = `baton failover ${config.id}`;
   const needsOperator = (message: string): Refusal => refuse('NeedsOperator', message, next);
   const isApproved = (node: NodeId): boolean => isAlreadyApproved(lease, node);

@@ -13,7 +13,7 @@ import {
   type Precondition,
   type Refusal,
 } from './precondition.ts';
-import { listUnsettledMoves, needsSettling } from './unsettled.ts';
+import { isOnwardMoveDue, listUnsettledMoves, needsSettling } from './unsettled.ts';
 
 /** The preconditions that Assess checks for a request. */
 
@@ -251,8 +251,10 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     : null;
   // Whoever the original requester was, a new holder is fenced only if the chain shows it failing.
   const findWaiverFor = ({ gate: name }: Precondition): string | null => {
-    if (!input.request.onward) return findWaiver(input, lease);
-    return name === 'verdict' ? null : 'the same failover goes on';
+    const goesOn = 'the same failover goes on';
+    if (input.request.onward) return name === 'verdict' ? null : goesOn;
+    if (name === 'cool-down' && isOnwardMoveDue(input, lease)) return goesOn;
+    return findWaiver(input, lease);
   };
   return [
     checkWindow(input),

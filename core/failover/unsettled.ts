@@ -26,6 +26,23 @@ export const listUnsettledMoves = (
         !history.some((move) => move.execution === execution),
     );
 
+/**
+ * True if the execution ended before it could try another node, and the holder has had as long as
+ * Verify would have given it. The next execution then does what that one would have done.
+ */
+export const isOnwardMoveDue = (
+  { config, nowMs, attempts = [] }: AssessInput,
+  lease: Lease,
+): boolean => {
+  const move = findUnsettledMove(lease);
+  const end = attempts.find(({ execution }) => execution === lease.claim)?.end;
+  return (
+    move !== undefined &&
+    end?.name !== 'NotSigning' &&
+    nowMs - move.atMs >= config.timing.verifyDeadlineMs
+  );
+};
+
 /** What Verify, Settle and Rejoin need to finish a term on behalf of the execution that owns it. */
 export interface Settlement {
   readonly term: Term;

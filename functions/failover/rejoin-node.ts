@@ -49,19 +49,24 @@ const downInstanceStates: readonly string[] = [
   'terminated',
 ];
 
+/** The document learns from the kind of `Most` that the daemon keeps its own record. */
+const anySlot = { kind: 'slot', slot: 999_999_999_999_999 } as const;
+
 /**
  * The bounds for the node's own watermark: at least what the fence command read there, and at most
- * the term's starting watermark.
+ * the term's starting watermark. The holder has signed above that, so it has no upper bound.
  */
 const getWatermarkBounds = (
-  { evidence, watermark }: Lease,
+  { evidence, watermark, holder }: Lease,
   node: NodeId,
 ): { Least: string; Most: string } => {
   const provenWatermark =
     evidence?.kind === 'stopped' && evidence.node === node ? evidence.watermark : undefined;
+  const unbounded = watermark?.kind === 'slot' ? anySlot : undefined;
+  const upperBound = node === holder ? unbounded : watermark;
   return {
     Least: provenWatermark ? encodeWatermark(provenWatermark) : 'none',
-    Most: watermark ? encodeWatermark(watermark) : 'none',
+    Most: upperBound ? encodeWatermark(upperBound) : 'none',
   };
 };
 

@@ -6,6 +6,7 @@ import { rejoin as contract, rejoinFunction } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { explainCommand, startUnits, tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
+import { restartHolder } from './restart-holder.ts';
 import { rejoinSweep } from './rejoin-sweep.ts';
 
 /**
@@ -24,7 +25,12 @@ export const rejoin: Task<typeof contract, RejoinNeed> = async (
     state: 'quarantined',
     sentence: `${node} stays in quarantine: ${obstacle}. If you know that it works: baton readmit ${validator} ${node}`,
   });
-  if (lease.holder === node) return quarantined('it is the holder itself');
+  if (lease.holder === node) {
+    if (input.restartFor === undefined) return quarantined('it is the holder itself');
+    const { config } = await requireConfig(deps, validator, signal);
+    return restartHolder(deps, { config, lease, execution: input.restartFor }, signal);
+  }
+  if (input.restartFor !== undefined) return quarantined('the key has moved on meanwhile');
   const [{ config }, record] = await Promise.all([
     requireConfig(deps, validator, signal),
     deps.records.readQuarantine(validator, node, signal),

@@ -19,6 +19,7 @@ import type { FakeWorld } from '../../test/support/deps.ts';
 import { call, fencedWorld, makePlan } from '../../test/support/failover.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
+import { rejoin } from './rejoin.ts';
 import { takeTerm } from './take-term.ts';
 
 /** The steps that finish a move whose execution has ended. The policy is `approve`. */
@@ -163,4 +164,16 @@ describe('Reinstate after a failed release', () => {
     const world = blindWorld({ distress: 'UnitDead: it died' });
     await expect(giveBack(world, 'failover')).rejects.toMatchObject({ code: 'CandidateNotReady' });
   });
+});
+
+test.each([
+  ['FENCED', 'rejoined', [amber]],
+  ['HELD', 'quarantined', []],
+] as const)("Rejoin, asked for the holder's guard in %s: %s", async (phase, state, sent) => {
+  const world = fencedWorld();
+  world.lease = fencing({ phase });
+  world.rejoinResult = { outcome: 'done', output: {} };
+  const input = { ...driven, node: amber, restartFor: run('two') };
+  expect(await call(world, rejoin, input)).toMatchObject({ state });
+  expect(world.sent).toEqual(sent);
 });

@@ -1,7 +1,7 @@
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-watermark.ts';
+import { isNearHead } from '../../core/failover/far-watermark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import { type NodeReport, getHandover } from '../../core/safety/report.ts';
@@ -100,22 +100,8 @@ const verifyWithFewVantages = async (
   return boundLastDuty({ lastDuty, duty, head: Math.max(...heads), margin, nodes }) ?? undefined;
 };
 
-/**
- * An operator may have accepted a high watermark at enrolment, so the term's starting watermark
- * counts as a known height, like the head.
- */
-const isNearHead = ({ config, lastDuty, before, head }: ClaimedWatermark): boolean => {
-  const duty = getDutyNumbering(config);
-  const { maxLag, watermarkMargin } = config.policy;
-  const knownHeight = Math.max(
-    head ?? 0,
-    before === null ? 0 : getBlockedUntilHeight(before, duty),
-  );
-  return (
-    getBlockedUntilHeight(lastDuty, duty) <=
-    knownHeight + Math.max(maxLeadOverHead, maxLag) + watermarkMargin
-  );
-};
+const isPlausible = (claimed: ClaimedWatermark): boolean =>
+  isNearHead(claimed, getDutyNumbering(claimed.config), claimed.config.policy);
 
 /**
  * The previous term's starting watermark, raised to every vote recorded for the fenced node. This
@@ -131,7 +117,7 @@ const raiseToVotes = (
   return votes
     .filter(({ node, watermark: lastDuty }) => node === lease.holder && lastDuty.kind === kind)
     .map(({ watermark: lastDuty }) => lastDuty)
-    .filter((lastDuty) => isNearHead({ config, lastDuty, before, head }))
+    .filter((lastDuty) => isPlausible({ config, lastDuty, before, head }))
     .reduce<Watermark | null>(maxWatermark, before);
 };
 
@@ -140,7 +126,7 @@ const raiseToVotes = (
  * really have signed it.
  */
 const requireNearHead = (claimed: ClaimedWatermark): void => {
-  if (isNearHead(claimed)) return;
+  if (isPlausible(claimed)) return;
   const { lastDuty, head } = claimed;
   throw new BatonError(
     'WatermarkUnknown',

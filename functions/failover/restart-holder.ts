@@ -1,0 +1,43 @@
+import type { z } from 'zod';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ExecutionName } from '../../core/safety/ids.ts';
+import { endClaim, type Lease } from '../../core/safety/lease.ts';
+import { getNodeName } from '../../core/view/format.ts';
+import type { rejoin as contract } from '../contract.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { explainCommand, startUnits, type RejoinNeed } from './rejoin-node.ts';
+
+/** Watch cannot try again meanwhile, and the machine may simply be dead. */
+const commandLimitMs = 15_000;
+
+/**
+ * Starts the guard of an unfinished term's holder, which a fence command may have masked. A proof
+ * stays true: the key was wiped, and the guard opens only for a lease that releases it again.
+ */
+export const restartHolder = async (
+  deps: Pick<Deps, RejoinNeed>,
+  request: {
+    readonly config: ValidatorConfig;
+    readonly lease: Lease;
+    readonly execution: ExecutionName;
+  },
+  signal: AbortSignal,
+): Promise<z.input<typeof contract.output>> => {
+  const { config, lease, execution } = request;
+  const name = getNodeName({ config }, lease.holder);
+  const notStarted = (reason: string): z.input<typeof contract.output> => ({
+    state: 'quarantined',
+    sentence: `The guard of ${name} was not started: ${reason}.`,
+  });
+  if (lease.phase === 'HELD' || lease.claim === endClaim) {
+    return notStarted(`no move is in progress in term ${lease.term}`);
+  }
+  const result = await startUnits(
+    deps,
+    { config, lease, node: lease.holder, id: execution, remainingMs: () => commandLimitMs },
+    signal,
+  );
+  return result.outcome === 'done'
+    ? { state: 'rejoined', sentence: `The guard of ${name} runs again, without a key.` }
+    : notStarted(explainCommand(result));
+};
