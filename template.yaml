@@ -2897,7 +2897,7 @@ Resources:
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-NeedsPerson
-      AlarmDescription: "baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names a cloned node or a suspected double signature. Runbook: docs/runbooks/NeedsPerson.md"
+      AlarmDescription: "baton status - For 2 minutes, a validator has been in a state that Baton has not resolved by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names a cloned node or a suspected double signature. Runbook: docs/runbooks/NeedsPerson.md"
       Namespace: Baton
       MetricName: NeedsPerson
       Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]

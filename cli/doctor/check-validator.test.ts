@@ -298,8 +298,8 @@ describe('the lease', () => {
       { lease: moving, claimRunning: { value: false } },
       [
         'fail',
-        'Term 2 is FENCED and one has ended. Baton will not continue automatically.',
-        'baton failover hub-1',
+        'Term 2 is FENCED and one has ended. The watch tries to finish the term, unless something holds it back.',
+        'baton status hub-1',
       ],
     ],
     [

@@ -9,6 +9,7 @@ import {
 } from '../../core/fleet/fence-test.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { areBuildsCompatible } from '../../core/guard/builds.ts';
+import { endClaim } from '../../core/safety/lease.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
@@ -153,6 +154,12 @@ const checkLease = (
     }
     if (found.phase === 'HELD') return ok(signer);
     const termPhase = `Term ${found.term} is ${found.phase}`;
+    if (found.claim === endClaim) {
+      return fail(
+        `${termPhase}, because an operator ended the lease.`,
+        `baton failover ${validator}`,
+      );
+    }
     return checkObserved(claimRunning, `baton explain ${found.claim}`, (running) =>
       running
         ? diagnose(
@@ -161,8 +168,8 @@ const checkLease = (
             `baton explain ${found.claim}`,
           )
         : fail(
-            `${termPhase} and ${found.claim} has ended. Baton will not continue automatically.`,
-            `baton failover ${validator}`,
+            `${termPhase} and ${found.claim} has ended. The watch tries to finish the term, unless something holds it back.`,
+            `baton status ${validator}`,
           ),
     );
   });

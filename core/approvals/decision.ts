@@ -98,6 +98,6 @@ export const isWithdrawn = ({
   state === 'pending' && expiresAtMs === withdrawnDeadlineMs;
 
 export const withdrawalReasons = {
-  approval: 'Baton withdrew the request, because the validator signs again',
+  approval: 'Baton withdrew the request, because the validator no longer needs this move',
   attestation: 'Baton withdrew the request, because the holder has given up its term',
 } as const;

@@ -120,28 +120,27 @@ const findHold = (
   return getEndReason(after) === 'DryRun' ? { state: 'dry-run', after } : undefined;
 };
 
-const hasReadyNode = (facts: RetryFacts): boolean => {
+/** Whether the node could take the key, as far as its report shows. */
+export const isNodeReady = (facts: Omit<RetryFacts, 'outage'>, node: NodeId): boolean => {
   const { config, lease, reports, head } = facts;
-  return config.nodes.some(
-    ({ id: node }) =>
-      (node !== lease.holder || isMidMove(lease)) &&
-      explainNotReady({
-        config,
-        node,
-        head,
-        report: reports[node],
-        build: reports[lease.holder]?.build,
-        silent: facts.silent.includes(node),
-        quarantined: facts.quarantined.includes(node),
-        isHolder: node === lease.holder,
-      }) === null,
-  );
+  const obstacle = explainNotReady({
+    config,
+    node,
+    head,
+    report: reports[node],
+    build: reports[lease.holder]?.build,
+    silent: facts.silent.includes(node),
+    quarantined: facts.quarantined.includes(node),
+    isHolder: node === lease.holder,
+  });
+  return obstacle === null && (node !== lease.holder || isMidMove(lease));
 };
 
 /** True if what stopped the last attempt has visibly gone. */
 const isCleared = (facts: RetryFacts, reason: string): boolean => {
   const { lease, outage, reports, silent } = facts;
-  if (reason === 'CandidateNotReady') return hasReadyNode(facts);
+  if (reason === 'CandidateNotReady')
+    return facts.config.nodes.some(({ id }) => isNodeReady(facts, id));
   // Watch starts nothing during a pause or a freeze, so it tries again only once that has ended.
   if (reason === 'Paused' || reason === 'FleetFrozen') return true;
   if (reason === 'Watching') return facts.config.policy.mode !== 'watch';

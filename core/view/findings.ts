@@ -76,15 +76,25 @@ const isWatermarkAdvice = (next: string): boolean => {
   return subcommand === 'lower-floor' || (subcommand === 'failover' && option === '--to');
 };
 
-/** Advises no failover while Watch retries, except to reopen a request that expired. */
+/** After these, `baton failover` gets further than Watch's retry, or gets there much sooner. */
+const endsForOperator: readonly string[] = [
+  'AttestationDeclined',
+  'AttestationExpired',
+  'CircuitBreaker',
+  'CoolDown',
+  'Denied',
+  'Expired',
+  'NeedsOperator',
+];
+
+/** Advises no failover that would only repeat Watch's next try. */
 const chooseCommand = (
   validator: string,
   last: Attempt | undefined,
   outlook: Outlook | null,
 ): string => {
   if (last?.end && parseEndCode(last.end) === 'DryRun') return last.end.next;
-  const isRetried =
-    last && outlook?.isAutomatic && !['Expired', 'AttestationExpired'].includes(getEndReason(last));
+  const isRetried = last && outlook?.isAutomatic && !endsForOperator.includes(getEndReason(last));
   return isRetried ? `baton explain ${last.execution}` : `baton failover ${validator}`;
 };
 

@@ -2,6 +2,7 @@ import { planRetry, type RetryPlan } from '../failover/retry.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
 import { isUnfinished } from '../watch/executions.ts';
+import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { NodeView } from './nodes.ts';
 import type { DisplayHealth } from './signing-status.ts';
@@ -59,10 +60,13 @@ export const getOutlook = (
   if (!isDown) {
     return { isAutomatic: true, message: 'Baton goes on once the chain shows whether it signs.' };
   }
+  if (health === 'halted' && isBlockedByWatermark(snapshot.reports[lease.holder])) {
+    return stopped('the floor keeps the holder from signing');
+  }
   if (config.policy.mode === 'watch') return stopped('the mode is watch');
   const condition =
     health === 'halted'
-      ? ', if the chain still waits for this validator'
+      ? ', if the holder is still down and the chain waits for it'
       : ', unless an hourly limit is reached';
   const isDue = plan.state !== 'retry' || plan.atMs <= atMs;
   return describePlan(plan, atMs, isDue || health === 'halted' ? condition : '');

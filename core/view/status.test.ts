@@ -139,6 +139,12 @@ describe('a validator that is down', () => {
       'baton breaker',
     ],
     [{ outage: makeOutage({ beganMs: nowMs - 1 }) }, 'Baton starts an execution now', failover],
+    [{ attempts: [ended('NeedsOperator', 'No.')] }, 'Baton tries again at 2026', failover],
+    [
+      { ...failed, verdict: 'halted', outage: makeOutage({ state: 'halted' }) },
+      'now, if the holder is still down',
+      explainLast,
+    ],
     [{ ...failed, config: watchOnly }, 'because the mode is watch.', failover],
     [{ ...abandoned('FENCING'), config: watchOnly }, 'Baton tries again now.', explainLast],
     [

@@ -492,6 +492,45 @@ describe('an open execution', () => {
   });
 });
 
+describe('a request to give an interrupted move to a third node', () => {
+  const execution = again(first, 2);
+  const earlier = ended('ReleaseFailed', { move });
+  const attempts = [asking({ execution }), earlier];
+  const reports = { [birch]: makeReport({ node: birch }) };
+  test.each<[string, Partial<Observed>, Reason]>([
+    ['stays while neither of the first two is ready', {}, 'Running'],
+    ['is withdrawn when the candidate is ready', { reports }, 'NodeReturned'],
+    [
+      'is withdrawn when the holder is ready',
+      { reports: { [amber]: makeReport() } },
+      'NodeReturned',
+    ],
+    [
+      "stays if it is an operator's",
+      { reports, attempts: [asking({ execution, askedBy: robin }), earlier] },
+      'Running',
+    ],
+    [
+      'is withdrawn only once',
+      {
+        reports,
+        attempts: [
+          asking({ execution }),
+          ended('Withdrawn', { execution: run('b'), move }),
+          earlier,
+        ],
+      },
+      'Running',
+    ],
+  ])('%s', (_, changes, reason) => {
+    const decision = decide(observe({ lease: leases.FENCED, attempts, ...changes }));
+    expect(decision.reason).toBe(reason);
+    expect(decision.actions).toEqual(
+      reason === 'Running' ? [] : [{ kind: 'withdraw', execution, purpose: 'approval' }],
+    );
+  });
+});
+
 describe('a retry', () => {
   test('has the same name for watchers with different episodes and clocks', () => {
     const attempts = [refused('CandidateNotReady')];

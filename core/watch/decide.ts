@@ -4,7 +4,6 @@ import { failoverName, retryName } from '../failover/execution-names.ts';
 import { planRetry, type RetryFacts } from '../failover/retry.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
-import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
 import {
@@ -14,6 +13,7 @@ import {
   type ExecutionStatuses,
 } from './executions.ts';
 import { evaluateSample, type Sample, type VerdictState } from './verdict.ts';
+import { decideWithdrawal, type WithdrawAction, type Withdrawal } from './withdrawal.ts';
 
 /**
  * What a watcher does about one validator in one round. The decision depends only on the stored
@@ -53,13 +53,6 @@ export interface StartAction {
   readonly replaces: ExecutionName | null;
 }
 
-/** Withdraws the execution's request to operators, if it has one open. */
-export interface WithdrawAction {
-  readonly kind: 'withdraw';
-  readonly execution: ExecutionName;
-  readonly purpose: 'approval' | 'attestation';
-}
-
 export type Action =
   | StartAction
   | WithdrawAction
@@ -74,8 +67,7 @@ export type Reason =
   | 'Retired'
   | 'Paused'
   | 'Running'
-  | 'Recovered'
-  | 'HolderRelinquished'
+  | Withdrawal['reason']
   | 'Denied'
   | 'DryRun'
   | 'BackingOff'
@@ -131,38 +123,6 @@ const findReasonToIdle = (observed: Observed): Decision | null => {
   }
   if (!isDown(observed)) return wait('NotDown', `The verdict is ${verdict}, not failing.`);
   return isAlertOnly(config) ? wait('AlertOnly', 'Its policy allows only alerts.') : null;
-};
-
-/** Withdraws a request that operators no longer need to answer. */
-const decideWithdrawal = (
-  { config, verdict, attempts, reports, requested, nowMs }: Observed,
-  lease: Lease,
-  running: readonly ExecutionName[],
-): Decision | null => {
-  if (isMidMove(lease)) {
-    const hasProof =
-      acceptsEvidence(config.policy, 'relinquished') &&
-      proveRelinquished(lease, reports[lease.holder], { atMs: nowMs }).outcome === 'proof';
-    const mayBeAsking = acceptsEvidence(config.policy, 'attested') && running.includes(lease.claim);
-    if (!hasProof || !mayBeAsking) return null;
-    return {
-      reason: 'HolderRelinquished',
-      message: `The holder has given up term ${lease.term}, so no attestation is needed.`,
-      actions: [{ kind: 'withdraw', execution: lease.claim, purpose: 'attestation' }],
-    };
-  }
-  const own = running.filter((name) => {
-    const attempt = attempts.find(({ execution }) => execution === name);
-    return attempt
-      ? isByWatch(attempt) && attempt.move?.answerByMs !== undefined
-      : name === requested;
-  });
-  if (verdict !== 'healthy' || own.length === 0) return null;
-  return {
-    reason: 'Recovered',
-    message: 'The validator signs again, so no approval is needed.',
-    actions: own.map((execution) => ({ kind: 'withdraw', execution, purpose: 'approval' })),
-  };
 };
 
 /** The first name from `name` on that the journal does not show as used. */
@@ -221,7 +181,7 @@ const decideExecution = (observed: Observed): Decision => {
   const idle = findReasonToIdle(observed);
   if (!lease) return idle ?? wait('NotEnrolled', 'The validator has no lease.');
   const running = listOpenExecutions({ ...observed, lease });
-  const withdrawal = decideWithdrawal(observed, lease, running);
+  const withdrawal = decideWithdrawal({ ...observed, lease }, running);
   if (withdrawal) return withdrawal;
   if (idle) return idle;
   if (running.length > 0) return wait('Running', `Waiting for ${running.join(' and ')}.`);

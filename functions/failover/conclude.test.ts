@@ -126,7 +126,7 @@ test('closes a withdrawn request, so that a late approval fails, and frees its h
   expect((await limits.read(chain))?.started).toEqual([]);
   await expect(
     approvals.decide(record.id, { by: robin, answer: 'approve', atMs: 0 }),
-  ).rejects.toThrow('Baton withdrew the request, because the validator signs again');
+  ).rejects.toThrow('Baton withdrew the request, because the validator no longer needs this move');
   const message = buildSlackMessage(world.approvals.get(record.id)!, { nowMs: 0, link: '' });
   expect(message.text).toBe('Withdrawn: hub-1');
   expect(message.blocks.map(({ type }) => type)).not.toContain('actions');

@@ -86,7 +86,7 @@ export const survey = {
   }),
   ...alarm('NeedsPerson', {
     description:
-      'baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve ' +
+      'baton status - For 2 minutes, a validator has been in a state that Baton has not resolved ' +
       'by itself. It is in phase FENCING or FENCED with no failover running, an item is ' +
       "unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the " +
       'status names a cloned node or a suspected double signature. Runbook: ' +

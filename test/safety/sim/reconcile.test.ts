@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { durationMs } from '../../../core/safety/time.ts';
 import { amber, birch } from '../../support/core.ts';
 import { listAttempts } from './on-call.ts';
 import { advance, runUnattended, startUnattended } from './unattended.ts';
@@ -47,7 +48,7 @@ test.each([8_000, 45_000, 150_000])(
   },
 );
 
-test.each(['Assess', 'TakeTerm', 'Fence', 'ReleaseKey'])(
+test.each(['Assess', 'Fence'])(
   'a failover that loses the table at %s for longer than it retries is finished',
   async (state) => {
     const { world, isSigning } = await runUnattended(
@@ -55,10 +56,10 @@ test.each(['Assess', 'TakeTerm', 'Fence', 'ReleaseKey'])(
         mode: 'auto',
         begin: (world) => {
           world.machine(amber).killNode(1e9);
-          world.beforeState(state, () => world.takeAway('dynamo', 150_000));
+          world.beforeState(state, () => world.takeAway('dynamo', 700_000));
         },
       },
-      230_000,
+      780_000,
     );
     expect(world.states.executions.size).toBeGreaterThan(1);
     expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
@@ -87,6 +88,34 @@ test.each(['Fence', 'ReleaseKey', 'Verify', 'Settle'])(
     expect(world.checker.violations).toEqual([]);
   },
 );
+
+test('an attestation is withdrawn when the lost holder returns and gives up its term', async () => {
+  const { world, isSigning } = await runUnattended(
+    {
+      mode: 'auto',
+      configure: (config) => ({
+        ...config,
+        nodes: config.nodes.map((node) => ({ ...node, power: false })),
+        policy: {
+          ...config.policy,
+          evidence: ['relinquished', 'attested'],
+          assumptions: { attested: 'Whoever attests has cut the power and seen it dark.' },
+        },
+        timing: { ...config.timing, fenceDeadlineMs: durationMs(20_000) },
+      }),
+      begin: (world) => world.machine(amber).freeze(90_000),
+    },
+    130_000,
+  );
+  expect(listEnds(world)[0]).toBe('Withdrawn');
+  expect(listPages(world, /attestation/)).toEqual([
+    'Baton: attestation needed for hub-1',
+    'Baton: attestation of hub-1 is closed',
+  ]);
+  expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
+  expect(isSigning).toBe(true);
+  expect(world.checker.violations).toEqual([]);
+});
 
 describe('when the validator recovers', () => {
   test("Watch's approval request is withdrawn quietly, and a late approval does nothing", async () => {

@@ -499,6 +499,20 @@ export const functionBugs: readonly Bug[] = [
     catchers: [test('functions/watch/standstill.test.ts')],
   },
   {
+    name: 'watch-retries-after-a-denial',
+    story: 'Watch treats a denial like any other failure, and asks the approvers again.',
+    edits: [
+      edit('core/failover/retry.ts', "if (isDenied(after)) return { state: 'denied', after };", ''),
+    ],
+    catchers: [test('core/watch/decide.test.ts')],
+  },
+  {
+    name: 'watch-withdraws-an-operators-request',
+    story: "Watch withdraws an operator's planned move, because the validator is healthy.",
+    edits: [edit('core/watch/withdrawal.ts', 'isByWatch(attempt) && ', '')],
+    catchers: [test('core/watch/decide.test.ts')],
+  },
+  {
     name: 'watermark-lowered-after-the-chain-resumed',
     story: 'An approved lower watermark is applied, even if the chain has moved on since.',
     edits: [
