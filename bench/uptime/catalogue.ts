@@ -3,10 +3,12 @@ import { machineEvents } from './machine-faults.ts';
 import { moveEvents } from './moves.ts';
 import { outageEvents } from './outages.ts';
 import type { UptimeEvent } from './stage.ts';
+import { upgradeEvents } from './upgrades.ts';
 
 export const catalogue: readonly UptimeEvent[] = [
   ...machineEvents,
   ...outageEvents,
+  ...upgradeEvents,
   ...incidents,
   ...moveEvents,
 ];

@@ -43,11 +43,11 @@ export const incidents: readonly UptimeEvent[] = [
   },
   {
     id: 'incident/vantages-hang',
-    title: 'Both vantages hang for 8 s',
+    title: 'Both vantages are stuck at one height for 100 s',
     faults: 1,
     begin: (stage) => {
-      stage.takeAway('vantage east', 8_000);
-      stage.takeAway('vantage west', 8_000);
+      stage.lasts(100_000);
+      stage.world.chain.hangVantages(100_000);
     },
   },
   {
@@ -87,6 +87,17 @@ export const incidents: readonly UptimeEvent[] = [
     begin: (stage) => {
       stage.takeAway('vantage west', 30 * minuteMs);
       stage.after(minuteMs, () => stage.breakDaemon(stage.machine('holder')));
+    },
+  },
+  {
+    id: 'incident/lost-with-dead-vantage',
+    title: 'One vantage is down for 30 min, and the holder is lost',
+    faults: 2,
+    reason:
+      "Baton does not guess a lost holder's last duty from one vantage, so it alerts and waits. A third vantage avoids this.",
+    begin: (stage) => {
+      stage.takeAway('vantage west', 30 * minuteMs);
+      stage.after(minuteMs, () => loseHolder(stage));
     },
   },
 ];

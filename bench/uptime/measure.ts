@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { keysIn, type Call } from '../../test/safety/sim/clients.ts';
+import { listAttempts } from '../../test/safety/sim/on-call.ts';
 import { advance, startUnattended } from '../../test/safety/sim/unattended.ts';
 import type { World } from '../../test/safety/sim/world.ts';
 import { startPlainNode } from './plain-node.ts';
@@ -96,6 +97,11 @@ const wasNeedless = async (run: Run, term: number, takenMs: number): Promise<boo
   return isProven();
 };
 
+const describeAttempts = (world: World): string[] =>
+  listAttempts(world).map(
+    ({ execution, end }) => `${execution}: ${end ? `${end.name}. ${end.what}` : 'no end recorded'}`,
+  );
+
 export const measure = async (
   event: UptimeEvent,
   setup: Setup,
@@ -125,5 +131,5 @@ export const measure = async (
     doubleSignatures: checker.doubleSignatures,
     violations: checker.violations,
   };
-  return { measurement, log: world.lines };
+  return { measurement, log: [...world.lines, ...describeAttempts(world)] };
 };

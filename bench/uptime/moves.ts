@@ -11,7 +11,7 @@ import type { Role, Stage, UptimeEvent } from './stage.ts';
  */
 
 /** `start` is shortly before the move begins. The others are states of the workflow. */
-const stepsBeforeTerm = ['start', 'RequestApproval', 'TakeTerm'];
+const stepsBeforeTerm = ['start', 'RequestApproval', 'CheckRelease', 'TakeTerm'];
 const stepsAfterTerm = ['Fence', 'ReleaseKey', 'Verify', 'Settle', 'Rejoin'];
 
 /** Longer than the workflow's own retries. */

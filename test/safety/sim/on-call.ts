@@ -89,5 +89,6 @@ export const runWithoutRepair = async (options: WorldOptions, lengthMs: number):
 /** Oldest first. */
 export const listAttempts = (world: World): Attempt[] =>
   (
-    unmarshall(world.table.items.get('history#hub-1#attempts') ?? {})['attempts'] as Attempt[]
+    (unmarshall(world.table.items.get('history#hub-1#attempts') ?? {})['attempts'] ??
+      []) as Attempt[]
   ).toReversed();
