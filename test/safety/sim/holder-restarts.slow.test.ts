@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { amber, birch } from '../../support/core.ts';
 import type { Machine } from './machine.ts';
+import { listAttempts } from './on-call.ts';
 import { runUnattended } from './unattended.ts';
 import type { World } from './world.ts';
 
@@ -8,6 +10,10 @@ import type { World } from './world.ts';
 
 const bootMs = 5_000;
 
+const withOneNode = (config: ValidatorConfig): ValidatorConfig => ({
+  ...config,
+  nodes: config.nodes.slice(0, 1).map((node) => ({ ...node, power: false })),
+});
 const bootLater = (world: World, machine: Machine): void => {
   world.scheduler.after(bootMs, 'boot', () => machine.boot());
 };
@@ -59,6 +65,19 @@ describe('after a crash that nothing proves', () => {
     expect(world.lease()).toMatchObject({ holder: birch, phase: 'HELD' });
     expect(isSigning).toBe(true);
     expect(world.machine(amber).power).toBe('running');
+    expect(world.checker.violations).toEqual([]);
+  });
+  test.each([
+    ['auto', 60_000],
+    ['approve', 360_000],
+  ] as const)('a single node is fenced and gets a new term, in mode %s', async (mode, lengthMs) => {
+    const { world, isSigning } = await runUnattended(
+      { mode, configure: withOneNode, begin: crashUnidentified },
+      lengthMs,
+    );
+    expect(world.lease()).toMatchObject({ holder: amber, phase: 'HELD' });
+    expect(isSigning).toBe(true);
+    expect(listAttempts(world)[0]).toMatchObject({ end: { name: 'Done' } });
     expect(world.checker.violations).toEqual([]);
   });
 });
