@@ -33,6 +33,9 @@ export const executionInput = moveRequest.refine(hasValidWindow, invalidWindowIs
 
 const preconditions = z.array(precondition).max(maxPreconditions);
 
+/** Set if a fence command may have stopped the holder's guard, and the move needs it back. */
+const restart = z.strictObject({ term, claim: executionName, node: nodeId }).optional();
+
 export const assess = {
   input: moveRequest
     .extend({
@@ -52,6 +55,7 @@ export const assess = {
       quarantineSeconds: z.number().int().min(0),
       /** The names of the nodes in the plan. Earlier releases omit it. */
       nodes: z.array(namedNode).optional(),
+      restart,
       sentence,
       gates: preconditions,
     }),
@@ -70,8 +74,7 @@ export const assess = {
           quarantineSeconds: z.number().int().min(0),
         })
         .optional(),
-      /** Set if no node can get the key, and a fence command may have stopped the holder's guard. */
-      restart: z.strictObject({ term, claim: executionName, node: nodeId }).optional(),
+      restart,
       gates: preconditions,
     }),
   ]),

@@ -184,7 +184,14 @@ const checkApproval = (
     return holds(claim, 'Nothing was released, so nothing had to be approved.');
   }
   if (!recorded) return broken(claim, 'The key was released and there is no plan.');
-  if (!recorded.plan.approval.required) return holds(claim, 'The policy asked for no approval.');
+  const { approval, resumes } = recorded.plan;
+  if (resumes && !approval.required) {
+    return holds(
+      claim,
+      `It finished the move of ${resumes.claim}; any approval is recorded there.`,
+    );
+  }
+  if (!approval.required) return holds(claim, 'The policy asked for no approval.');
   const approvals = findContents(records, 'people').flatMap(
     (content) => approvalContent.safeParse(content).data ?? [],
   );

@@ -7,7 +7,7 @@ import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { chooseCandidate, checkLowering } from './candidate.ts';
 import { needsOwnFence } from './holder-term.ts';
-import { planRestart, planResumption, type Restart } from './interrupted.ts';
+import { isUnproven, planRestart, planResumption, type Restart } from './interrupted.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
 import { describeSharing } from './neighbours.ts';
 import type { Plan, NamedNode } from './plan.ts';
@@ -46,9 +46,9 @@ export type Assessment = (
       readonly next: string;
       /** Set if no move is needed, but the last one must still be settled. */
       readonly settle?: Settlement;
-      readonly restart?: Restart;
     }
 ) & {
+  readonly restart?: Restart;
   /** Every precondition that was checked, in order. The first one that refuses is the reason. */
   readonly gates: Precondition[];
 };
@@ -200,10 +200,12 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...(mayCutPower && neighbours.length > 0 ? { neighbours: [...neighbours] } : {}),
     config: input.configHash,
   };
+  const restart = isUnproven(input, lease) ? planRestart(input, lease) : undefined;
   return {
     decision: 'proceed',
     plan,
     planHash: hashJson(plan),
+    ...(restart && { restart }),
     approvalRequired,
     approvalSeconds: approvalSeconds(input),
     quarantineSeconds: Math.ceil(config.timing.quarantineMs / 1_000),

@@ -159,6 +159,12 @@ describe('a move whose execution has ended', () => {
   test.each<[string, Partial<AssessInput>, boolean]>([
     ['if nobody is ready', {}, true],
     ['after a late command', { lease: fencing({ phase: 'RELEASED' }) }, true],
+    [
+      'after a fence without a proof',
+      { lease: fencing(), attempts: [makeAttempt('one', 'Unfenceable')], silent: [amber] },
+      true,
+    ],
+    ['not while the move can go on', { lease: fencing(), silent: [amber] }, false],
     ['not in a settled term', { lease: makeLease() }, false],
     ['not while paused', { paused }, false],
     ['not in a dry run', { dryRun: true }, false],

@@ -111,6 +111,20 @@ export const findRestriction = (input: AssessInput, lease: Lease): Restriction |
   };
 };
 
+/**
+ * True if the last fence brought no proof and the holder is still silent. A command can stop its
+ * guard and yet prove nothing. That guard could relinquish the term if it ran.
+ */
+export const isUnproven = (input: AssessInput, lease: Lease): boolean => {
+  const end = input.attempts?.find(({ execution }) => execution === lease.claim)?.end;
+  return (
+    lease.phase === 'FENCING' &&
+    (end?.name === 'Unfenceable' || end?.name === 'AttestationExpired') &&
+    input.request.cause.kind !== 'operator' &&
+    input.silent.includes(lease.holder)
+  );
+};
+
 export interface Restart {
   readonly term: Term;
   readonly claim: ExecutionName;
@@ -118,8 +132,8 @@ export interface Restart {
 }
 
 /**
- * A fence command stops and masks the holder's guard, so a healthy machine may look dead. If no
- * node can get the key, it is worth starting that guard again. A command that arrived late can also
+ * A fence command stops and masks the holder's guard, so a healthy machine may look dead. If the
+ * move cannot go on, it is worth starting that guard again. A command that arrived late can also
  * have stopped a holder that was reinstated meanwhile.
  */
 export const planRestart = (input: AssessInput, lease: Lease): Restart | undefined => {

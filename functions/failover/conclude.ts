@@ -102,10 +102,11 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   const { signer, outage } = status;
   const [topFinding] = status.remarks;
   // Watch may not have seen the new signatures yet.
-  const isSettled =
-    finalSnapshot.lease?.claim === execution && finalSnapshot.lease.phase === 'HELD';
-  if (isSettled || (input.end === 'Withdrawn' && finalSnapshot.lease?.phase === 'HELD'))
+  const sawSignatures =
+    finalSnapshot.lease?.claim === execution || input.end === 'Done' || input.end === 'Withdrawn';
+  if (sawSignatures && finalSnapshot.lease?.phase === 'HELD') {
     return { sentence: summary, who: signer, next: end.next };
+  }
 
   const [, subcommand] = parseCommand(end.next);
   const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';

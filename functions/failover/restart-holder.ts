@@ -2,13 +2,17 @@ import type { z } from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import type { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { readReports, waitForNewReports } from '../queries/reports.ts';
 import { explainCommand, startUnits, type RejoinNeed } from './rejoin-node.ts';
 
 /** Watch cannot try again meanwhile, and the machine may simply be dead. */
 const commandLimitMs = 15_000;
+/** A new guard may first have to wait until its predecessor has been silent for long enough. */
+const reportLimitMs = durationMs(60_000);
 
 /**
  * Starts the guard of an unfinished term's holder, which a fence command may have masked. A proof
@@ -32,12 +36,21 @@ export const restartHolder = async (
   if (lease.phase === 'HELD' || lease.claim === endClaim) {
     return notStarted(`no move is in progress in term ${lease.term}`);
   }
+  const nodes = [lease.holder];
+  const before = await readReports(deps, config.id, nodes, signal);
   const result = await startUnits(
     deps,
     { config, lease, node: lease.holder, id: execution, remainingMs: () => commandLimitMs },
     signal,
   );
-  return result.outcome === 'done'
+  if (result.outcome !== 'done') return notStarted(explainCommand(result));
+  // The next fence would stop the guard again before it has reported.
+  const { silent } = await waitForNewReports(
+    deps,
+    { validator: config.id, nodes, watched: nodes, before, withinMs: reportLimitMs },
+    signal,
+  );
+  return silent.length === 0
     ? { state: 'rejoined', sentence: `The guard of ${name} runs again, without a key.` }
-    : notStarted(explainCommand(result));
+    : { state: 'quarantined', sentence: `The guard of ${name} was started, but does not report.` };
 };

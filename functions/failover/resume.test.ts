@@ -172,6 +172,7 @@ test.each([
 ] as const)("Rejoin, asked for the holder's guard in %s: %s", async (phase, state, sent) => {
   const world = fencedWorld();
   world.lease = fencing({ phase });
+  world.silent.clear();
   world.rejoinResult = { outcome: 'done', output: {} };
   const input = { ...driven, node: amber, restartFor: run('two') };
   expect(await call(world, rejoin, input)).toMatchObject({ state });

@@ -10,6 +10,7 @@ import {
   reinstate,
   release,
   settle,
+  takeOver,
   takeTerm,
   type Lease,
   type LeaseWrite,
@@ -65,6 +66,13 @@ const listWrites = (
       write: release(driven, { candidate: birch, sealed, watermark: slot, attempt: attempt('r') }),
       doneIn: ['FENCED'],
     },
+    {
+      write: takeOver(
+        { ...driven, phase: 'FENCED' },
+        { claim: run('two'), candidate: amber, attempt: attempt('o') },
+      ),
+      doneIn: ['FENCED'],
+    },
     { write: settle(driven, { attempt: attempt('s') }), doneIn: ['RELEASED'] },
     {
       write: reinstate(driven, {
@@ -78,7 +86,7 @@ const listWrites = (
   ];
 };
 
-const transitions = 9;
+const transitions = 10;
 const makeSettle = (validator: ValidatorId): LeaseWrite =>
   settle(makeSealedKey(validator).driven, { attempt: attempt('s') });
 const makeTakeTerm = (validator: ValidatorId, name: string): LeaseWrite =>
