@@ -1,9 +1,9 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Execution } from '../../adapters/aws/workflow.ts';
-import type { Ending } from '../../core/failover/history.ts';
+import { wasWithdrawn, type Ending } from '../../core/failover/history.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
-import { hashPlanBasis } from '../../core/failover/attempts.ts';
+import { hashPlanBasis, watchPrincipal } from '../../core/failover/attempts.ts';
 import { failoverName, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/decision.ts';
 import {
@@ -78,10 +78,18 @@ const findSamePendingMove = async (
     lease,
     hash,
     to,
-  }: { readonly lease: Lease; readonly hash: string; readonly to: NodeId | undefined },
+    kind,
+  }: {
+    readonly lease: Lease;
+    readonly hash: string;
+    readonly to: NodeId | undefined;
+    readonly kind: FailoverOptions['kind'];
+  },
 ): Promise<ExecutionName | undefined> => {
   const open = await approvals.waiting(lease.validator);
   if (open?.purpose !== 'approval' || !isPending(open, clock.epochMs())) return undefined;
+  // A switchover replaces Watch's request, which would be withdrawn if the validator recovers.
+  if (kind === 'switchover' && open.requester === watchPrincipal) return undefined;
   const attempts = await records.journal.readAttempts(lease.validator);
   const move = attempts.find(({ execution }) => execution === open.execution)?.move;
   const isSame =
@@ -113,7 +121,8 @@ export const followExecution = async (
     for (const step of steps.slice(printedSteps)) context.output.progress(formatStep(step));
     printedSteps = Math.max(printedSteps, steps.length);
     if (described.status !== 'RUNNING') {
-      return { ...described, ending: findEnding(described, events) };
+      const ending = findEnding(described, events);
+      return { ...described, ...(wasWithdrawn(events) && { error: 'Withdrawn' }), ending };
     }
     const question = await findOpenQuestion(context, execution);
     if (question && question.expiresAtMs !== promptedExpiryMs) {
@@ -154,7 +163,7 @@ export const toMoveResult = (
   execution: ExecutionName,
   ended: EndedExecution,
 ): CommandResult<'failover'> => {
-  const succeeded = ended.status === 'SUCCEEDED';
+  const succeeded = ended.status === 'SUCCEEDED' && ended.error === undefined;
   const { what } = ended.ending;
   const summary = succeeded
     ? `Done: ${what || 'the new holder signs.'}`
@@ -227,7 +236,7 @@ export const failover = async (
     });
   }
   // If this read fails or comes too early, the workflow finds the pending approval itself.
-  const pending = await findSamePendingMove(context, { lease, hash, to }).catch(
+  const pending = await findSamePendingMove(context, { lease, hash, to, kind: options.kind }).catch(
     logAndReturn('Checking for a pending move', undefined),
   );
 

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { ExecutionSummary } from '../../adapters/aws/workflow.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isDrill } from '../../core/failover/execution-names.ts';
+import { wasWithdrawn } from '../../core/failover/history.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
@@ -42,10 +43,11 @@ const classifyRun = (name: string): FailoverRun['kind'] => {
 const readRun = async (context: Context, execution: ExecutionSummary): Promise<FailoverRun> => {
   const name = executionName.parse(execution.name);
   const found = await context.workflow.find(name);
-  const { termTakenMs, signedMs, askedMs } = computeTimings(
-    found ? await context.workflow.history(name) : [],
-  );
-  const end = found?.error ?? found?.status ?? execution.status;
+  const events = found ? await context.workflow.history(name) : [];
+  const { termTakenMs, signedMs, askedMs } = computeTimings(events);
+  const end = wasWithdrawn(events)
+    ? 'Withdrawn'
+    : (found?.error ?? found?.status ?? execution.status);
   return {
     execution: name,
     kind: classifyRun(name),

@@ -51,6 +51,10 @@ export const findStateExits = <E extends HistoryEvent>(
 ): readonly E[] =>
   events.filter((event) => event.state === state && event.type.endsWith('StateExited'));
 
+/** A withdrawn execution succeeds, so that it raises no alarm, but it has not finished its move. */
+export const wasWithdrawn = (events: readonly HistoryEvent[]): boolean =>
+  events.some(({ state }) => state === 'Withdrawn');
+
 /** Each run of Fence that ended with a proof, and the kind of evidence. */
 export const findFenceProofs = (
   events: readonly HistoryEvent[],

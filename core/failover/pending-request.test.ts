@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { birch, cedar, t } from '../../test/support/core.ts';
+import { birch, cedar, robin, t } from '../../test/support/core.ts';
 import { yieldsToPending } from './pending-request.ts';
 import { hashPlanBasis } from './attempts.ts';
 import type { Plan } from './plan.ts';
@@ -18,6 +18,8 @@ test.each<[string, object, object, boolean]>([
   ['the same move, approved a moment ago', {}, { state: 'approved' }, true],
   ['an operator wants another node', { candidate: cedar }, {}, false],
   ['Watch would take another node', { candidate: cedar, cause: { kind: 'verdict' } }, {}, true],
+  ["an operator's failover meets Watch's request", {}, { requester: 'watch' }, true],
+  ["a switchover meets Watch's request", { kind: 'switchover' }, { requester: 'watch' }, false],
   ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
   ['the term has moved on', { term: 2 }, {}, false],
   ['an operator wants a lower starting watermark', { lower: {} }, {}, false],
@@ -32,7 +34,7 @@ test.each<[string, object, object, boolean]>([
   expect(
     yieldsToPending(
       { ...plan, ...change },
-      { purpose: 'approval', state: 'pending', ...pending },
+      { purpose: 'approval', state: 'pending', requester: robin, ...pending },
       move,
     ),
   ).toBe(joins);

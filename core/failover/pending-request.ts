@@ -1,5 +1,5 @@
 import type { WaitingRecord } from '../safety/approval.ts';
-import { type Attempt, hashPlanBasis } from './attempts.ts';
+import { type Attempt, hashPlanBasis, watchPrincipal } from './attempts.ts';
 import type { Plan } from './plan.ts';
 
 /** A validator has at most one pending request for operators. */
@@ -11,7 +11,7 @@ import type { Plan } from './plan.ts';
  */
 export const yieldsToPending = (
   plan: Plan,
-  pending: Pick<WaitingRecord, 'purpose' | 'state' | 'term'>,
+  pending: Pick<WaitingRecord, 'purpose' | 'state' | 'term' | 'requester'>,
   move: Attempt['move'],
 ): boolean => {
   if (pending.purpose === 'attestation') {
@@ -19,5 +19,7 @@ export const yieldsToPending = (
   }
   if (move?.basis !== hashPlanBasis(plan)) return false;
   if (plan.cause.kind !== 'operator') return true;
+  // Watch withdraws its request if the validator recovers, but a switchover is wanted even then.
+  if (plan.kind === 'switchover' && pending.requester === watchPrincipal) return false;
   return move.to === plan.candidate && move.lowersFloor === (plan.lower !== undefined);
 };

@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import {
   createAttempt,
@@ -50,7 +51,10 @@ const completeWithdrawal = async (
   if (open?.execution === execution) await approvals.withdraw(open.id, signal);
   if (!config || lease?.claim === execution) return;
   const release = { execution, calls: false, nowMs: epochMs(atMs) };
-  await limits.releaseSlot(chainLabel(config.chain), release, signal);
+  // If this fails, the slot still expires within the hour.
+  await limits
+    .releaseSlot(chainLabel(config.chain), release, signal)
+    .catch(logAndReturn('Releasing the slot in the hourly limit', undefined));
 };
 
 /** Records how an execution ended, and reports who may sign and which command to run next. */

@@ -63,6 +63,15 @@ describe('a failover that ended', () => {
       expect(shown).toContain(line);
     }
   });
+  test('is not called a failover if Watch withdrew it', async () => {
+    const world = done({ state: 'pending', expiresAtMs: 0 });
+    world.events = [{ id: 1, type: 'SucceedStateEntered', state: 'Withdrawn', atMs: nowMs }];
+    await invokeAnnounce(world, makeEndEvent());
+    expect([listPosts(world), listEdits(world)]).toEqual([
+      ['hub-1: withdrawn'],
+      [[message, 'Withdrawn: hub-1']],
+    ]);
+  });
   test('is posted once, and again only if it ends again', async () => {
     const world = done();
     await invokeAnnounce(world, makeEndEvent());
