@@ -4,6 +4,7 @@ import { appendProtocols } from '../core/guard/builds.ts';
 import { formatDistress, type Distress } from '../core/guard/distress.ts';
 import { maxReportIntervalMs } from '../core/guard/pace.ts';
 import { encodeTakeoverWait, getTakeoverWait, waitSignalMs } from '../core/guard/takeover-wait.ts';
+import { digestSettings } from '../core/guard/settings-digest.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
   assumePromisesAtStart,
@@ -106,6 +107,7 @@ const rivalShownMs = 120_000;
 
 export class Reporter {
   readonly #options: ReporterOptions;
+  readonly #build: string;
   #state: WriterState;
   #writeQueue: Promise<void> = Promise.resolve();
   #promises: Promises | null = null;
@@ -122,6 +124,7 @@ export class Reporter {
 
   constructor(options: ReporterOptions) {
     this.#options = options;
+    this.#build = appendProtocols(options.config.build, digestSettings(options.config));
     this.#state = createWriterState(options.writer);
   }
 
@@ -390,7 +393,7 @@ export class Reporter {
       ...termFields,
       synced: this.health.synced,
       height: this.health.height,
-      build: appendProtocols(config.build),
+      build: this.#build,
       distress: formatDistress(this.#distress()),
       diskFreeBytes: diskFreeBytes(),
     };

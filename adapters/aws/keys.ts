@@ -112,6 +112,10 @@ export class Keys {
     this.#keyId = options.keyId;
   }
 
+  get keyId(): string {
+    return this.#keyId;
+  }
+
   /**
    * Encrypts key material for the vault. The caller wipes `plaintext`.
    * @throws BatonError KeyTooLarge or KeyServiceFailed.

@@ -63,7 +63,13 @@ export class CometbftDriver implements Driver {
     this.#state = options.state;
     const { clock, config, fetchJson = getJson, restart = async () => false } = options;
     const { rpc, publicKey } = config.chain;
-    this.#node = new NodeHealth({ clock, rpc, fetchJson, signed: () => this.#signer.watermark() });
+    this.#node = new NodeHealth({
+      clock,
+      rpc,
+      chainId: config.chain.chainId,
+      fetchJson,
+      signed: () => this.#signer.watermark(),
+    });
     const address = toAddress(publicKey);
     this.#voteReplay = new VoteReplay({ clock, rpc, fetchJson, restart, address });
     this.#missDetector = new MissDetector({ clock, rpc, fetchJson, address });

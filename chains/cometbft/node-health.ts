@@ -8,7 +8,10 @@ import { rpcReply, syncInfo } from './reply.ts';
 
 /** The local CometBFT node's status, and how long it has been disconnected from the signer. */
 
-const status = rpcReply({ sync_info: syncInfo });
+const status = rpcReply({
+  sync_info: syncInfo,
+  node_info: z.object({ network: z.string() }).optional().catch(undefined),
+});
 
 /** How long the node may be disconnected before the guard reports `distress`. */
 const maxDisconnectedMs = 3_000;
@@ -19,6 +22,8 @@ const toHorizonHead = (height: number): number => (height === 0 ? Infinity : hei
 interface NodeHealthOptions {
   readonly clock: Clock;
   readonly rpc: string;
+  /** If given, a node on another chain is reported as distress. */
+  readonly chainId?: string;
   readonly fetchJson: typeof getJson;
   readonly signed: () => Watermark | null;
 }
@@ -50,12 +55,18 @@ export class NodeHealth {
 
   /** @param connected whether the node is connected to its signer now. */
   async check(connected: boolean, signal: AbortSignal): Promise<Health> {
-    const { clock, rpc, fetchJson } = this.#options;
+    const { clock, rpc, chainId, fetchJson } = this.#options;
     const now = clock.monotonicMs();
     if (connected) this.#lastSeenMs = now;
     const disconnectedMs = elapsedMs(this.#lastSeenMs, now);
     try {
-      const { sync_info: sync } = status.parse(await fetchJson(rpc, '/status', signal));
+      const { sync_info: sync, node_info: info } = status.parse(
+        await fetchJson(rpc, '/status', signal),
+      );
+      if (chainId !== undefined && info !== undefined && info.network !== chainId) {
+        const message = `the node is on ${info.network.slice(0, 50)}, but chain.chainId is ${chainId}.`;
+        return { synced: false, height: null, distress: { code: 'WrongChain', message } };
+      }
       this.horizon.recordHead(toHorizonHead(sync.latest_block_height));
       const distress =
         disconnectedMs > maxDisconnectedMs

@@ -8,7 +8,7 @@ import {
   type FenceTestRecord,
 } from '../../core/fleet/fence-test.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
-import { areBuildsCompatible } from '../../core/guard/builds.ts';
+import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
 import { endClaim } from '../../core/safety/lease.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -281,7 +281,9 @@ const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports):
 };
 
 const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis => {
-  const builds = [...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []))];
+  const builds = [
+    ...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []).map(formatBuild)),
+  ];
   if (builds.length === 0) {
     return diagnose('unknown', 'No guard reports its build.', `baton status ${config.id}`);
   }
@@ -327,6 +329,7 @@ const checkNode = (
       report,
       head: input.head,
       build: undefined,
+      isPlanned: true,
     });
     return reason === null
       ? ok(`Synced, at height ${String(report.height)}.`)

@@ -122,6 +122,7 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       // ReleaseKey quarantines the holder before the release, which may then fail.
       quarantined: node !== lease.holder && input.quarantined.includes(node),
       isHolder: node === lease.holder,
+      isPlanned: request.kind === 'switchover' && node !== lease.holder,
       obstacle: input.obstacle ?? null,
     });
     return {

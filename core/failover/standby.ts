@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { areBuildsCompatible } from '../guard/builds.ts';
+import { areBuildsCompatible, formatBuild } from '../guard/builds.ts';
+import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
 import { reportsDistress } from '../compat/legacy-text.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -19,6 +20,8 @@ interface Candidate {
   readonly silent?: boolean;
   /** True if the candidate is the current holder, which needs a new term. */
   readonly isHolder?: boolean;
+  /** True if the holder signs, so that the move can wait until the node is exactly as configured. */
+  readonly isPlanned?: boolean;
   readonly obstacle?: Obstacle | null;
 }
 
@@ -38,6 +41,7 @@ export const checkStandby = ({
   silent,
   quarantined = false,
   isHolder = false,
+  isPlanned = false,
   obstacle = null,
 }: Candidate): StandbyPrecondition[] => {
   if (!report) {
@@ -54,6 +58,12 @@ export const checkStandby = ({
   const { synced, height, diskFreeBytes } = report;
   // A new term is exactly what a holder with a lost record needs.
   const distress = isHolder && reportsDistress(report, 'RecordLost') ? null : report.distress;
+  // A node with another outage policy can still sign, which is all that an emergency needs.
+  const differences = listDifferentSettings(config, report.build).filter(
+    (setting) => isPlanned || setting !== 'onControlPlaneLoss',
+  );
+  const misconfigured =
+    differences.length === 0 ? null : describeDifferentSettings(config.id, differences);
   // If the head is unknown, no node counts as behind.
   const behind = height === null ? null : (head ?? height) - height;
   const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
@@ -67,9 +77,9 @@ export const checkStandby = ({
     },
     {
       gate: 'distress',
-      seen: distress ?? 'none',
+      seen: distress ?? misconfigured ?? 'none',
       required: 'none',
-      why: distress === null ? null : `its guard reports: ${distress}`,
+      why: distress === null ? misconfigured : `its guard reports: ${distress}`,
     },
     {
       gate: 'synced',
@@ -110,11 +120,11 @@ export const checkStandby = ({
     },
     {
       gate: 'build',
-      seen: report.build,
-      required: build === undefined ? 'any' : `works with ${build}`,
+      seen: formatBuild(report.build),
+      required: build === undefined ? 'any' : `works with ${formatBuild(build)}`,
       why:
         build !== undefined && !areBuildsCompatible([report.build, build])
-          ? `its guard is build ${report.build}, the active's is ${build}`
+          ? `its guard is build ${formatBuild(report.build)}, the active's is ${formatBuild(build)}`
           : null,
     },
     {

@@ -9,14 +9,23 @@ const protocols = { oldest: 1, newest: 3 } as const;
 const rangePattern = / \(protocols (\d{1,3})-(\d{1,3})\)$/;
 const maxBuildLength = 80;
 
+const digestPattern = / #([\w-]+)(?= \(protocols )/;
+
 /**
  * The range is part of the build's name, because the first release rejects a report with an unknown
- * field.
+ * field. So is the digest of the guard's settings (settings-digest.ts).
  */
-export const appendProtocols = (build: string): string => {
+export const appendProtocols = (build: string, digest = ''): string => {
   const range = ` (protocols ${protocols.oldest}-${protocols.newest})`;
-  return `${build.slice(0, maxBuildLength - range.length)}${range}`;
+  const suffix = digest === '' ? range : ` #${digest}${range}`;
+  return `${build.slice(0, maxBuildLength - suffix.length)}${suffix}`;
 };
+
+/** Empty if the guard reports none. */
+export const findSettingsDigest = (build: string): string => digestPattern.exec(build)?.[1] ?? '';
+
+/** A reported build for display, without the digest. */
+export const formatBuild = (build: string): string => build.replace(digestPattern, '');
 
 /** The first release declares no range, and speaks protocol 1. */
 export const areBuildsCompatible = (builds: readonly string[]): boolean => {

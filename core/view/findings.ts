@@ -1,4 +1,6 @@
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
+import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
+import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { formatUtc } from '../safety/time.ts';
@@ -104,7 +106,7 @@ const chooseCommand = (
  */
 const describeStall = (
   snapshot: ValidatorSnapshot,
-  { health, couldMove }: Evaluation,
+  { health, couldMove, nodes }: Evaluation,
   outlook: Outlook | null,
 ): Finding => {
   const { validator, lease } = snapshot;
@@ -123,7 +125,10 @@ const describeStall = (
     unfinished?.phase === 'RELEASED'
       ? tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
       : undefined;
+  const holder = nodes.find((node) => node.holder);
+  const distress = holder?.current?.distress;
   const parts = [
+    distress && `The guard of ${holder.name} reports: ${endWithPeriod(distress)}`,
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
     unfinished && `Term ${unfinished.term} is unfinished (${unfinished.claim}).`,
     outlook?.message ?? 'No failover is running.',
@@ -183,6 +188,26 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
     : warn(healthConcerns[health], evaluation.healthWhy, `baton doctor ${validator}`);
 };
 
+/** If no standby at all is ready, `couldMove` gives the reason instead. */
+const listStandbyFindings = (
+  { validator, config }: ValidatorSnapshot,
+  { couldMove }: Evaluation,
+  { name, current }: NodeView & { readonly current: NodeReport },
+): Finding[] => {
+  if (!config || couldMove.answer === 'no') return [];
+  const differences = listDifferentSettings(config, current.build);
+  const doctor = `baton doctor ${validator}`;
+  if (differences.length > 0) {
+    const reason = describeDifferentSettings(validator, differences);
+    return [
+      warn('short of a standby', `${name} is not ready for a switchover: ${reason}.`, doctor),
+    ];
+  }
+  if (current.distress === null) return [];
+  const text = `${name} is not ready: its guard reports: ${endWithPeriod(current.distress)}`;
+  return [warn('short of a standby', text, doctor)];
+};
+
 /** Never advises restarting a node that is being fenced, or that a failover is about to fence. */
 const listNodeFindings = (
   snapshot: ValidatorSnapshot,
@@ -193,7 +218,9 @@ const listNodeFindings = (
   const { name, current } = node;
   const isMoving = snapshot.running.length > 0;
   if (node.quarantined && !node.holder) {
-    const text = `${name} is in quarantine: it was fenced, and nobody has brought it back. When it is healthy:`;
+    const obstacle =
+      snapshot.rejoinObstacles?.[node.id] ?? 'it was fenced, and has not shown yet that it works';
+    const text = `${name} is in quarantine: ${obstacle}. If you know that it works:`;
     return isMoving ? [] : [warn('short of a standby', text, `baton readmit ${validator} ${name}`)];
   }
   if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
@@ -210,7 +237,8 @@ const listNodeFindings = (
       ),
     ];
   }
-  if (!current || (lease && !node.holder)) return [];
+  if (!current) return [];
+  if (lease && !node.holder) return listStandbyFindings(snapshot, evaluation, { ...node, current });
   if (current.distress !== null) {
     return [
       act(

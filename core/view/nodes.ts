@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { explainNotReady } from '../failover/standby.ts';
+import { formatBuild } from '../guard/builds.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -28,7 +29,7 @@ const formatReport = (report: NodeReport): string =>
     report.armed ? 'armed' : 'not armed',
     report.synced ? 'synced' : 'not synced',
     `height ${report.height ?? 'unknown'}`,
-    `build ${report.build}`,
+    `build ${formatBuild(report.build)}`,
   ].join(', ') + (report.distress === null ? '' : `; distress: ${report.distress}`);
 
 const evaluateReport = (

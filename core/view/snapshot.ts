@@ -45,6 +45,8 @@ export interface ValidatorSnapshot {
   readonly atMs: number;
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
+  /** Why Rejoin last left each of them in quarantine. */
+  readonly rejoinObstacles?: Readonly<Record<string, string | undefined>>;
 
   readonly readErrors: {
     readonly malformed: string | null;

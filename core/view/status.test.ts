@@ -17,6 +17,8 @@ import {
   t,
 } from '../../test/support/core.ts';
 import type { Attempt } from '../failover/attempts.ts';
+import { appendProtocols } from '../guard/builds.ts';
+import { digestSettings } from '../guard/settings-digest.ts';
 import { buildCards, fleetHeadline } from './fleet.ts';
 import { buildValidatorStatus } from './status.ts';
 
@@ -310,5 +312,38 @@ describe('a fleet', () => {
       [null, 'hub-11'],
       [null, 'hub-99'],
     ]);
+  });
+});
+
+describe('the cause is shown', () => {
+  const listTexts = (change: SnapshotOverrides): string =>
+    viewWith(change)
+      .remarks.map(({ text }) => text)
+      .join('\n');
+  test('when the holder does not sign', () => {
+    const holder = makeReport({ signing: false, distress: 'KeyInvalid: not this key.' });
+    expect(
+      listTexts({ verdict: 'failing', reports: { [amber]: holder, [birch]: standby } }),
+    ).toContain('The guard of amber reports: KeyInvalid: not this key.');
+  });
+  test('when a node stays in quarantine', () => {
+    expect(
+      listTexts({ quarantined: [birch], rejoinObstacles: { [birch]: 'it is powered off' } }),
+    ).toContain('birch is in quarantine: it is powered off.');
+  });
+  test.each([
+    ['chain.chainId', { chain: { ...makeConfig().chain, chainId: 'other' } }],
+    ['onControlPlaneLoss', { onControlPlaneLoss: 'hold' }],
+  ])("when a standby's file differs in %s", (setting, changes) => {
+    const file = {
+      chain: makeConfig().chain,
+      custody: 'release',
+      onControlPlaneLoss: 'stop',
+      keyId: 'k',
+    };
+    const build = appendProtocols('b1', digestSettings({ ...file, ...changes }));
+    expect(
+      listTexts({ reports: { [amber]: makeReport(), [birch]: { ...standby, build } } }),
+    ).toContain(`its guard's file differs from the stack in ${setting}`);
   });
 });

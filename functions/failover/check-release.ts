@@ -1,5 +1,9 @@
 import { getPrecheckScope } from '../../core/failover/precheck.ts';
 import { BatonError } from '../../core/errors.ts';
+import {
+  describeDifferentSettings,
+  listSettingsAgainstRelease,
+} from '../../core/guard/settings-digest.ts';
 import { nextTerm } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { requireConfig } from '../queries/validator.ts';
@@ -19,10 +23,11 @@ export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' |
   deps,
   signal,
 ) => {
-  const [{ config }, lease, vault] = await Promise.all([
+  const [{ config }, lease, vault, report] = await Promise.all([
     requireConfig(deps, plan.validator, signal),
     deps.lease.read(plan.validator, signal),
     deps.records.readVault(plan.validator, signal),
+    deps.records.readReport(plan.validator, plan.candidate, signal),
   ]);
   const candidate = config.nodes.find(({ id }) => id === plan.candidate);
   const scope = getPrecheckScope(plan, lease);
@@ -33,6 +38,14 @@ export const checkRelease: Task<typeof contract, 'clock' | 'records' | 'lease' |
   if (!vault) {
     throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, {
       fix: `baton seal ${config.id} --key-file FILE`,
+    });
+  }
+  const release = { keyId: deps.keys.keyId, publicKey: vault.publicKey };
+  const differences = listSettingsAgainstRelease(config, report?.build ?? '', release);
+  if (differences.length > 0) {
+    const reason = describeDifferentSettings(config.id, differences);
+    throw new BatonError('CandidateNotReady', `${candidate.name} is not ready: ${reason}`, {
+      fix: `baton doctor ${config.id}`,
     });
   }
   await deps.keys.checkRelease(

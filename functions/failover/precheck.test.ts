@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ReleaseFailure } from '../../core/failover/precheck.ts';
+import { appendProtocols } from '../../core/guard/builds.ts';
+import { digestSettings } from '../../core/guard/settings-digest.ts';
 import { noProofPrefix } from '../../core/guard/client.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -65,6 +67,16 @@ const standbyReports =
   (world) =>
     world.reports.set(birch, makeReport({ node: birch, signing: false, ...changes }));
 
+const buildWith = (changes: object): string => {
+  const file = {
+    chain: makeConfig().chain,
+    custody: 'release',
+    onControlPlaneLoss: 'stop',
+    keyId: 'key-1',
+  };
+  return appendProtocols('b1', digestSettings({ ...file, ...changes }));
+};
+
 const commonObstacles: [string, Change, string][] = [
   [
     'the standby has died',
@@ -78,6 +90,11 @@ const commonObstacles: [string, Change, string][] = [
     'the standby is in quarantine',
     (world) => world.quarantines.set(birch, { term: t(1), kind: 'stopped', atMs: 1 }),
     'CandidateNotReady: birch is not ready: it was fenced',
+  ],
+  [
+    "the standby's guard file names another key",
+    standbyReports({ build: buildWith({ chain: { ...makeConfig().chain, publicKey: 'old' } }) }),
+    "CandidateNotReady: birch is not ready: its guard's file differs from the stack in chain.publicKey",
   ],
   ['too few vantages respond', (world) => (world.head = null), 'WatermarkUnknown: too few'],
 ];
@@ -201,6 +218,7 @@ describe('the dry run of the release', () => {
   });
   test.each<[string, Change]>([
     ['KeyMissing', (world) => (world.vault = undefined)],
+    ['CandidateNotReady', standbyReports({ build: buildWith({ keyId: 'key-2' }) })],
     ['KeyServiceFailed', (world) => world.down.add('kms')],
   ])('fails with %s', async (code, change) => {
     await expect(check(makeWorld(change))).rejects.toMatchObject({ code });

@@ -11,6 +11,7 @@ import {
   type ReleaseFailure,
 } from '../../core/failover/precheck.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
+import { findObstacle, type Obstacle } from '../../core/failover/stuck-standby.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isHolderDown } from '../../core/watch/halted-chain.ts';
@@ -72,7 +73,12 @@ export const wakeGuards = async (
  */
 const requireReadyCandidate = async (
   deps: PrecheckDeps,
-  { config, plan, silent }: Move & { readonly silent: readonly string[] },
+  {
+    config,
+    plan,
+    silent,
+    obstacle = null,
+  }: Move & { readonly silent: readonly string[]; readonly obstacle?: Obstacle | null },
   signal: AbortSignal,
 ): Promise<{ readonly head: number | null; readonly reports: Reports }> => {
   const { holder, candidate } = plan;
@@ -90,6 +96,8 @@ const requireReadyCandidate = async (
     build: undefined,
     silent: silent.includes(candidate),
     quarantined: quarantined.length > 0,
+    obstacle,
+    isPlanned: plan.kind === 'switchover',
   });
   if (reason !== null) {
     const message = `${nodeName(config, candidate)} is not ready: ${reason}`;
@@ -145,11 +153,14 @@ const checkApprovedFailover = async (
 ): Promise<void> => {
   const { config, plan, lease } = move;
   const nodes = [plan.holder, plan.candidate];
-  const [before, watchRecord] = await Promise.all([
+  const [before, watchRecord, outage] = await Promise.all([
     readReports(deps, config.id, nodes, signal),
     deps.records
       .readWatch(config.id, homeVantage, signal)
       .catch(logAndReturn('Reading the watch record', undefined)),
+    deps.records.journal
+      .readOutage(config.id, homeVantage, signal)
+      .catch(logAndReturn('Reading the outage', undefined)),
   ]);
   const [verdict, { silent }] = await Promise.all([
     probeUntilVerdict(
@@ -171,7 +182,12 @@ const checkApprovedFailover = async (
     const refusal = checkStillFailing(plan, { verdict: verdict.state, waitsFor, report, isSilent });
     if (refusal) throw refusal;
   }
-  const { head, reports } = await requireReadyCandidate(deps, { ...move, silent }, signal);
+  const obstacle = findObstacle(verdict, outage);
+  const { head, reports } = await requireReadyCandidate(
+    deps,
+    { ...move, silent, obstacle },
+    signal,
+  );
   // A guard that reports its node down can hand over the last duty, which needs no estimate.
   if (head === null && !isHolderDown({ before: undefined, now: reports[plan.holder] })) {
     throw refuseWithoutHead(config);

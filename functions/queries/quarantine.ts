@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isQuarantined } from '../../core/failover/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -25,3 +26,21 @@ export const findQuarantined = async (
   );
   return nodes.filter((_, index) => flags[index]);
 };
+
+/** Why Rejoin last left each of these nodes in quarantine. For display, so it never fails. */
+export const readRejoinObstacles = async (
+  { records }: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  nodes: readonly NodeId[],
+  signal: AbortSignal,
+): Promise<Record<string, string | undefined>> =>
+  Object.fromEntries(
+    await Promise.all(
+      nodes.map(async (node) => {
+        const notes = await records
+          .readQuarantineNotes(validator, node, signal)
+          .catch(logAndReturn(`Reading why ${node} is in quarantine`, undefined));
+        return [node, notes?.rejoin?.obstacle] as const;
+      }),
+    ),
+  );

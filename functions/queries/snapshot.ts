@@ -11,6 +11,7 @@ import { homeVantage, watcherName } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readFreeze } from './breaker.ts';
 import { type Reading, readValidator } from './reading.ts';
+import { readRejoinObstacles } from './quarantine.ts';
 import type { Sources } from './sources.ts';
 
 /** Reads the inputs of core/view/, for the command line, the console, Survey and Conclude. */
@@ -134,6 +135,7 @@ export const buildSnapshot = async (
     restored: facts.table.next !== undefined,
     attempts,
     outage,
+    rejoinObstacles: await readRejoinObstacles(sources, validator, quarantined, signal),
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
     notes: [note?.reports, outage?.reports].filter((reports) => reports !== undefined),

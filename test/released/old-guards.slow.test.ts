@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { submitDecision } from '../../cli/approve.ts';
 import { failover } from '../../cli/failover/failover.ts';
-import { appendProtocols } from '../../core/guard/builds.ts';
+import { appendProtocols, formatBuild } from '../../core/guard/builds.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import type { DrillNode } from '../../cli/drill/chain.ts';
 import { validator } from '../../cli/drill/enrol.ts';
@@ -42,7 +42,9 @@ const upgrade = async (
   await sandbox.systemctl('start', guardUnit);
   await until(systemClock, 60_000, `the new guard of ${node}`, async () => {
     const report = await records.readReport(id, node);
-    return report?.build === appendProtocols('next') && report.synced;
+    return (
+      report !== undefined && formatBuild(report.build) === appendProtocols('next') && report.synced
+    );
   });
 };
 

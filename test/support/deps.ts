@@ -296,6 +296,7 @@ export class FakeWorld {
         result: async () => this.rejoinResult,
       },
       keys: {
+        keyId: 'key-1',
         checkRelease: async () => {
           if (!this.down.has('kms')) return;
           throw new BatonError('KeyServiceFailed', 'KMS gives no answer', { fix: 'Wait.' });

@@ -1,0 +1,103 @@
+import { describe, expect, test } from 'vitest';
+import { birch, makeConfig, makeReport } from '../../test/support/core.ts';
+import type { ChainConfig, ValidatorConfig } from '../config/config.ts';
+import { explainNotReady } from '../failover/standby.ts';
+import { appendProtocols, areBuildsCompatible, formatBuild } from './builds.ts';
+import {
+  digestSettings,
+  listDifferentSettings,
+  listSettingsAgainstRelease,
+} from './settings-digest.ts';
+
+const keyArn = 'arn:aws:kms:us-east-1:123456789012:key/1234';
+const base = makeConfig();
+const buildOf = (chain: ChainConfig, changes: object = {}, name = '1.2.3'): string =>
+  appendProtocols(
+    name,
+    digestSettings({
+      chain,
+      custody: 'release',
+      onControlPlaneLoss: 'stop',
+      keyId: keyArn,
+      ...changes,
+    }),
+  );
+const withChain = (chain: ChainConfig): ValidatorConfig => ({ ...base, chain });
+
+const ethereum = {
+  kind: 'ethereum',
+  mode: 'signer',
+  publicKeys: ['0xa', '0xb'],
+  genesisValidatorsRoot: '0x1',
+  slotsPerEpoch: 32,
+};
+
+describe.each<ChainConfig>([
+  { kind: 'cometbft', chainId: 'hub', publicKey: 'a' },
+  ethereum,
+  { kind: 'solana', identity: 'a' },
+  { kind: 'near', accountId: 'pool' },
+  { kind: 'polkadot', stash: '0x1', mode: 'insert-key' },
+  { kind: 'systemd' },
+])('a guard for $kind', (chain) => {
+  test('agrees with the same settings, whatever else its file has', () => {
+    expect(listDifferentSettings(withChain(chain), buildOf({ ...chain, rpc: 'x' }))).toEqual([]);
+  });
+  test.each(Object.keys(chain))('shows that its %s differs', (field) => {
+    const build = buildOf({ ...chain, [field]: 'other' });
+    expect(listDifferentSettings(withChain(chain), build)).toEqual([`chain.${field}`]);
+  });
+});
+
+test('the order of the keys does not matter', () => {
+  const build = buildOf({ ...ethereum, publicKeys: ['0xb', '0xa'] });
+  expect(listDifferentSettings(withChain(ethereum), build)).toEqual([]);
+});
+
+test('a guard of an earlier release shows no difference', () => {
+  expect(listDifferentSettings(base, '0.1.0 (protocols 1-2)')).toEqual([]);
+});
+
+test('the digest changes neither the name that is shown nor the protocols', () => {
+  const name = '10.20.30 0123456789ab-dirty';
+  const build = buildOf(ethereum, {}, name);
+  expect(formatBuild(build)).toBe(appendProtocols(name));
+  expect(listDifferentSettings(base, build)).toContain('chain.kind');
+  expect(areBuildsCompatible([build, 'next (protocols 2-3)'])).toBe(true);
+  expect(buildOf(ethereum, {}, 'x'.repeat(80))).toHaveLength(80);
+});
+
+test.each<[object, string | undefined, string[]]>([
+  [{ keyId: '1234' }, 'pool ed25519:a', []],
+  [{ keyId: 'alias/baton' }, undefined, []],
+  [{ keyId: '9999' }, 'pool ed25519:a', ['keyId']],
+  [{}, 'pool ed25519:b', ['chain.publicKey']],
+])('a file with %o and a vault with %s differ in %o', (changes, publicKey, settings) => {
+  const chain = { kind: 'near', accountId: 'pool' };
+  const build = buildOf({ ...chain, publicKey: 'ed25519:a' }, changes);
+  expect(listSettingsAgainstRelease(withChain(chain), build, { keyId: keyArn, publicKey })).toEqual(
+    settings,
+  );
+});
+
+describe('a standby', () => {
+  const explain = (build: string, isPlanned: boolean): string | null =>
+    explainNotReady({
+      config: base,
+      node: birch,
+      report: makeReport({ node: birch, build }),
+      head: 100,
+      build: undefined,
+      isPlanned,
+    });
+  test('that names another key is never ready', () => {
+    expect(explain(buildOf({ ...base.chain, publicKey: 'old' }), false)).toBe(
+      "its guard's file differs from the stack in chain.publicKey (correct /etc/baton/hub-1.json on that node and restart its guard)",
+    );
+  });
+  test('with another outage policy is ready for an emergency only', () => {
+    const build = buildOf(base.chain, { onControlPlaneLoss: 'hold' });
+    expect(explain(build, false)).toBeNull();
+    expect(explain(build, true)).toContain('onControlPlaneLoss');
+  });
+});
