@@ -1548,6 +1548,10 @@ Resources:
       Description: Makes the old node a standby again, without a key.
       Handler: rejoin.handler
       Role: !GetAtt RejoinRole.Arn
+      VpcConfig: !If
+        - HasPowerNetwork
+        - { SubnetIds: !Ref PowerSubnetIds, SecurityGroupIds: !Ref PowerSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 100
       MemorySize: 256
       LoggingConfig: { LogGroup: !Ref RejoinLogs }
@@ -1580,7 +1584,7 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, quarantine#*, fleet, pause#*, breaker#*, watch#* ]
+                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, quarantine#*, fence#*, fleet, pause#*, breaker#*, watch#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CallGuards
                 Effect: Allow
@@ -1610,7 +1614,21 @@ Resources:
                 Effect: Allow
                 Action: [ ssm:ListCommands, ssm:GetCommandInvocation ]
                 Resource: '*'
+              - Sid: RestorePower
+                Effect: Allow
+                Action: ec2:StartInstances
+                Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
+              - Sid: NotePowerOn
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#*#cut#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - { Sid: SeePower, Effect: Allow, Action: ec2:DescribeInstances, Resource: '*' }
+              - Sid: ReadPowerSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
@@ -1620,6 +1638,36 @@ Resources:
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt RejoinLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasPowerNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-rejoin
+          - !Ref AWS::NoValue
 
   RejoinSchedule:
     Type: AWS::Scheduler::Schedule
@@ -4005,6 +4053,7 @@ Resources:
                 aws:PrincipalArn:
                   - !GetAtt FenceRole.Arn
                   - !GetAtt FenceTestRole.Arn
+                  - !GetAtt RejoinRole.Arn
                   - !GetAtt RequestApprovalRole.Arn
                   - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue ]

@@ -23,6 +23,8 @@ export const fenceProgress = z.object({
   heartbeats: z.record(z.string(), heartbeat),
   /** When another validator on the machine first prevented the cut. */
   blockedMs: z.number().optional(),
+  /** A fence command has run and failed, so something on the machine may sign without a guard. */
+  hasStopFailed: z.boolean().optional(),
   /** When the power switch first accepted the order. */
   cutMs: z.number().optional(),
 });

@@ -17,6 +17,7 @@ const moved: PowerOnInput = {
   lease: makeLease({ holder: birch, term: t(2) }),
   report: makeReport({ writer }),
   neighbours: [],
+  hasUncontrolledSigner: false,
   isSuspended: false,
   nowMs: 20_000,
 };
@@ -40,6 +41,7 @@ test.each<[string, Partial<PowerOnInput>, string]>([
     { neighbours: [{ node: amber, lease: fencing({ holder: birch }) }] },
     'start',
   ],
+  ['something on it may sign without a guard', { hasUncontrolledSigner: true }, 'wait'],
   ['failovers are paused or frozen', { isSuspended: true }, 'wait'],
   ['an order has just failed', { cut: { ...cut, failures: 2 }, nowMs: 179_999 }, 'wait'],
   ['the pause after a failure is over', { cut: { ...cut, failures: 2 }, nowMs: 180_000 }, 'start'],

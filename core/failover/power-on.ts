@@ -5,7 +5,7 @@ import type { NodeReport } from '../safety/report.ts';
 import type { Neighbour } from './neighbours.ts';
 
 /**
- * When Baton powers a fenced machine on again (`policy.powerOn`). This cannot undo a fence: a
+ * When Baton powers a fenced machine on again (`policy.powerOn`). This does not undo a fence: a
  * machine loses its key with its power, and its guard reads the lease before it signs.
  */
 
@@ -36,6 +36,8 @@ export interface PowerOnInput {
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
   readonly neighbours: readonly Pick<Neighbour, 'node' | 'lease'>[];
+  /** A guard on the machine has reported that it does not control all that its unit launches. */
+  readonly hasUncontrolledSigner: boolean;
   /** The validator is paused, or the fleet is frozen. */
   readonly isSuspended: boolean;
   readonly nowMs: number;
@@ -52,6 +54,10 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   if (isEnded(lease)) return { action: 'close', reason: 'the lease has ended' };
   if (report !== undefined && report.writer !== cut.writer) {
     return { action: 'close', reason: 'it has been started since' };
+  }
+  // For example a container that starts at boot, with the keys that it has stored.
+  if (input.hasUncontrolledSigner) {
+    return { action: 'wait', reason: 'something on it may sign without a guard: run baton doctor' };
   }
   if (input.isSuspended) return { action: 'wait', reason: 'failovers are paused or frozen' };
   if (cut.failures > 0 && input.nowMs < cut.atMs + retryMs * (2 ** cut.failures - 1)) {

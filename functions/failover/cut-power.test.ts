@@ -163,3 +163,12 @@ test.each([
     expect((await world.machines.readCut(world.config.id, amber)) !== undefined).toBe(isRecorded);
   },
 );
+
+test('a machine on which the fence command failed is not powered on again', async () => {
+  const world = new FakeWorld();
+  world.config = makeConfig({ policy: { approvers: ['role/approver'], powerOn: true } });
+  world.lease = fencing();
+  world.commandResult = failed;
+  await call(world, fence, { ...fenceInput, waitedMs: 9_000 });
+  expect(await world.machines.readCut(world.config.id, amber)).toMatchObject({ isClosed: true });
+});

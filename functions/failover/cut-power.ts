@@ -88,13 +88,13 @@ const checkCut = async (search: ProofSearch): Promise<Refusal | null> => {
 };
 
 /** Lets Rejoin power the machine on again. Without the record it stays off, which is safe. */
-const recordCut = ({ deps, lease, report, signal }: ProofSearch): Promise<void> => {
+const recordCut = ({ deps, lease, report, pass, signal }: ProofSearch): Promise<void> => {
   const cut = {
     term: lease.term,
     atMs: deps.clock.epochMs(),
     writer: report?.writer,
     failures: 0,
-    isClosed: false,
+    isClosed: pass.progress.hasStopFailed === true,
   };
   return deps.records.machines
     .writeCut(lease.validator, lease.holder, cut, signal)

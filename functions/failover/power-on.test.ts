@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { noProofPrefix, type ClientInfo } from '../../core/guard/client.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { amber, birch, fencing, makeConfig, makeLease, t } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
@@ -16,9 +17,16 @@ const createWorld = async (policy: object = { powerOn: true }): Promise<FakeWorl
   return world;
 };
 
-const restore = (world: FakeWorld, lease: Lease = moved, node = amber): Promise<string | null> => {
+const restore = (
+  world: FakeWorld,
+  lease: Lease = moved,
+  node = amber,
+  client?: ClientInfo,
+): Promise<string | null> => {
   world.lease = lease;
-  return restorePower(world.deps(), world.config, node, never);
+  const deps = world.deps();
+  deps.records.readClient = async () => client;
+  return restorePower(deps, world.config, node, never);
 };
 
 test('starts the machine once, so that it stays off if an operator stops it again', async () => {
@@ -53,5 +61,14 @@ test('reports a refused order with its fix, and pauses before the next', async (
   expect(await restore(world)).toBe('ec2 gives no answer. Wait.');
   world.down.clear();
   expect(await restore(world)).toContain('the last order to power it on failed');
+  expect(world.powerState).toBe('stopped');
+});
+
+test('leaves a machine off whose guard could not prove a stop', async () => {
+  const world = await createWorld();
+  const setting = { state: 'on', sentence: noProofPrefix, fix: '' } as const;
+  expect(await restore(world, moved, amber, { release: null, setting })).toContain(
+    'without a guard',
+  );
   expect(world.powerState).toBe('stopped');
 });

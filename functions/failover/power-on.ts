@@ -1,5 +1,6 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { getPowerSwitch } from '../../adapters/power/select.ts';
+import { isStopObstacle } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
@@ -44,9 +45,23 @@ export const restorePower = async (
     readFreeze(deps, signal),
   ]);
   if (!lease) return null;
+  const guards = [{ config, node }, ...neighbours];
+  const clients = await Promise.all(
+    guards.map((guard) => records.readClient(guard.config.id, guard.node, signal)),
+  );
+  const hasUncontrolledSigner = clients.some((client) => isStopObstacle(client?.setting));
   const nowMs = clock.epochMs();
   const isSuspended = getActivePause(pause, nowMs) !== undefined || frozen !== null;
-  const decision = decidePowerOn({ node, cut, lease, report, neighbours, isSuspended, nowMs });
+  const decision = decidePowerOn({
+    node,
+    cut,
+    lease,
+    report,
+    neighbours,
+    hasUncontrolledSigner,
+    isSuspended,
+    nowMs,
+  });
   if (decision.action === 'wait') return `its power stays off for now, because ${decision.reason}`;
   if (decision.action === 'close') {
     await records.machines.writeCut(config.id, node, { ...cut, isClosed: true }, signal);

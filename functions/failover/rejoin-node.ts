@@ -16,6 +16,7 @@ import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.
 import { encodeWatermark } from '../../core/safety/watermark.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { getWakeTimeoutMs, readReports, type Reports } from '../queries/reports.ts';
+import { restorePower, type PowerOnDeps } from './power-on.ts';
 import { runDocument } from './run-document.ts';
 
 /**
@@ -23,7 +24,7 @@ import { runDocument } from './run-document.ts';
  * starts its units, and then its own reports must show that it works.
  */
 
-export type RejoinNeed = 'clock' | 'randomHex' | 'records' | 'lease' | 'power' | 'rejoinCommand';
+export type RejoinNeed = PowerOnDeps | 'randomHex' | 'rejoinCommand';
 type RejoinDeps = Pick<Deps, RejoinNeed>;
 
 export interface RejoinAttempt {
@@ -78,6 +79,10 @@ export const startUnits = async (
 ): Promise<CommandResult> => {
   const { validator, term } = lease;
   const site = findNodeSite(config, node);
+  const powerObstacle = await restorePower(deps, config, node, signal).catch(
+    logAndReturn(`Restoring the power of ${node}`, null),
+  );
+  if (powerObstacle !== null) return { outcome: 'failed', reason: powerObstacle };
   const isSwitched = config.nodes.some((entry) => entry.id === node && entry.power === true);
   if (isSwitched && downInstanceStates.includes(await deps.power.state(node, signal, site))) {
     return { outcome: 'failed', reason: 'it is powered off' };

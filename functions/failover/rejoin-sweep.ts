@@ -10,6 +10,7 @@ import type { rejoinSweep as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import { readFreeze } from '../queries/breaker.ts';
+import { restorePower } from './power-on.ts';
 import { tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
 
 /** Retries Rejoin for every quarantined node of the fleet. A schedule runs it every minute. */
@@ -34,7 +35,12 @@ const retryNode = async (
 ): Promise<boolean> => {
   const { records } = deps;
   const record = await records.readQuarantine(config.id, node, signal);
-  if (!record || !isQuarantined(record)) return false;
+  // A fenced holder whose key went nowhere has no quarantine to leave, but may need its power.
+  const onlyRestorePower = async (): Promise<false> => {
+    await restorePower(deps, config, node, signal);
+    return false;
+  };
+  if (!record || !isQuarantined(record)) return onlyRestorePower();
   const nowMs = deps.clock.epochMs();
   if (nowMs < record.atMs + config.timing.quarantineMs + graceMs) return false;
   const [lease, pause, frozen, watchRecord, report] = await Promise.all([
@@ -44,7 +50,8 @@ const retryNode = async (
     records.readWatch(config.id, homeVantage, signal),
     records.readReport(config.id, node, signal),
   ]);
-  if (!lease || lease.holder === node || lease.term < record.term) return false;
+  if (lease?.holder === node) return onlyRestorePower();
+  if (!lease || lease.term < record.term) return false;
   if (frozen || getActivePause(pause, nowMs)) return false;
   const isValidatorDown =
     lease.phase === 'FENCING' || lease.phase === 'FENCED' || watchRecord?.state === 'failing';

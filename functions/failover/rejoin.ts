@@ -62,6 +62,7 @@ export const handler = createHandler({ name: 'Rejoin', ...rejoinFunction }, rejo
   records: make.records,
   lease: make.lease,
   power: () => make.power('rejoin'),
+  remotePower: make.remotePower,
   rejoinCommand: make.rejoinCommand,
   metrics: make.metrics,
 });

@@ -52,7 +52,10 @@ const readPing = async ({
 
 const readAgentLife = async (search: ProofSearch): Promise<AgentLife> => {
   const latest = search.pass.commands?.latest;
-  if (latest === 'failed') return 'failed';
+  if (latest === 'failed') {
+    search.pass.progress.hasStopFailed = true;
+    return 'failed';
+  }
   const ping = await readPing(search);
   if (ping === 'finished') return 'working';
   const isUndelivered = latest === 'queued' && search.waitedMs >= deliveryMs;

@@ -127,7 +127,7 @@ Resources:
                 Resource: '*'
                 Condition:
                   StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
-  # Makes a fenced node a standby.
+  # Powers a fenced node on, and makes it a standby.
   RejoinRole:
     Type: AWS::IAM::Role
     Properties:
@@ -162,6 +162,12 @@ Resources:
                 Effect: Allow
                 Action: [ssm:ListCommands, ssm:GetCommandInvocation]
                 Resource: '*'
+              - Sid: RestorePower
+                Effect: Allow
+                Action: ec2:StartInstances
+                Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
+                Condition:
+                  StringEquals: { ec2:ResourceTag/baton: !Ref HomeStack }
               - Sid: SeePower
                 Effect: Allow
                 Action: ec2:DescribeInstances

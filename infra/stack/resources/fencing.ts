@@ -101,12 +101,14 @@ export const fencing = {
     description: 'Makes the old node a standby again, without a key.',
     timeoutSeconds: 100,
     memoryMb: 256,
+    inPowerNetwork: true,
     statements: [
       readItems([
         'lease#*',
         'node#*',
         'config#*',
         'quarantine#*',
+        'fence#*',
         'fleet',
         'pause#*',
         'breaker#*',
@@ -115,7 +117,11 @@ export const fencing = {
       wakeGuards,
       putItems('Quarantine', ['quarantine#*']),
       ...runDocument('RejoinDocument'),
+      // Starts machines that Fence switched off, and records that it did.
+      allow('RestorePower', 'ec2:StartInstances', instances, taggedForStack),
+      putItems('NotePowerOn', ['fence#*#cut#*']),
       describeInstances,
+      readPowerSecrets,
       assumeReachRole('rejoin'),
     ],
   }),

@@ -25,6 +25,7 @@ export const secrets = {
           'aws:PrincipalArn': [
             getArn('FenceRole'),
             getArn('FenceTestRole'),
+            getArn('RejoinRole'),
             getArn('RequestApprovalRole'),
             when('HasSlack', getArn('SlackRole')),
             when('HasSlack', getArn('AnnounceRole')),

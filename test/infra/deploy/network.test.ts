@@ -14,7 +14,7 @@ const [home, vantage] = [named('home'), named('vantage')];
 const resolve = (deployment: typeof home, parameters: Readonly<Record<string, string>> = {}) =>
   resolved(template, { ...deployment, parameters: { ...deployment.parameters, ...parameters } });
 
-test("only the two functions that call power switches join the operator's network, and their code gets no network permissions", () => {
+test("only the functions that call power switches join the operator's network, and their code gets no network permissions", () => {
   const network = {
     PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
     PowerSecurityGroupIds: 'sg-0123456789abcdef0',
@@ -34,8 +34,8 @@ test("only the two functions that call power switches join the operator's networ
   ]);
   const made = resolve(home, network);
   expect([inNetwork(made), roles(made)]).toEqual([
-    ['FenceFunction', 'FenceTestFunction'],
-    ['FenceRole', 'FenceTestRole'],
+    ['FenceFunction', 'RejoinFunction', 'FenceTestFunction'],
+    ['FenceRole', 'RejoinRole', 'FenceTestRole'],
   ]);
   expect(treeAt(made.resources, 'FenceFunction', 'Properties', 'VpcConfig')).toEqual({
     SubnetIds: ['subnet-0123456789abcdef0', 'subnet-0123456789abcdef1'],
@@ -43,6 +43,7 @@ test("only the two functions that call power switches join the operator's networ
   });
   for (const [role, name] of [
     ['FenceRole', 'fence'],
+    ['RejoinRole', 'rejoin'],
     ['FenceTestRole', 'fence-test'],
   ] as const) {
     expect(JSON.stringify(made.resources[role])).toMatch(

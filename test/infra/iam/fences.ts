@@ -87,7 +87,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
       };
     },
   };
-  const buildDependencies = (name: 'FenceTest' | 'Fence') => {
+  const buildDependencies = (name: 'FenceTest' | 'Fence' | 'Rejoin') => {
     const clients = clientsOfFunction(name, services, onCall);
     const table = { client: clients.dynamo, table: tableName };
     const secret = new SecretParameter({
@@ -141,6 +141,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
     if (!(await buildDependencies('Fence').remotePower.webhook.off(powerRequest, never))) {
       throw new Error('the power was not cut');
     }
+    await buildDependencies('Rejoin').remotePower.webhook.on(powerRequest, never);
   } finally {
     await hook.close();
   }

@@ -113,6 +113,10 @@ test.each(purposes)(
         [],
       );
       expect(await reached('ec2:StopInstances', {})).toEqual([]);
+      expect(await reached('ec2:StartInstances', { 'ec2:ResourceTag/baton': 'baton' })).toEqual(
+        purpose === 'rejoin' && node.id.startsWith('i-') ? [node] : [],
+      );
+      expect(await reached('ec2:StartInstances', {})).toEqual([]);
       const names = [
         'baton-fence',
         'baton-rejoin',

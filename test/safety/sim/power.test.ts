@@ -1,5 +1,6 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { describe, expect, test } from 'vitest';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { amber, birch } from '../../support/core.ts';
@@ -118,5 +119,42 @@ describe('a machine on which another validator signs', () => {
     };
     const { world, isSigning } = await runUnattended({ mode: 'auto', begin }, 60_000);
     expect([world.lease().holder, isSigning, listRequests(world)]).toEqual([birch, true, []]);
+  });
+});
+
+describe('a machine that Baton switched off', () => {
+  const loseHolder = (world: World): void => world.injectFault(amber, 'crash', 0);
+  const isStandby = (world: World): boolean =>
+    world.table.items.get(itemKeys.quarantine('hub-1', amber))?.['ended'] !== undefined;
+
+  test('is powered on, and becomes the standby', async () => {
+    const world = await startUnattended({ mode: 'auto' });
+    loseHolder(world);
+    await advance(world, 240_000, () => isStandby(world));
+    world.scheduler.end();
+    expect([world.lease().holder, world.machine(amber).up, isStandby(world)]).toEqual([
+      birch,
+      true,
+      true,
+    ]);
+    expect(world.checker.violations).toEqual([]);
+  });
+
+  test('signs again if the standby is lost too', async () => {
+    const world = await startUnattended({ mode: 'auto' });
+    loseHolder(world);
+    world.beforeState('Fence', () => world.injectFault(birch, 'crash', 0));
+    await advance(world, 30_000);
+    await advance(world, 600_000, () => world.signatures.isSigning(world.scheduler.nowMs));
+    world.scheduler.end();
+    expect([wasCut(world), world.lease().holder]).toEqual([true, amber]);
+    expect(world.signatures.isSigning(world.scheduler.nowMs)).toBe(true);
+    expect(world.checker.violations).toEqual([]);
+  });
+
+  test('differs from one that an operator stopped, which stays off', async () => {
+    const begin = (world: World): void => world.machine(amber).pullPlug();
+    const { world } = await runUnattended({ mode: 'auto', begin }, 150_000);
+    expect([world.lease().holder, world.machine(amber).power]).toEqual([birch, 'stopped']);
   });
 });

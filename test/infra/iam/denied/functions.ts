@@ -54,7 +54,8 @@ const calls: readonly Denied[] = [
   ...deniedTo(role('Rejoin'), {
     'rejoin fences': call('ssm:SendCommand', document('baton-fence')),
     'rejoin cuts power': call('ec2:StopInstances', instance, { 'ec2:ResourceTag/baton': 'baton' }),
-    'rejoin reads what opens a controller': call('ssm:GetParameter', powerParameter),
+    'rejoin starts a machine without the tag': call('ec2:StartInstances', instance),
+    'rejoin presses a button': call('ssm:GetParameter', slackParameter),
   }),
   ...deniedTo(role('Assess'), {
     'assess sends a command': call('ssm:SendCommand', instance, tagged),

@@ -201,4 +201,11 @@ export const powerBugs: readonly Bug[] = [
     edits: [edit('core/failover/neighbours.ts', 'isForThisCut && namesAll', 'isForThisCut')],
     catchers: [test('core/failover/neighbours.test.ts')],
   },
+  {
+    name: 'uncontrolled-signer-is-powered-on',
+    story:
+      'Baton boots a fenced machine whose container may start with the keys that it has stored.',
+    edits: [edit('core/failover/power-on.ts', 'if (input.hasUncontrolledSigner)', 'if (false)')],
+    catchers: [test('core/failover/power-on.test.ts')],
+  },
 ];
