@@ -37,6 +37,22 @@ const crashAndBoot = (seconds: number): MachineFault => ({
 });
 export const reset = crashAndBoot(30);
 
+const reboot: MachineFault = {
+  id: 'reboot',
+  title: 'its machine is rebooted, which takes 30 s',
+  inject: (stage, machine) => machine.shutDown(() => stage.bootAfter(machine, 30_000)),
+};
+
+/** On EC2 or bare metal, a guard can prove that it runs on the same machine as before. */
+const withoutIdentity = ({ id, title, inject }: MachineFault): MachineFault => ({
+  id: `${id}-no-identity`,
+  title: `${title}, on a VM that cannot be told from a copy`,
+  inject: (stage, machine) => {
+    machine.identity = null;
+    inject(stage, machine);
+  },
+});
+
 export const machineLost: MachineFault = {
   id: 'lost',
   title: 'its machine is lost',
@@ -91,9 +107,16 @@ const machineFaults: readonly MachineFault[] = [
       'The guard is one more part that can fail. The validator is down until the failover, which in mode `approve` waits for the approval.',
     inject: (stage, machine) => stage.breakGuard(machine),
   },
+  reboot,
+  withoutIdentity(reboot),
   crashAndBoot(10),
   reset,
   crashAndBoot(180),
+  {
+    ...withoutIdentity(reset),
+    reason:
+      'The previous guard could still be signing on a copy, so the machine needs a failover, which in mode `approve` waits for the approval.',
+  },
   {
     id: 'reset-expired-credentials',
     title: 'its machine resets, and boots in 30 s with credentials that are expired for 3 s',

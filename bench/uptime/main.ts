@@ -8,9 +8,10 @@ import { catalogue, selectEvents } from './catalogue.ts';
 import { measure } from './measure.ts';
 import {
   buildSummary,
-  formatRows,
+  formatRow,
   formatSection,
   formatTargets,
+  rowHeader,
   type Measurement,
   type Row,
   type Setup,
@@ -63,28 +64,41 @@ const measureRow = async ({ id, seed }: Job, printsLogs: boolean): Promise<Row> 
   };
 };
 
-const work = async ({ jobs, printsLogs, next }: Work): Promise<[number, Row][]> => {
-  const rows: [number, Row][] = [];
+type OnRow = (index: number, row: Row) => void;
+
+const work = async ({ jobs, printsLogs, next }: Work, onRow: OnRow): Promise<void> => {
   for (;;) {
     const index = Atomics.add(next, 0, 1);
     const job = jobs[index];
-    if (!job) return rows;
-    rows.push([index, await measureRow(job, printsLogs)]);
+    if (!job) return;
+    onRow(index, await measureRow(job, printsLogs));
   }
 };
 
-const workInThread = (shared: Work): Promise<[number, Row][]> =>
+const workInThread = (shared: Work, onRow: OnRow): Promise<unknown> =>
   new Promise((resolve, reject) => {
     new Worker(new URL(import.meta.url), { workerData: shared })
-      .once('message', resolve)
+      .on('message', ({ index, row }: { index: number; row: Row }) => onRow(index, row))
+      .once('exit', resolve)
       .once('error', reject);
   });
 
+/** Prints each row as soon as all earlier ones are done. */
 const runJobs = async (jobs: Job[], threads: number, printsLogs: boolean): Promise<Row[]> => {
   const shared: Work = { jobs, printsLogs, next: new Int32Array(new SharedArrayBuffer(4)) };
-  const helpers = Array.from({ length: threads - 1 }, () => workInThread(shared));
-  const rows = (await Promise.all([work(shared), ...helpers])).flat();
-  return rows.toSorted(([a], [b]) => a - b).map(([, row]) => row);
+  const rows: Row[] = [];
+  let printed = 0;
+  const onRow: OnRow = (index, done) => {
+    rows[index] = done;
+    for (let row = rows[printed]; row; row = rows[printed]) {
+      process.stdout.write(`${formatRow(row)}\n`);
+      printed += 1;
+    }
+  };
+  process.stdout.write(`${rowHeader}\n`);
+  const others = Array.from({ length: threads - 1 }, () => workInThread(shared, onRow));
+  await Promise.all([work(shared, onRow), ...others]);
+  return rows;
 };
 
 const parseCount = (option: string, text: string): number => {
@@ -134,7 +148,7 @@ const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<n
   if (options.write && !isUnsafe) writeSection('uptime', formatSection(rows, caption));
   const cpuSeconds = Math.round(process.cpuUsage().user / 1e6);
   const json = JSON.stringify({ quick, ...summary, cpuSeconds });
-  process.stdout.write(`${formatRows(rows)}\n\n${formatTargets(summary)}\n${json}\n`);
+  process.stdout.write(`\n${formatTargets(summary)}\n${json}\n`);
   if (isUnsafe) return exitCodes.signedTwice;
   return summary.worseSingleFault.length > 0 ? exitCodes.unexpected : exitCodes.done;
 };
@@ -155,4 +169,4 @@ const main = async (): Promise<number> => {
 };
 
 if (isMainThread) process.exitCode = await main();
-else parentPort?.postMessage(await work(workerData as Work));
+else await work(workerData as Work, (index, row) => parentPort?.postMessage({ index, row }));

@@ -115,18 +115,18 @@ const listFindings = (row: Row): string[] => {
 const formatLine = (id: string, cells: readonly string[], findings: string): string =>
   `${id.padEnd(48)}${cells.map((cell) => cell.padStart(9)).join('')}  ${findings}`.trimEnd();
 
-/** One line for each event and seed. */
-export const formatRows = (rows: readonly Row[]): string =>
-  [
-    formatLine('Seconds without a signature', ['seed', 'faults', 'no Baton', ...modes], ''),
-    ...rows.map((row) =>
-      formatLine(
-        row.id,
-        [String(row.seed), String(row.faults), ...formatCells([row])],
-        listFindings(row).join(', '),
-      ),
-    ),
-  ].join('\n');
+export const rowHeader = formatLine(
+  'Seconds without a signature',
+  ['seed', 'faults', 'no Baton', ...modes],
+  '',
+);
+
+export const formatRow = (row: Row): string =>
+  formatLine(
+    row.id,
+    [String(row.seed), String(row.faults), ...formatCells([row])],
+    listFindings(row).join(', '),
+  );
 
 const formatGroups = (rows: readonly Row[], withReasons: boolean): string => {
   const groups = [...Map.groupBy(rows, ({ title }) => title)];

@@ -27,6 +27,7 @@ export interface UptimeEvent {
 
 /** A daemon that cannot start exits this soon, before it has caught up. */
 const crashLoopMs = 500;
+const askAgainMs = 15_000;
 
 export class Stage {
   readonly world: World;
@@ -109,7 +110,16 @@ export class Stage {
 
   /** An operator requests a switchover. Without Baton, the validator stays where it is. */
   requestMove(): void {
-    if (this.hasBaton) this.world.startByOperator('switchover', 0);
+    if (!this.hasBaton) return;
+    const { world } = this;
+    const { term } = world.lease();
+    world.startByOperator('switchover', 0);
+    // A move can be refused before the event's fault has begun. The operator then asks once more.
+    this.after(askAgainMs, () => {
+      if (this.waitingFaults > 0 && !world.states.running && world.lease().term === term) {
+        world.startByOperator('switchover', 0);
+      }
+    });
   }
 
   /** Runs `action` when a move reaches this state. Without Baton, it runs now. */

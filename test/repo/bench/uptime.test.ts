@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   buildSummary,
-  formatRows,
+  formatRow,
   formatSection,
   isWorse,
   type Measurement,
@@ -66,7 +66,7 @@ test('the summary counts an event once, however many seeds it had', () => {
 
 test('a line shows a fault that never began, and a validator that never signed again', () => {
   const changes = { auto: down(0, { reachedStep: false }), approve: down(9, { recovered: false }) };
-  expect(formatRows([row('a', changes)])).toMatch(/^a +1 +1 +30 +– +never {2}WORSE$/m);
+  expect(formatRow(row('a', changes))).toMatch(/^a +1 +1 +30 +– +never {2}WORSE$/);
 });
 
 describe('the section of the manual', () => {
