@@ -71,6 +71,9 @@ const lasting = (
     inject: (stage, machine) => stage.inject(machine, fault, seconds * 1_000),
   }));
 
+const returnsAfterCut =
+  'The machine looks lost, and Baton cuts its power shortly before it would have come back. EC2 then takes 20 s to confirm the stop.';
+
 const machineFaults: readonly MachineFault[] = [
   daemonCrash,
   ...lasting('daemon-down', 'its daemon is down', 'killNode', [10, 60]),
@@ -110,6 +113,7 @@ const machineFaults: readonly MachineFault[] = [
   reboot,
   withoutIdentity(reboot),
   crashAndBoot(10),
+  { ...crashAndBoot(20), reason: returnsAfterCut },
   reset,
   crashAndBoot(180),
   {
@@ -126,7 +130,10 @@ const machineFaults: readonly MachineFault[] = [
     },
   },
   machineLost,
-  ...lasting('freeze', 'its machine freezes', 'freeze', [3, 12, 60]),
+  ...lasting('freeze', 'its machine freezes', 'freeze', [3, 12, 20, 60]).map((fault) => ({
+    ...fault,
+    reason: returnsAfterCut,
+  })),
   ...lasting('no-aws', 'it cannot reach AWS', 'cutAws', [30, 600]),
   ...lasting('no-peers', 'it loses its peers', 'cutChain', [10, 600]),
   ...lasting('disk-full', 'its disk is full', 'diskFull', [600]),

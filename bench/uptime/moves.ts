@@ -1,3 +1,4 @@
+import type { ServiceName } from '../../test/safety/sim/service-outages.ts';
 import { daemonCrash, guardCrash, machineLost, reset } from './machine-faults.ts';
 import { services, toOutageId } from './outages.ts';
 import type { Role, Stage, UptimeEvent } from './stage.ts';
@@ -24,33 +25,28 @@ interface Disturbance {
   readonly inject: (stage: Stage) => () => void;
   /** Why a planned move that has taken the term suffers from it. */
   readonly reason?: string | undefined;
+  /** Why one that has not taken it yet does. */
+  readonly earlyReason?: string | undefined;
 }
 
-const serviceNames: Readonly<Record<string, string>> = {
-  dynamo: 'DynamoDB',
-  kms: 'KMS',
-  sts: 'STS',
-  ssm: 'SSM',
-  ec2: 'EC2',
-  lambda: 'Lambda',
-  sfn: 'Step Functions',
-};
-
 const needsService =
-  'The holder has given up the key, and no node can get it without this service.';
-const serviceReasons: Readonly<Record<string, string>> = {
-  dynamo: needsService,
-  kms: needsService,
-  lambda: needsService,
-  sfn: needsService,
+  'The holder has given up the key, and no node gets it without DynamoDB, KMS, Lambda and Step Functions.';
+const needsVantages = "The release retries for some seconds to read the chain's head.";
+const failsAfterCheck =
+  'KMS fails in the 5 s between its check and the term, when the holder gives up the key.';
+
+const explainOutage = (service: ServiceName): string | undefined => {
+  if (service.startsWith('vantage')) return needsVantages;
+  return ['dynamo', 'kms', 'lambda', 'sfn'].includes(service) ? needsService : undefined;
 };
 
-const toOutages = (service: (typeof services)[number]): Disturbance[] =>
+const toOutages = (service: ServiceName): Disturbance[] =>
   (['down', 'brownout'] as const).map((kind) => ({
     id: toOutageId(service, kind),
-    title: `${serviceNames[service] ?? 'a vantage'} fails`,
+    title: 'a service or vantage fails for 90 s',
     inject: (stage) => () => stage.takeAway(service, outageMs, kind),
-    reason: serviceReasons[service],
+    reason: explainOutage(service),
+    earlyReason: service === 'kms' ? failsAfterCheck : undefined,
   }));
 
 const toCrashes = (role: Role, faults: readonly (typeof reset)[]): Disturbance[] =>
@@ -84,9 +80,9 @@ const toPlannedMove = (step: string, disturbance: Disturbance): UptimeEvent => {
   const isEarly = stepsBeforeTerm.includes(step);
   return {
     id: `planned/${step}/${disturbance.id}`,
-    title: `Planned move: ${disturbance.title} ${isEarly ? 'before' : 'after'} the term is taken`,
+    title: `Planned move, ${isEarly ? 'before' : 'after'} the term is taken: ${disturbance.title}`,
     faults: isEarly ? 1 : 2,
-    reason: isEarly ? undefined : disturbance.reason,
+    reason: isEarly ? disturbance.earlyReason : disturbance.reason,
     quick: step === 'TakeTerm' && /^(kms-down|east-down|standby-lost)$/.test(disturbance.id),
     begin: (stage) => schedule(stage, step, disturbance.inject(stage), () => stage.requestMove()),
   };

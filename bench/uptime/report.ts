@@ -128,24 +128,27 @@ export const formatRow = (row: Row): string =>
     listFindings(row).join(', '),
   );
 
-const formatGroups = (rows: readonly Row[], withReasons: boolean): string => {
-  const groups = [...Map.groupBy(rows, ({ title }) => title)];
+const getReason = (row: Row): string => (isWorse(row) ? (row.reason ?? 'Not explained.') : '');
+
+/**
+ * Events share a line if they have the same title and reason, and such groups share one if all
+ * their figures are equal.
+ */
+const formatGroups = (rows: readonly Row[]): string => {
+  const groups = [...Map.groupBy(rows, (row) => `${row.title} ${getReason(row)}`).values()];
+  const toCells = (group: readonly Row[]): string[] => [
+    ...formatCells(group),
+    ...new Set(group.map(getReason)),
+  ];
+  const lines = [...Map.groupBy(groups, (group) => toCells(group).join('|')).values()];
   return toTable(
-    [
-      'Event',
-      'Variants',
-      'No Baton',
-      '`auto`',
-      '`approve`',
-      ...(withReasons ? ['Why Baton can be worse'] : []),
-    ],
-    groups.map(([title, group]) => {
-      const reasons = group.filter(isWorse).map(({ reason }) => reason ?? 'Not explained.');
+    ['Event', 'Variants', 'No Baton', '`auto`', '`approve`', 'Why Baton is worse'],
+    lines.map((equalGroups) => {
+      const line = equalGroups.flat();
       return [
-        title,
-        String(new Set(group.map(({ id }) => id)).size),
-        ...formatCells(group),
-        ...(withReasons ? [[...new Set(reasons)].join(' ')] : []),
+        [...new Set(line.map(({ title }) => title))].join('<br>'),
+        String(new Set(line.map(({ id }) => id)).size),
+        ...toCells(line),
       ];
     }),
   );
@@ -156,14 +159,8 @@ export const formatSection = (rows: readonly Row[], caption: string): string =>
   [
     formatTargets(buildSummary(rows)),
     '### One fault',
-    formatGroups(
-      rows.filter(({ faults }) => faults === 1),
-      false,
-    ),
+    formatGroups(rows.filter(({ faults }) => faults === 1)),
     '### A coincidence of two',
-    formatGroups(
-      rows.filter(({ faults }) => faults === 2),
-      true,
-    ),
+    formatGroups(rows.filter(({ faults }) => faults === 2)),
     `*${caption}*`,
   ].join('\n\n');

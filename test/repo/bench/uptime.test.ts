@@ -75,6 +75,13 @@ describe('the section of the manual', () => {
     expect(section).toContain('| A reset | 2 | 30 | 4 to 20 | 30 |');
   });
 
+  test('joins events with equal figures, and keeps apart one in which Baton is worse', () => {
+    const rows = [row('a'), row('b', { title: 'A freeze' }), row('c', { auto: down(90) })];
+    const section = formatSection(rows, 'caption');
+    expect(section).toContain('| A reset<br>A freeze | 2 | 30 | 20 | 30 |  |');
+    expect(section).toContain('| A reset | 1 | 30 | 90 | 30 | Not explained. |');
+  });
+
   test.each([
     [{ auto: down(90), reason: 'KMS is needed.' }, 'KMS is needed.'],
     [{ auto: down(90) }, 'Not explained.'],
