@@ -34,6 +34,9 @@ export class SimEc2 {
   /** Decided once, at launch. */
   readonly #hibernates = new Map<string, boolean>();
 
+  /** The boots that a request has ended. */
+  readonly #stoppedBoots = new Set<string>();
+
   constructor(options: SimEc2Options) {
     this.#options = options;
     this.#random = new Prng(options.seed + ownStream * 2 ** 32);
@@ -51,6 +54,11 @@ export class SimEc2 {
     return known;
   }
 
+  /** True if it is off, or going off, because Baton requested that. */
+  isStoppedOnRequest(machine: Machine): boolean {
+    return this.#stoppedBoots.has(machine.place);
+  }
+
   #later(machine: Machine, action: () => void): void {
     this.#options.scheduler.after(
       this.#random.between(2_000, 15_000),
@@ -66,6 +74,7 @@ export class SimEc2 {
         if (machine.power === 'stopped') machine.boot();
       });
     }
+    if (machine.power === 'running') this.#stoppedBoots.add(machine.place);
     machine.stopInstance();
     return { previous, current: toState(machine.power) };
   }

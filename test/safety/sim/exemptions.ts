@@ -13,7 +13,7 @@ import { readWriterId } from './documents.ts';
 import type { SimEc2 } from './ec2.ts';
 import { publicKey as enrolledKey } from './enrolment.ts';
 import type { Machine } from './machine.ts';
-import type { SimStates } from './step-functions.ts';
+import type { Execution } from './step-functions.ts';
 import type { Table } from './table.ts';
 
 /**
@@ -24,11 +24,14 @@ import type { Table } from './table.ts';
 
 /** One validator, and the true state of everything around it. */
 export interface Deployment {
+  /** Unique within the run. */
+  readonly name: string;
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly machines: ReadonlyMap<string, Machine>;
   readonly table: Table;
-  readonly states: SimStates;
+  /** Its executions, oldest first. */
+  readonly executions: readonly Execution[];
   readonly ec2: SimEc2;
   readonly chain: Chain;
   readonly publicKey: string;
@@ -53,7 +56,7 @@ const isPaused = (deployment: Deployment): boolean =>
 
 /** The last decision is a denial. It no longer counts once the validator has recovered since. */
 const isDenied = (deployment: Deployment): boolean => {
-  const { table, config, lease, states, lastSignedMs } = deployment;
+  const { table, config, lease, executions, lastSignedMs } = deployment;
   const decided = [...table.items]
     .filter(([pk]) => pk.startsWith(itemKeys.approval('')))
     .map(([, item]) => unmarshall(item) as ApprovalRecord)
@@ -62,21 +65,20 @@ const isDenied = (deployment: Deployment): boolean => {
         validator === config.id && (state === 'approved' || state === 'denied'),
     );
   if (decided?.state !== 'denied') return false;
-  const deniedMs = states.executions.get(decided.execution)?.endedMs ?? Infinity;
+  const deniedMs = executions.find(({ name }) => name === decided.execution)?.endedMs ?? Infinity;
   return lease.phase !== 'HELD' || lastSignedMs < deniedMs;
 };
 
 /** A slot of an execution that never took a term is a leak, so it does not count. */
 const isLimitReached = (deployment: Deployment): boolean => {
-  const { config, states } = deployment;
-  const moves = [...states.executions.values()].filter(
-    ({ name, entered }) => name.startsWith(`${config.id}.`) && entered.has('Settle'),
-  );
+  const { config, executions } = deployment;
+  const moves = executions.filter(({ entered }) => entered.has('Settle'));
   if (moves.length >= config.policy.maxPerDay) return true;
   const hourly = readItem<Starts>(deployment, `breaker#starts#${chainLabel(config.chain)}`);
   if (!hourly) return false;
   const used = hourly.started.filter(
-    ({ execution }) => states.executions.get(execution)?.entered.has('Fence') ?? true,
+    ({ execution }) =>
+      executions.find(({ name }) => name === execution)?.entered.has('Fence') ?? true,
   );
   return used.length >= hourly.most;
 };
@@ -93,38 +95,72 @@ const isChainHalted = ({ chain: { awaitedDuty }, publicKey, lease }: Deployment)
 
 const isRunning = ({ up, power }: Machine): boolean => up && power === 'running';
 
-/** Its guard stays closed, as it must, because another program really had the node's identity. */
-const isLockedOut = ({ sharedIdentity, guard }: Machine): boolean =>
-  sharedIdentity && guard !== null && (guard.displaced || guard.unproven !== null);
+const canPowerOff = ({ config, ec2 }: Deployment, { id, options }: Machine): boolean =>
+  config.policy.evidence.includes('powered-off') &&
+  options.node.power === true &&
+  !ec2.canHibernate(id);
 
-/** A validator that a fence command stopped counts, because Baton can start it again. */
-const isHealthy = (machine: Machine): boolean =>
-  isRunning(machine) && (machine.nodeUp || machine.nodeMasked) && !isLockedOut(machine);
+const readReport = (deployment: Deployment, { id }: Machine): NodeReport | undefined =>
+  readItem<NodeReport>(deployment, itemKeys.node(deployment.config.id, id));
 
-const hasHealthyNode = ({ config, machines }: Deployment): boolean =>
-  config.nodes.some(({ id }) => {
-    const machine = machines.get(id);
-    return machine !== undefined && isHealthy(machine);
+/** A copy of the machine, or a rogue program, wrote the node's last report. */
+const isImpersonated = (deployment: Deployment, machine: Machine): boolean =>
+  machine.sharedIdentity && readWriterId(machine) !== readReport(deployment, machine)?.writer;
+
+/**
+ * Its guard must stay closed, because another program really had the node's identity: it displaced
+ * the guard, or it holds a term in which it signs without AWS.
+ */
+const isLockedOut = (deployment: Deployment, machine: Machine): boolean => {
+  if (machine.sharedIdentity && machine.guard?.displaced === true) return true;
+  if (!isImpersonated(deployment, machine)) return false;
+  const report = readReport(deployment, machine);
+  return report?.armed === false && (report.armedTerm ?? 0) > (report.relinquished?.term ?? 0);
+};
+
+/** A machine without an identity cannot prove that a crash was a reboot, and not a copy. */
+const needsFence = ({ identity, guard }: Machine): boolean =>
+  identity === null && guard !== null && guard.unproven !== null;
+
+/** A node that Baton has stopped or must fence first counts, if Baton may start it again. */
+const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
+  const { config, lease, ec2 } = deployment;
+  const { evidence, powerOn = false } = config.policy;
+  if (isLockedOut(deployment, machine)) return false;
+  if (ec2.isStoppedOnRequest(machine)) return powerOn;
+  if (!isRunning(machine) || !(machine.nodeUp || machine.nodeMasked)) return false;
+  if (machine.id !== lease.holder || !needsFence(machine)) return true;
+  return evidence.includes('stopped') || (powerOn && canPowerOff(deployment, machine));
+};
+
+const hasHealthyNode = (deployment: Deployment): boolean =>
+  deployment.config.nodes.some(({ id }) => {
+    const machine = deployment.machines.get(id);
+    return machine !== undefined && isHealthy(deployment, machine);
   });
 
 /** True if the holder can sign again itself, or can be proven fenced without an operator. */
 const canProveFence = (deployment: Deployment): boolean => {
-  const { config, lease, machines, ec2 } = deployment;
+  const { config, lease, machines } = deployment;
   const holder = machines.get(lease.holder);
-  if (lease.phase === 'FENCED' || (holder && isHealthy(holder))) return true;
+  if (lease.phase === 'FENCED') return true;
   if (!holder) return false;
-  const report = readItem<NodeReport>(deployment, itemKeys.node(config.id, lease.holder));
+  if (isHealthy(deployment, holder)) return true;
+  const report = readReport(deployment, holder);
   const isPossible: Record<EvidenceKind, boolean> = {
-    relinquished: isRunning(holder) && !isLockedOut(holder),
-    // Stopping this machine proves nothing if a copy of it wrote the last report.
-    stopped:
-      isRunning(holder) && (!holder.sharedIdentity || readWriterId(holder) === report?.writer),
-    'powered-off': holder.options.node.power === true && !ec2.canHibernate(holder.id),
+    relinquished: isRunning(holder) && !isLockedOut(deployment, holder) && !needsFence(holder),
+    stopped: isRunning(holder) && !isImpersonated(deployment, holder),
+    'powered-off': canPowerOff(deployment, holder),
     lapsed: report?.armed === true && report.armedTerm === lease.releasedTerm,
     attested: false,
   };
   return config.policy.evidence.some((kind) => isPossible[kind]);
 };
+
+/** The operator sealed one key, and configured the probes for another. */
+const hasWrongKey = (deployment: Deployment): boolean =>
+  readItem<{ publicKey: string }>(deployment, itemKeys.vault(deployment.config.id))?.publicKey !==
+  deployment.publicKey;
 
 const rules = {
   tableRestored: isTableRestored,
@@ -133,6 +169,7 @@ const rules = {
   denied: isDenied,
   limitReached: isLimitReached,
   chainHalted: isChainHalted,
+  wrongKey: hasWrongKey,
   noHealthyNode: (deployment) => !hasHealthyNode(deployment),
   noProof: (deployment) => !canProveFence(deployment),
 } satisfies Record<string, (deployment: Deployment) => boolean>;

@@ -1,25 +1,27 @@
-import type { Deployment, Exemption } from './exemptions.ts';
+import { findExemption, type Deployment, type Exemption } from './exemptions.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /**
- * The liveness check. Once the faults have ended, Baton is on its own: Watch runs and approvers
- * answer, but nobody types a command, attests or repairs a machine. The validator must sign again
- * with its lease HELD, unless an exemption applies.
+ * The liveness check. Once the faults have ended, Baton is on its own: its schedules run and
+ * approvers answer, but nobody types a command, attests or repairs a machine. Each validator must
+ * sign again with its lease HELD, unless an exemption applies.
  */
 
 export type Liveness =
   | { readonly result: 'recovered'; readonly afterMs: number }
-  | { readonly result: Exemption | 'stuck' | 'unsafe' };
+  | { readonly result: Exemption | 'stuck' };
 
-export interface RecoveryOptions {
+export interface LivenessRun {
   readonly scheduler: Scheduler;
-  readonly isRecovered: () => boolean;
-  readonly findExemption: () => Exemption | null;
-  readonly hasViolation: () => boolean;
+  readonly checker: { readonly violations: readonly string[]; violate(message: string): void };
+  /** The current state of each validator. */
+  readonly inspect: () => readonly Deployment[];
+  /** Checks safety after each event. */
   readonly afterEach: () => void;
+  readonly log: (message: string) => void;
 }
 
-export const maxRecoveryMs = 600_000;
+const maxRecoveryMs = 600_000;
 const pollMs = 1_000;
 /**
  * Delayed requests, commands and paused functions still arrive for this long. An exemption that
@@ -29,38 +31,61 @@ const lateEffectsMs = 60_000;
 /** Longer than any process stays down or paused by itself. */
 const minExemptMs = 30_000;
 
-/** True if the lease is HELD, its holder signs, and no execution is running. */
-export const isRecovered = ({ lease, machines, states, chain, publicKey }: Deployment): boolean => {
+/** True if the lease is HELD, its holder signs, and none of its executions is running. */
+export const isRecovered = (deployment: Deployment): boolean => {
+  const { lease, machines, executions, chain, publicKey } = deployment;
   const holder = machines.get(lease.holder);
-  if (states.running || lease.phase !== 'HELD' || !holder) return false;
-  const signers = [0, 1, 2].map((age) => chain.getSigner(chain.head - age, publicKey));
-  return signers.includes(holder.name) && holder.canSign();
+  if (lease.phase !== 'HELD' || !holder?.nodeUp || !holder.canSign()) return false;
+  if (executions.some(({ status }) => status === 'RUNNING')) return false;
+  return [0, 1, 2].some((age) => chain.getSigner(chain.head - age, publicKey) === holder.name);
 };
 
-export const awaitRecovery = async (run: RecoveryOptions): Promise<Liveness> => {
-  const { scheduler } = run;
-  const startMs = scheduler.nowMs;
-  let exemptSinceMs: number | null = null;
-  for (let elapsedMs = 0; elapsedMs <= maxRecoveryMs; elapsedMs += pollMs) {
-    await scheduler.run(startMs + elapsedMs, run.hasViolation, run.afterEach);
-    if (run.hasViolation()) return { result: 'unsafe' };
-    if (run.isRecovered()) return { result: 'recovered', afterMs: elapsedMs };
-    if (exemptSinceMs === null && elapsedMs > lateEffectsMs) continue;
-    const exemption = run.findExemption();
-    if (exemption === null) exemptSinceMs = null;
-    else if (elapsedMs - (exemptSinceMs ??= elapsedMs) >= minExemptMs) return { result: exemption };
-  }
-  return { result: 'stuck' };
-};
-
-/** The violation of a run that is stuck, with the state that is needed to find the cause. */
-export const describeStuck = ({ config, lease, machines, states }: Deployment): string => {
-  const nodes = config.nodes.flatMap(({ id }) => machines.get(id)?.describe() ?? []);
-  const last = [...states.executions.values()].at(-1);
+const describeStuck = ({ config, lease, machines, executions }: Deployment): string => {
+  const last = executions.at(-1);
   return [
     `no recovery: ${maxRecoveryMs / 60_000} minutes after the faults ended, ${config.id} still needs an operator`,
     `Term ${lease.term} is ${lease.phase} with holder ${machines.get(lease.holder)?.name ?? lease.holder}`,
-    ...nodes,
+    ...config.nodes.flatMap(({ id }) => machines.get(id)?.describe() ?? []),
     `Last execution: ${last ? last.error || last.status : 'none'}`,
   ].join('. ');
+};
+
+/** Returns a function that is polled with one validator's state until it returns a result. */
+const followValidator = (): ((deployment: Deployment, elapsedMs: number) => Liveness | null) => {
+  let exemptSinceMs: number | null = null;
+  return (deployment, elapsedMs) => {
+    if (isRecovered(deployment)) return { result: 'recovered', afterMs: elapsedMs };
+    if (elapsedMs >= maxRecoveryMs) return { result: 'stuck' };
+    if (exemptSinceMs === null && elapsedMs > lateEffectsMs) return null;
+    const exemption = findExemption(deployment);
+    exemptSinceMs = exemption === null ? null : (exemptSinceMs ?? elapsedMs);
+    const isLasting = exemptSinceMs !== null && elapsedMs - exemptSinceMs >= minExemptMs;
+    return exemption !== null && isLasting ? { result: exemption } : null;
+  };
+};
+
+/** Returns one result for each validator, or fewer if a violation ends the run first. */
+export const checkLiveness = async (run: LivenessRun): Promise<Liveness[]> => {
+  const { scheduler, checker } = run;
+  const startMs = scheduler.nowMs;
+  const hasViolation = (): boolean => checker.violations.length > 0;
+  const open = new Map(run.inspect().map(({ name }) => [name, followValidator()]));
+  const results: Liveness[] = [];
+  for (let elapsedMs = 0; open.size > 0; elapsedMs += pollMs) {
+    await scheduler.run(startMs + elapsedMs, hasViolation, run.afterEach);
+    if (hasViolation()) break;
+    const deployments = run.inspect();
+    for (const [name, follow] of open) {
+      const deployment = deployments.find((candidate) => candidate.name === name);
+      const liveness = deployment && follow(deployment, elapsedMs);
+      if (liveness === null) continue;
+      open.delete(name);
+      // A command that was still running has retired it.
+      if (!deployment || !liveness) continue;
+      results.push(liveness);
+      run.log(`Liveness of ${name}: ${liveness.result}.`);
+      if (liveness.result === 'stuck') checker.violate(describeStuck(deployment));
+    }
+  }
+  return results;
 };

@@ -7,12 +7,22 @@ import type { World } from './world.ts';
 /** The operator who repairs what Baton must not or cannot recover by itself. */
 
 const maxRepairMs = 600_000;
+const guardStartMs = 1_000;
 const operatorPollMs = 4_000;
 const patienceMs = 20_000;
 const settleMs = 20_000;
 const longSettleMs = 36_000;
 
-const isHealthy = (world: World): boolean => !world.states.running && isRecovered(world.inspect());
+const isHealthy = (world: World): boolean => isRecovered(world.inspect());
+
+/** They look again once the guards have started, because only then does a guard name its rival. */
+const repairMachines = (world: World): void => {
+  const heal = (): void => {
+    for (const machine of world.machines.values()) machine.heal();
+  };
+  heal();
+  world.scheduler.after(guardStartMs, 'operator', heal);
+};
 
 /**
  * An operator who follows the runbook: if no execution runs and no node signs, request a failover.
@@ -24,7 +34,7 @@ const operate = (world: World): void => {
     idleMs = world.states.running ? 0 : idleMs + operatorPollMs;
     if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !isHealthy(world)) {
       // An earlier command may have arrived late, so they check the machines again.
-      for (const machine of world.machines.values()) machine.heal();
+      repairMachines(world);
     }
     // A guard that takes over from a clone needs time. After a few failed tries they wait as long
     // as its log says.
@@ -58,7 +68,7 @@ export const repair = async (world: World): Promise<void> => {
   const { scheduler, checker } = world;
   world.log('An operator repairs every machine.');
   world.repairing = true;
-  for (const machine of world.machines.values()) machine.heal();
+  repairMachines(world);
   operate(world);
   const progressed = await scheduler.run(
     scheduler.nowMs + maxRepairMs,

@@ -11,6 +11,8 @@ export interface Setup {
   readonly mode: 'auto' | 'approve';
   readonly evidence: readonly string[];
   readonly power: boolean;
+  /** Baton powers a machine on again after it has cut its power. */
+  readonly powerOn?: boolean;
   readonly nodes: 2 | 3;
   readonly answerers: readonly ApproverKind[];
   /** Whether an operator cuts the machine's power and attests to it. */
@@ -47,7 +49,7 @@ export const timing = {
 };
 
 export const buildConfig = (
-  setup: Pick<Setup, 'mode' | 'evidence' | 'power' | 'nodes' | 'timing' | 'hold'>,
+  setup: Pick<Setup, 'mode' | 'evidence' | 'power' | 'powerOn' | 'nodes' | 'timing' | 'hold'>,
   publicKey: string,
 ): ValidatorConfig => {
   const [config] = validatorsFile.parse(
@@ -69,6 +71,7 @@ export const buildConfig = (
         approvers: ['role/approver'],
         evidence: setup.evidence,
         onControlPlaneLoss: setup.hold ? 'hold' : 'stop',
+        ...(setup.powerOn === true && { powerOn: true }),
         approvalMs: 20_000,
         maxPerDay: 100,
         assumptions: {

@@ -1,8 +1,7 @@
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { amber } from '../../support/core.ts';
-import { findExemption } from './exemptions.ts';
 import { formatPlannedFault } from './faults.ts';
-import { awaitRecovery, describeStuck, isRecovered, type Liveness } from './liveness.ts';
+import { checkLiveness, type Liveness } from './liveness.ts';
 import { repair } from './repair.ts';
 import { startRogue } from './rogue.ts';
 import type { OutageKind, ServiceName } from './service-outages.ts';
@@ -86,29 +85,26 @@ const endFaults = (world: World): void => {
   for (const machine of world.machines.values()) machine.endFaults();
 };
 
-const checkLiveness = async (world: World, hasFailed: () => boolean): Promise<Liveness> => {
+/** Baton must recover alone. If the run is exempt, it must recover with an operator's help. */
+const requireRecovery = async (world: World): Promise<Liveness[]> => {
   const { scheduler, checker } = world;
   watch(world);
-  const liveness = await awaitRecovery({
+  const results = await checkLiveness({
     scheduler,
-    isRecovered: () => !hasFailed() && isRecovered(world.inspect()),
-    findExemption: () => findExemption(world.inspect()),
-    hasViolation: () => checker.violations.length > 0,
+    checker,
+    inspect: () => [world.inspect()],
     afterEach: () => checker.afterEvent(),
+    log: (message) => world.log(message),
   });
-  world.log(`Liveness check: ${liveness.result}.`);
-  if (liveness.result === 'stuck') checker.violate(describeStuck(world.inspect()));
-  else if (liveness.result !== 'recovered' && liveness.result !== 'unsafe') await repair(world);
-  return liveness;
+  if (checker.violations.length === 0 && results[0]?.result !== 'recovered') await repair(world);
+  return results;
 };
 
 const checkRecovery = async (world: World, { nextFailure }: RunOptions): Promise<Liveness[]> => {
-  const first = await checkLiveness(world, () => false);
-  if (nextFailure === undefined || first.result !== 'recovered') return [first];
-  const { holder } = world.lease();
-  world.injectFault(holder, nextFailure, 1e9);
-  const hasFailed = (): boolean => !world.machine(holder).nodeUp && world.lease().holder === holder;
-  return [first, await checkLiveness(world, hasFailed)];
+  const first = await requireRecovery(world);
+  if (nextFailure === undefined || first[0]?.result !== 'recovered') return first;
+  world.injectFault(world.lease().holder, nextFailure, 1e9);
+  return [...first, ...(await requireRecovery(world))];
 };
 
 export const simulate = async (options: RunOptions): Promise<Outcome> => {

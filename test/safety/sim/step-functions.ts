@@ -54,6 +54,11 @@ export class SimStates {
     return false;
   }
 
+  /** Oldest first. */
+  listExecutions(validator: string): Execution[] {
+    return [...this.executions.values()].filter(({ name }) => name.startsWith(`${validator}.`));
+  }
+
   serve(action: string, input: Input, staleMs: number): unknown {
     switch (action) {
       case 'StartExecution':

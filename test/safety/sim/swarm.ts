@@ -71,7 +71,7 @@ export const swarmOptions = (seed: number): RunOptions => {
   if (scenario.name === 'drifting') return { seed, scenario: drawn, chances };
   return {
     seed,
-    scenario: drawn,
+    scenario: { ...drawn, powerOn: random.chance(0.4) },
     chances,
     watched: random.chance(0.25),
     ...(random.chance(0.25) && { outage: drawOutage(random) }),

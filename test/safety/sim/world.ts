@@ -248,9 +248,11 @@ export class World {
 
   /** The validator's true state. */
   inspect(): Deployment {
-    const { config, machines, table, states, ec2, chain } = this;
+    const { config, machines, table, ec2, chain } = this;
+    const executions = this.states.listExecutions(validator);
     const signer = { publicKey, lastSignedMs: this.signatures.lastMs };
-    return { config, lease: this.lease(), machines, table, states, ec2, chain, ...signer };
+    const lease = this.lease();
+    return { name: validator, config, lease, machines, table, executions, ec2, chain, ...signer };
   }
 
   injectFault(id: string, fault: HostFault, lengthMs: number): void {

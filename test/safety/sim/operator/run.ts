@@ -11,7 +11,7 @@ import { prepareApply, prepareGate, prepareSeal, type Target } from './commands.
 import { firstKey } from './keys.ts';
 import { Operator, type CommandCounts } from './operator.ts';
 import { drawOutages } from './outages.ts';
-import { checkLiveness } from './recovery.ts';
+import { requireRecovery } from './recovery.ts';
 import { inSandbox } from './sandbox.ts';
 import { Stack, type Shared } from './stack.ts';
 import { firstId, secondId, watchedKey, type Policy } from './validators.ts';
@@ -154,7 +154,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   log('The faults end.');
   faults.enabled = false;
   for (const machine of machines) machine.endFaults();
-  const liveness = isLivenessRequired ? [await checkLiveness(shared, stacks)] : [];
+  const liveness = isLivenessRequired ? await requireRecovery(shared, stacks) : [];
 
   log('Every machine is repaired.');
   for (const machine of machines) machine.heal();
