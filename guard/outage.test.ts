@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { getTakeoverWait } from '../core/guard/takeover-wait.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { amber, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
+import { amber, birch, fencing, makeLease, makeReport, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** A holder's guard through outages of AWS, and its successor after a crash or a reboot. */
@@ -192,6 +192,14 @@ describe('a guard that must wait', () => {
       expect(signs(harness)).toBe(true);
       expect(harness.stored).toMatchObject({ distress: null });
       expect(getTakeoverWait(harness.stored)).toBeNull();
+    });
+  });
+  test('does not log NodeUnproven if another node already holds a later term', async () => {
+    await withGuard(afterCrash(false), async (harness) => {
+      harness.lease = makeLease({ holder: birch, term: t(2) });
+      await harness.during(20_000);
+      expect(harness.logLines.join()).not.toContain('NodeUnproven');
+      expect(harness.stored).toMatchObject({ writer: 'a'.repeat(32) });
     });
   });
   test('under policy hold, takes over only once the lease has a proof against its node', async () => {

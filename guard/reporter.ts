@@ -113,6 +113,7 @@ export class Reporter {
   #promises: Promises | null = null;
   #rival: { readonly id: string; readonly atMs: MonotonicMs } | null = null;
   #waitSignal: { readonly beat: number; readonly atMs: MonotonicMs } | null = null;
+  #leaseAtStart: Lease | undefined;
   #home: HomeTable | null = null;
   /** This guard never opens the gate for a term up to this one. */
   #abandonedTerm = 0;
@@ -193,7 +194,7 @@ export class Reporter {
       nowMs: clock.monotonicMs(),
       timing: config.timing,
       idleReportMs: maxReportIntervalMs,
-      lease: this.lease,
+      lease: this.lease ?? this.#leaseAtStart,
       ended: this.#hasPreviousEnded(),
     };
   }
@@ -231,6 +232,7 @@ export class Reporter {
         // Read after the report, so that a lease that is older than the report must have been
         // restored.
         const lease = await readLease(signal);
+        this.#leaseAtStart = lease;
         this.#state = onReportRead(this.#state, stored, clock.monotonicMs());
         const highestTermSeen = Math.max(stored?.floor ?? 0, readHighestTerm());
         this.#abandonedTerm = findAbandonedTerm({
