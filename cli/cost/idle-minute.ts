@@ -24,6 +24,7 @@ import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { suppressZeros, type MetricsRecorder } from '../../functions/middleware/metrics.ts';
 import { readPage } from '../../functions/operators/console-read.ts';
+import { rejoinSweep } from '../../functions/failover/rejoin-sweep.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { watch } from '../../functions/watch/watch.ts';
 
@@ -33,7 +34,7 @@ import { watch } from '../../functions/watch/watch.ts';
  */
 
 export interface ValidatorMinute {
-  /** Read units of Watch and Survey. */
+  /** Read units of Watch, Survey and the schedule of Rejoin. */
   readonly watchReads: number;
   /** Read units for one load of the console's fleet page. */
   readonly pageReads: number;
@@ -361,6 +362,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     const surveyedMs = nowMs;
     await survey({}, { ...deps, ...surveyStores }, signal, () => 50_000);
     surveySeconds = (nowMs - surveyedMs) / 1_000;
+    await rejoinSweep({ sweep: true }, deps, signal, () => 100_000);
   }
   const before = { ...counts.reads };
   const shownMs = nowMs;

@@ -136,7 +136,7 @@ export const priceValidator = (
       usd: usd(guards.reads, read.usd),
     },
     { what: 'the guards report', usd: usd(guards.writes, write.usd) },
-    { what: 'watch and survey read', usd: usd(watchReads, read.usd) },
+    { what: 'watch, survey and Rejoin read', usd: usd(watchReads, read.usd) },
     ...priceArbiter(config, prices, options),
   ];
 };

@@ -34,7 +34,7 @@ export const isQuarantined = (record: Quarantine | undefined): boolean =>
  * How a holder failed, which decides what shows that it works again.
  * - `visible`: the health check of a standby shows this fault too.
  * - `hidden`: its daemon failed, and cannot run without the key.
- * - `unexplained`: it did not sign, although its guard reported that all was well.
+ * - `unexplained`: it did not sign, and its guard had reported no cause.
  */
 const holderFault = z.strictObject({
   kind: z.enum(['visible', 'hidden', 'unexplained']),
@@ -85,11 +85,11 @@ export const findHolderFault = (
   if (plan.kind !== 'failover') return null;
   if (plan.phase === 'RELEASED') {
     const message = 'it got the key but was never seen signing';
-    return { kind: report.signing ? 'unexplained' : 'visible', message };
+    return { kind: report.signing || runsOnlyWithKey ? 'unexplained' : 'visible', message };
   }
   if (plan.cause.kind === 'operator') return null;
-  const isUnexplained = runsOnlyWithKey && report.signing;
-  return { kind: isUnexplained ? 'unexplained' : 'visible', message: 'it stopped signing' };
+  // A guard that is restarting a broken daemon has not reported the failure yet.
+  return { kind: runsOnlyWithKey ? 'unexplained' : 'visible', message: 'it stopped signing' };
 };
 
 /** The recorded fault, unless the node has held a term since. */
@@ -113,7 +113,7 @@ export const explainNeedsOperator = (
   }
   // With any other proof the guard did not respond, which explains the failure.
   if (fault?.kind === 'unexplained' && record.kind === 'relinquished' && !isValidatorDown) {
-    return `${fault.message}, and its guard reported no cause`;
+    return `${fault.message}, and Baton does not know why`;
   }
   return null;
 };

@@ -87,14 +87,19 @@ const probeMidMove = async (
 /** Waits for the nodes that could get the key. A move in progress prefers its own candidate. */
 const waitForCandidates = (
   deps: Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease'>,
-  options: { config: ValidatorConfig; lease: Lease | undefined; to: NodeId | undefined },
+  options: {
+    config: ValidatorConfig;
+    lease: Lease | undefined;
+    to: NodeId | undefined;
+    isPatient: boolean;
+  },
   signal: AbortSignal,
 ): ReturnType<typeof wakeAndWaitForReports> => {
-  const { config, lease, to } = options;
+  const { config, lease, to, isPatient } = options;
   const nodes = config.nodes.map(({ id }) => id);
   if (to !== undefined || !lease || !isMidMove(lease)) {
     const watched = nodes.filter((id) => (to === undefined ? id !== lease?.holder : id === to));
-    return wakeAndWaitForReports(deps, { config, nodes, watched }, signal);
+    return wakeAndWaitForReports(deps, { config, nodes, watched, isPatient }, signal);
   }
   const node = lease.candidate;
   const isEnough = (reports: Reports, silent: readonly NodeId[]): boolean =>
@@ -174,7 +179,11 @@ const observe = async (
             signal,
           ),
         ),
-    waitForCandidates(deps, { config, lease, to: input.to }, signal),
+    waitForCandidates(
+      deps,
+      { config, lease, to: input.to, isPatient: input.kind === 'switchover' },
+      signal,
+    ),
   ]);
   const isClaimedByOther =
     lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;

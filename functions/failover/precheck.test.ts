@@ -130,6 +130,11 @@ describe('a planned move', () => {
   ])('leaves the holder alone if %s', async (_, change, refusal) => {
     expect(await attempt(makeWorld(change), switchover)).toContain(refusal);
   });
+  test('waits for a standby that sees the wake-up signal only on its second read', async () => {
+    const world = makeWorld(({ silent }) => silent.add(birch));
+    void world.clock.sleep(durationMs(6_500)).then(() => world.silent.clear());
+    expect(await attempt(world, switchover)).toBe('taken');
+  });
   test('goes ahead with a silent holder that SSM can stop', async () => {
     const world = makeWorld(({ silent }) => silent.add(amber));
     expect(await attempt(world, switchover)).toBe('taken');

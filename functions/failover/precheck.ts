@@ -12,6 +12,7 @@ import {
 } from '../../core/failover/precheck.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { findObstacle, type Obstacle } from '../../core/failover/stuck-standby.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isHolderDown } from '../../core/watch/halted-chain.ts';
@@ -19,7 +20,7 @@ import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import {
-  getWakeTimeoutMs,
+  getPatientWakeTimeoutMs,
   readReports,
   waitForNewReports,
   wakeAndWaitForReports,
@@ -44,6 +45,8 @@ interface Move {
 
 const maxWakeWaitMs = 5_000;
 const responseMarginMs = 200;
+/** With the sleep before it, longer than the interval between two reports of a holder. */
+const holderWaitMs = 3_000;
 
 /**
  * Sends the guards a wake-up signal and waits until each has had time to read it, because approval
@@ -62,9 +65,16 @@ export const wakeGuards = async (
   if (await deps.lease.sendWakeSignal(validator, deps.randomHex(8), signal)) {
     await deps.clock.sleep(sleepMs, signal);
   }
-  const withinMs = durationMs(getWakeTimeoutMs(timing) - sleepMs);
-  const wait = { validator, nodes, watched: nodes, before, withinMs };
-  return (await waitForNewReports(deps, wait, signal)).silent;
+  const waitFor = async (node: NodeId, timeoutMs: number): Promise<readonly string[]> => {
+    const withinMs = durationMs(timeoutMs - sleepMs);
+    const wait = { validator, nodes: [node], watched: [node], before, withinMs };
+    return (await waitForNewReports(deps, wait, signal)).silent;
+  };
+  const silent = await Promise.all([
+    waitFor(plan.holder, sleepMs + holderWaitMs),
+    waitFor(plan.candidate, getPatientWakeTimeoutMs(timing)),
+  ]);
+  return silent.flat();
 };
 
 /**
@@ -173,7 +183,11 @@ const checkApprovedFailover = async (
       },
       signal,
     ),
-    wakeAndWaitForReports(deps, { config, nodes, watched: [plan.candidate] }, signal),
+    wakeAndWaitForReports(
+      deps,
+      { config, nodes, watched: [plan.candidate], isPatient: true },
+      signal,
+    ),
   ]);
   if (verdict.state !== 'failing') {
     const waitsFor = await findHaltCause(deps, { config, verdict, lease, reports: before }, signal);

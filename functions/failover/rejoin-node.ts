@@ -40,6 +40,8 @@ const commandLimitMs = 45_000;
 const readyLimitMs = 20_000;
 /** A daemon in a crash loop looks healthy between two crashes. */
 const maxStableMs = 15_000;
+/** For recording the outcome before the function times out. */
+const reserveMs = 2_000;
 const pollMs = durationMs(250);
 /** After this many refusals, an operator is probably repairing the node. */
 const maxBlindRefusals = 3;
@@ -137,15 +139,21 @@ const waitUntilReady = async (
 ): Promise<string | null> => {
   const { clock } = deps;
   const { config, node, stableMs } = attempt;
-  const startMs = Math.min(readyLimitMs, config.timing.verifyDeadlineMs);
-  const waitMs = Math.max(startMs, getWakeTimeoutMs(config.timing)) + stableMs;
-  const limitMs = Math.min(waitMs, attempt.remainingMs() - 2_000);
+  const readyWithinMs = Math.max(
+    Math.min(readyLimitMs, config.timing.verifyDeadlineMs),
+    getWakeTimeoutMs(config.timing),
+  );
   let sequence = (await deps.records.readReport(config.id, node, signal))?.sequence;
   await deps.lease.sendWakeSignal(config.id, deps.randomHex(8), signal);
   const startedMs = clock.monotonicMs();
   let readySinceMs: MonotonicMs | null = null;
   let reason = 'its guard is silent';
-  while (elapsedMs(startedMs, clock.monotonicMs()) < limitMs) {
+  // Only a node that is ready gets the time to stay so.
+  const getLimitMs = (): number => readyWithinMs + (readySinceMs === null ? 0 : stableMs);
+  while (
+    elapsedMs(startedMs, clock.monotonicMs()) < getLimitMs() &&
+    attempt.remainingMs() > reserveMs
+  ) {
     await clock.sleep(pollMs, signal);
     const reports = await readAllReports(deps, attempt, signal);
     if (reports[node]?.sequence === sequence) continue;
@@ -225,5 +233,12 @@ export const tryEndQuarantine = async (
     atMs: clock.epochMs(),
   };
   const isEnded = await records.writeQuarantine(config.id, node, { ...record, ended }, signal);
-  return isEnded ? null : 'it was fenced again in a later term';
+  if (!isEnded) return 'it was fenced again in a later term';
+  // Otherwise the next quarantine would show this one's obstacle until Rejoin has run.
+  if (notes) {
+    await records
+      .writeQuarantineNotes(config.id, node, {}, signal)
+      .catch(logAndReturn('Clearing the notes of a quarantine', undefined));
+  }
+  return null;
 };

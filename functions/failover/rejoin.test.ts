@@ -103,6 +103,10 @@ describe('Rejoin', () => {
     await sweep(world);
     expect(isOut(world)).toBe(true);
   });
+  test('does the same if its guard was still trying to restart that daemon', async () => {
+    const world = await afterFailure({ report: { signing: false }, isSystemd: true });
+    expect(await runRejoin(world)).toContain('It needs an operator');
+  });
   test('forgets a fault once the node has held a term again', async () => {
     const world = await afterFailure({ report: crashed, isSystemd: true });
     amberReports(world, { armedTerm: t(2) });

@@ -29,6 +29,13 @@ export const idleReportTimeoutMs = durationMs(maxReportIntervalMs + 2_000);
 export const getWakeTimeoutMs = (timing: Pick<Timing, 'pollMs'>): DurationMs =>
   durationMs(timing.pollMs + 3_000);
 
+/**
+ * The same for a caller that can wait. A quiet standby's reads are eventually consistent, so it may
+ * see the signal one read later.
+ */
+export const getPatientWakeTimeoutMs = (timing: Pick<Timing, 'pollMs'>): DurationMs =>
+  durationMs(getWakeTimeoutMs(timing) + timing.pollMs);
+
 export const readReports = async (
   deps: Pick<Sources, 'records'>,
   validator: ValidatorId,
@@ -85,6 +92,8 @@ export const wakeAndWaitForReports = async (
     readonly nodes: readonly NodeId[];
     readonly watched: readonly NodeId[];
     readonly isEnough?: IsEnough;
+    /** True if refusing a living node costs more than waiting for a dead one. */
+    readonly isPatient?: boolean;
   },
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {
@@ -95,9 +104,10 @@ export const wakeAndWaitForReports = async (
   // that a guard is alive. A lost signal only costs time.
   await deps.lease.sendWakeSignal(validator, deps.randomHex(8), signal);
   const pollMs = durationMs(Math.min(timing.fencePollMs, Math.ceil(timing.movingPollMs / 2)));
+  const withinMs = options.isPatient ? getPatientWakeTimeoutMs(timing) : getWakeTimeoutMs(timing);
   return waitForNewReports(
     deps,
-    { validator, nodes, watched, before, withinMs: getWakeTimeoutMs(timing), pollMs, isEnough },
+    { validator, nodes, watched, before, withinMs, pollMs, isEnough },
     signal,
   );
 };

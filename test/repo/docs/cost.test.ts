@@ -18,7 +18,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
   );
   expect(rest).toEqual({
     // The wake-up signal is read 240 times, at half a unit each.
-    stackReads: 130,
+    stackReads: 131,
     stackWrites: 17,
     stackMetrics: 12,
     validatorMetrics: 1,
@@ -28,7 +28,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
   });
   expect([...validators.values()]).toEqual(
     [0, 1, 2, 3].map(() => ({
-      watchReads: 11.5,
+      watchReads: 14.5,
       pageReads: 12,
       guards: { reads: 31, writes: 14 },
     })),

@@ -344,6 +344,24 @@ export const functionBugs: readonly Bug[] = [
     catchers: [test('functions/failover/quarantine.test.ts')],
   },
   {
+    name: 'release-check-is-no-dry-run',
+    story: 'The check before the fence creates a real grant for the candidate.',
+    edits: [edit('adapters/aws/keys.ts', '{ ...createGrant, DryRun: true }', 'createGrant')],
+    catchers: [test('adapters/aws/keys.test.ts')],
+  },
+  {
+    name: 'sweep-rejoins-the-holder',
+    story: "Rejoin's schedule unmasks a holder that the fence has just stopped.",
+    edits: [
+      edit(
+        'functions/failover/rejoin-sweep.ts',
+        'if (lease?.holder === node) return onlyRestorePower();',
+        '',
+      ),
+    ],
+    catchers: [test('functions/failover/rejoin.test.ts')],
+  },
+  {
     name: 'key-sealed-without-the-term',
     story: 'The encryption context omits the term, so a grant of an earlier term opens the key.',
     edits: [
