@@ -9,9 +9,8 @@ import {
 } from '../../core/fleet/fence-test.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
-import { endClaim } from '../../core/safety/lease.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
+import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../core/view/signing-status.ts';
 import {

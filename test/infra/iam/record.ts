@@ -262,15 +262,25 @@ const recordReinstatement = async (onCall: OnCall): Promise<void> => {
   await runFor(world, 60_000);
 };
 
-/** Watch withdraws its approval request, and records the end of a failover that lost the table. */
+/**
+ * Two watchers withdraw their approval request and delete their stored state. Then Watch records
+ * the end of a failover that was stopped.
+ */
 const recordReconciliation = async (onCall: OnCall): Promise<void> => {
-  const recover = (world: World): void => world.machine(amber).killNode(40_000);
-  await runUnattended({ mode: 'approve', onCall, begin: recover }, 80_000);
-  const loseTable = (world: World): void => {
-    world.machine(amber).killNode(1e9);
-    world.beforeState('Fence', () => world.takeAway('dynamo', 150_000));
+  const recover = (world: World): void => {
+    world.startWatch('away', 0);
+    world.machine(amber).killNode(40_000);
   };
-  await runUnattended({ mode: 'auto', onCall, begin: loseTable }, 200_000);
+  await runUnattended({ mode: 'approve', onCall, begin: recover }, 130_000);
+  const stopFailover = (world: World): void => {
+    world.machine(amber).killNode(1e9);
+    world.beforeState('Fence', () => {
+      for (const execution of world.states.executions.values()) {
+        world.scheduler.after(0, 'fault', () => world.states.stop(execution));
+      }
+    });
+  };
+  await runUnattended({ mode: 'auto', onCall, begin: stopFailover }, 60_000);
 };
 
 /**
@@ -285,27 +295,6 @@ const recordRefusalAndLateRejoin = async (onCall: OnCall): Promise<void> => {
   world.beforeState('Rejoin', () => world.takeAway('ssm', 10_000, 'errors'));
   world.scheduler.after(4_200, 'fault', () => world.scenario.begin(world));
   await runFor(world, 200_000);
-};
-
-const [likelySeed, maxSeeds] = [24, 2_000];
-
-/**
- * The first run in which both watchers see their validator recover and delete their stored state.
- */
-const recordRecovery = async (onCall: OnCall): Promise<void> => {
-  for (let seed = likelySeed; seed <= maxSeeds; seed += 1) {
-    const calls: Call[] = [];
-    await simulate({ seed, scenario: getScenario('watched'), onCall: (call) => calls.push(call) });
-    const forgot = new Set(
-      calls.flatMap(({ actor, action, input }) =>
-        actor === 'Watch' && action === 'DeleteItem' ? keysIn(input) : [],
-      ),
-    );
-    if (forgot.size < 2) continue;
-    for (const call of calls) onCall(call);
-    return;
-  }
-  throw new Error(`in ${maxSeeds} runs no two watches have seen their validator well again`);
 };
 
 /**
@@ -402,7 +391,6 @@ const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void
 export const record = async (seeds: number): Promise<Recorder> => {
   const recorder = new Recorder(stacksForCalls());
   for (const scenario of scenarios) await simulate({ seed: 1, scenario, onCall: recorder.onCall });
-  await recordRecovery(recorder.onCall);
   await recordReconciliation(recorder.onCall);
   for (let seed = 1; seed <= seeds; seed += 1) {
     await simulate({ ...swarmOptions(seed), onCall: recorder.onCall });
