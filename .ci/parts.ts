@@ -208,6 +208,7 @@ export const fullParts: readonly CiPart[] = [
       alone(npm('bench:gate', '--quick')),
       alone(npm('bench:lambda', '--runs 4 --check')),
       alone(npm('bench:status')),
+      alone(npm('bench:uptime', '--quick')),
       alone(npm('bench:watch', '--quick')),
       {
         ...alone(npm('bench:failover', '--quick --only baton,pacemaker --scenarios crash')),

@@ -1,4 +1,5 @@
 import { Neighbour } from '../../test/safety/sim/neighbour.ts';
+import { hubKey } from '../../test/support/core.ts';
 import { machineLost } from './machine-faults.ts';
 import { minuteMs } from './outages.ts';
 import type { Stage, UptimeEvent } from './stage.ts';
@@ -28,6 +29,17 @@ export const incidents: readonly UptimeEvent[] = [
     begin: (stage) => {
       stage.breakDaemon(stage.machine('holder'));
       stage.after(laterMs, () => stage.requestMove());
+    },
+  },
+  {
+    id: 'incident/move-to-stale-key',
+    title: "Planned move to a standby whose guard's file names an old key",
+    faults: 1,
+    begin: (stage) => {
+      const standby = stage.machine('standby');
+      standby.stalePublicKey = hubKey.publicKey;
+      standby.killGuard();
+      stage.after(minuteMs, () => stage.requestMove());
     },
   },
   {

@@ -130,7 +130,8 @@ const machineFaults: readonly MachineFault[] = [
     },
   },
   machineLost,
-  ...lasting('freeze', 'its machine freezes', 'freeze', [3, 12, 20, 60]).map((fault) => ({
+  ...lasting('freeze', 'its machine freezes', 'freeze', [3, 12, 60]),
+  ...lasting('freeze', 'its machine freezes', 'freeze', [20]).map((fault) => ({
     ...fault,
     reason: returnsAfterCut,
   })),
@@ -145,7 +146,7 @@ const toEvent = (role: Role, { id, title, reason, inject }: MachineFault): Uptim
   id: `${role}/${id}`,
   title: role === 'holder' ? `Holder: ${title}` : 'Standby: any of the above',
   faults: 1,
-  reason,
+  reason: role === 'holder' ? reason : undefined,
   quick: role === 'holder' && quickIds.includes(id),
   begin: (stage) => inject(stage, stage.machine(role)),
 });

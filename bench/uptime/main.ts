@@ -1,5 +1,4 @@
 import { availableParallelism } from 'node:os';
-import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { exitCodes } from '../../cli/shared/exit-codes.ts';
@@ -29,7 +28,8 @@ const usage = `Measures the seconds without a signature, with Baton and without 
   --write          update docs/performance.md; needs the whole catalogue
 
 Exits with 3 on a double signature or another safety violation, and with 1 if Baton is more than
-10 s worse than no Baton after a single fault.
+10 s worse than no Baton in an event for which the catalogue gives no reason, or if the reason for a
+single fault no longer applies.
 `;
 
 interface Job {
@@ -51,7 +51,7 @@ const measureRow = async ({ id, seed }: Job, printsLogs: boolean): Promise<Row> 
     const { measurement, log } = await measure(event, setup, seed);
     if (printsLogs) process.stdout.write(`== ${id}, ${setup}, seed ${seed}\n${log.join('\n')}\n\n`);
     // A run never yields to the event loop, which frees what its promises left behind.
-    await setImmediate();
+    await new Promise(setImmediate);
     return measurement;
   };
   const { begin: _begin, ...fields } = event;
@@ -150,7 +150,9 @@ const runBenchmark = async (options: ReturnType<typeof parseOptions>): Promise<n
   const json = JSON.stringify({ quick, ...summary, cpuSeconds });
   process.stdout.write(`\n${formatTargets(summary)}\n${json}\n`);
   if (isUnsafe) return exitCodes.signedTwice;
-  return summary.worseSingleFault.length > 0 ? exitCodes.unexpected : exitCodes.done;
+  return summary.unexplained.length + summary.outdatedReasons.length > 0
+    ? exitCodes.unexpected
+    : exitCodes.done;
 };
 
 const main = async (): Promise<number> => {

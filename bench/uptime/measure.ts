@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { keysIn, type Call } from '../../test/safety/sim/clients.ts';
 import { listAttempts } from '../../test/safety/sim/on-call.ts';
 import { advance, startUnattended } from '../../test/safety/sim/unattended.ts';
@@ -38,6 +40,12 @@ const record = (run: Run, call: Call): void => {
   run.stage.observe(call);
 };
 
+/** The simulator's chain announces its duties in advance, which CometBFT does not. */
+const configure = (config: ValidatorConfig): ValidatorConfig => ({
+  ...config,
+  timing: { ...config.timing, quietWaitMs: durationMs(0) },
+});
+
 const prepare = ({ machines }: World): void => {
   for (const machine of machines.values()) {
     machine.stopReportMs = stopReportMs;
@@ -54,7 +62,7 @@ const startRun = async (event: UptimeEvent, setup: Setup, baseSeed: number): Pro
   const world =
     setup === 'plain'
       ? await startPlainNode(seed)
-      : await startUnattended({ mode: setup, seed, onCall, prepare });
+      : await startUnattended({ mode: setup, seed, onCall, prepare, configure });
   run = { stage: new Stage(world, setup !== 'plain'), takenMs: 0, powerOffs: new Map() };
   world.log(`The event ${event.id} begins.`);
   event.begin(run.stage);

@@ -25,8 +25,6 @@ interface Disturbance {
   readonly inject: (stage: Stage) => () => void;
   /** Why a planned move that has taken the term suffers from it. */
   readonly reason?: string | undefined;
-  /** Why one that has not taken it yet does. */
-  readonly earlyReason?: string | undefined;
 }
 
 const needsService =
@@ -46,7 +44,6 @@ const toOutages = (service: ServiceName): Disturbance[] =>
     title: 'a service or vantage fails for 90 s',
     inject: (stage) => () => stage.takeAway(service, outageMs, kind),
     reason: explainOutage(service),
-    earlyReason: service === 'kms' ? failsAfterCheck : undefined,
   }));
 
 const toCrashes = (role: Role, faults: readonly (typeof reset)[]): Disturbance[] =>
@@ -78,12 +75,14 @@ const schedule = (stage: Stage, step: string, inject: () => void, move: () => vo
 
 const toPlannedMove = (step: string, disturbance: Disturbance): UptimeEvent => {
   const isEarly = stepsBeforeTerm.includes(step);
+  const earlyReason =
+    step === 'TakeTerm' && disturbance.id === 'kms-down' ? failsAfterCheck : undefined;
   return {
     id: `planned/${step}/${disturbance.id}`,
     title: `Planned move, ${isEarly ? 'before' : 'after'} the term is taken: ${disturbance.title}`,
     faults: isEarly ? 1 : 2,
-    reason: isEarly ? disturbance.earlyReason : disturbance.reason,
-    quick: step === 'TakeTerm' && /^(kms-down|east-down|standby-lost)$/.test(disturbance.id),
+    reason: isEarly ? earlyReason : disturbance.reason,
+    quick: step === 'CheckRelease' && /^(kms-down|east-down|standby-lost)$/.test(disturbance.id),
     begin: (stage) => schedule(stage, step, disturbance.inject(stage), () => stage.requestMove()),
   };
 };

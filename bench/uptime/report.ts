@@ -45,12 +45,18 @@ export const buildSummary = (rows: readonly Row[]) => {
   const listIds = (matches: (row: Row) => boolean): string[] => [
     ...new Set(rows.filter(matches).map(({ id }) => id)),
   ];
+  const worse = listIds(isWorse);
   const replays = listBatonRuns(rows.filter(({ countsDuties }) => countsDuties === true));
   return {
     events: listIds(() => true).length,
     singleFaultEvents: listIds(({ faults }) => faults === 1).length,
     worseSingleFault: listIds((row) => row.faults === 1 && isWorse(row)),
     worseDoubleFault: listIds((row) => row.faults === 2 && isWorse(row)).length,
+    unexplained: listIds((row) => isWorse(row) && row.reason === undefined),
+    // One reason covers a whole family of coincidences, so only those of single faults can expire.
+    outdatedReasons: listIds(
+      ({ id, faults, reason }) => faults === 1 && reason !== undefined && !worse.includes(id),
+    ),
     notRecovered: listIds((row) => listBatonRuns([row]).some(({ recovered }) => !recovered)),
     octoberMissedDuties:
       replays.length === 0 ? null : Math.max(...replays.map(({ missedDuties }) => missedDuties)),
@@ -103,11 +109,13 @@ const formatSeconds = (runs: readonly Measurement[]): string => {
 const formatCells = (rows: readonly Row[]): string[] =>
   setups.map((setup) => formatSeconds(rows.map((row) => row[setup])));
 
+const getReason = (row: Row): string => (isWorse(row) ? (row.reason ?? 'NOT EXPLAINED') : '');
+
 const listFindings = (row: Row): string[] => {
   const runs = listBatonRuns([row]);
   return [
-    ...(isWorse(row) ? [row.faults === 1 ? 'WORSE' : 'worse'] : []),
-    ...(runs.some(({ needlessPowerOffs }) => needlessPowerOffs > 0) ? ['NEEDLESS POWER-OFF'] : []),
+    ...(isWorse(row) ? [`worse: ${getReason(row)}`] : []),
+    ...(runs.some(({ needlessPowerOffs }) => needlessPowerOffs > 0) ? ['needless power-off'] : []),
     ...runs.flatMap(({ violations }) => violations.map((violation) => `VIOLATION: ${violation}`)),
   ];
 };
@@ -125,10 +133,8 @@ export const formatRow = (row: Row): string =>
   formatLine(
     row.id,
     [String(row.seed), String(row.faults), ...formatCells([row])],
-    listFindings(row).join(', '),
+    listFindings(row).join(' | '),
   );
-
-const getReason = (row: Row): string => (isWorse(row) ? (row.reason ?? 'Not explained.') : '');
 
 /**
  * Events share a line if they have the same title and reason, and such groups share one if all

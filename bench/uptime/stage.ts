@@ -16,7 +16,7 @@ export interface UptimeEvent {
   readonly title: string;
   /** One fault, or a coincidence of two. */
   readonly faults: 1 | 2;
-  /** Why Baton can be worse than no Baton here. It is printed, and excuses nothing. */
+  /** Why Baton is worse than no Baton here. A single fault still counts against the target. */
   readonly reason?: string | undefined;
   /** Part of `--quick`. */
   readonly quick?: boolean;

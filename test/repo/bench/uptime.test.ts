@@ -55,6 +55,8 @@ test('the summary counts an event once, however many seeds it had', () => {
     singleFaultEvents: 2,
     worseSingleFault: ['a'],
     worseDoubleFault: 1,
+    unexplained: ['a', 'b'],
+    outdatedReasons: [],
     notRecovered: ['b'],
     octoberMissedDuties: 4,
     powerOffs: 2,
@@ -64,9 +66,24 @@ test('the summary counts an event once, however many seeds it had', () => {
   });
 });
 
+test('a single fault with a reason still counts, and the reason must still apply', () => {
+  const reason = 'EC2 is slow.';
+  const summary = buildSummary([
+    row('worse', { reason, auto: down(50) }),
+    row('worse', { reason, seed: 2 }),
+    row('fixed', { reason }),
+    row('coincidence', { reason, faults: 2 }),
+  ]);
+  expect(summary).toMatchObject({
+    worseSingleFault: ['worse'],
+    unexplained: [],
+    outdatedReasons: ['fixed'],
+  });
+});
+
 test('a line shows a fault that never began, and a validator that never signed again', () => {
   const changes = { auto: down(0, { reachedStep: false }), approve: down(9, { recovered: false }) };
-  expect(formatRow(row('a', changes))).toMatch(/^a +1 +1 +30 +– +never {2}WORSE$/);
+  expect(formatRow(row('a', changes))).toMatch(/^a +1 +1 +30 +– +never {2}worse: NOT EXPLAINED$/);
 });
 
 describe('the section of the manual', () => {
@@ -79,12 +96,12 @@ describe('the section of the manual', () => {
     const rows = [row('a'), row('b', { title: 'A freeze' }), row('c', { auto: down(90) })];
     const section = formatSection(rows, 'caption');
     expect(section).toContain('| A reset<br>A freeze | 2 | 30 | 20 | 30 |  |');
-    expect(section).toContain('| A reset | 1 | 30 | 90 | 30 | Not explained. |');
+    expect(section).toContain('| A reset | 1 | 30 | 90 | 30 | NOT EXPLAINED |');
   });
 
   test.each([
     [{ auto: down(90), reason: 'KMS is needed.' }, 'KMS is needed.'],
-    [{ auto: down(90) }, 'Not explained.'],
+    [{ auto: down(90) }, 'NOT EXPLAINED'],
     [{ reason: 'KMS is needed.' }, ''],
   ])('gives a reason only where Baton is worse', (changes, reason) => {
     expect(formatSection([row('a', { faults: 2, ...changes })], '')).toContain(

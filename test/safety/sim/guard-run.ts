@@ -101,6 +101,7 @@ interface GuardHost {
   readonly place: string;
   readonly identity: string | null;
   readonly line: typeof connected;
+  readonly stalePublicKey: string | null;
   readonly credentials: CredentialSource | null;
   readonly nodeUp: boolean;
   readonly synced: boolean;
@@ -111,7 +112,7 @@ interface GuardHost {
 const getGuardConfig = (machine: GuardHost): GuardConfig => {
   const { config, node, keyId } = machine.options;
   const known = configs.get(node);
-  if (known) return known;
+  if (known && machine.stalePublicKey === null) return known;
   const parsed = guardConfig.parse({
     validator: config.id,
     node: node.id,
@@ -127,13 +128,13 @@ const getGuardConfig = (machine: GuardHost): GuardConfig => {
       chain: {
         kind: 'cometbft',
         chainId,
-        publicKey: parseConfig(config.chain).publicKey,
+        publicKey: machine.stalePublicKey ?? parseConfig(config.chain).publicKey,
         socket: 'unix:///s',
         rpc: 'http://127.0.0.1:26657',
       },
     }),
   });
-  configs.set(node, parsed);
+  if (machine.stalePublicKey === null) configs.set(node, parsed);
   return parsed;
 };
 

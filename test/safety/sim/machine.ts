@@ -53,6 +53,8 @@ export class Machine {
    * Read when a guard starts.
    */
   identity: string | null;
+  /** The public key in its guard's file, if that is not the validator's. */
+  stalePublicKey: string | null = null;
   line = connected;
   chainCut = false;
   #boots = 0;

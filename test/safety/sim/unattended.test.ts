@@ -33,3 +33,20 @@ test.each(['lambda', 'sfn', 'kms'] as const)('no key moves while %s is down', as
   expect(world.lease()).toMatchObject({ holder: amber, term: 2 });
   expect(isSigning).toBe(false);
 });
+
+test('a guard whose credentials have expired gets no key until they are renewed', async () => {
+  const { downtimeMs, isSigning } = await runUnattended(
+    {
+      mode: 'approve',
+      begin: (world) => {
+        const holder = world.machine(amber);
+        holder.credentials = { kind: 'file', renewedAtMs: world.scheduler.nowMs + 20_000 };
+        holder.killGuard();
+      },
+    },
+    40_000,
+  );
+  expect(isSigning).toBe(true);
+  expect(downtimeMs).toBeGreaterThan(17_000);
+  expect(downtimeMs).toBeLessThan(25_000);
+});
