@@ -76,7 +76,7 @@ describe.concurrent('no response', () => {
   test('expired: Baton requests approval again, and the late decision does not count', async (context) => {
     const at = await startIncident('expired', context);
     const late = await at.agree('expired-asked', 'Approve?', held);
-    expect(await at.agree('expired', 'Baton asks again', held)).toBe('baton failover drill');
+    expect(await at.agree('expired', 'Baton tries again at', held)).toBe('baton failover drill');
     expect(await at.type('approver', late)).toContain('ApprovalExpired');
 
     const approve = await at.agree('expired-again', 'Approve?', held);
@@ -93,7 +93,7 @@ describe.concurrent('no response', () => {
     const attest = await at.agree('unfenceable-asked', 'Nothing proves', fencing);
     const failover = await at.agree(
       'unfenceable',
-      'Baton asks again',
+      'Baton tries again at',
       'nobody; fencing amber ended without proof',
     );
     expect(await at.type('second', attest, attesting())).toContain('ApprovalExpired');

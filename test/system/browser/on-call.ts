@@ -123,7 +123,7 @@ export class OnCall {
     expect(output).toContain(`Who may sign now: ${signer}.`);
     const next = /next: (baton \S+ drill(?: --plan \w+)?)/.exec(output)?.[1] ?? '';
     const execution = /execution: (\S+)/.exec(output)?.[1] ?? '';
-    const due = /(?:Answer by|asks again from) (.*? UTC)/.exec(output)?.[1] ?? '';
+    const due = /(?:Answer by|tries again at) (.*? UTC)/.exec(output)?.[1] ?? '';
     const runbook = /runbooks\/(\w+)\.md/.exec(output)?.[1] ?? '';
     expect([next, execution, due, runbook]).not.toContain('');
 
