@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { BatonError } from '../core/errors.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, makeLease, run, t, v } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
@@ -156,6 +157,32 @@ describe('opening', () => {
       expect(signs(harness)).toBe(false);
     });
   });
+  const kmsFailure = (name: string): Error =>
+    new BatonError('KeyServiceFailed', name, {
+      fix: '',
+      cause: Object.assign(new Error(), { name }),
+    });
+  test.each([
+    ['a full disk', Object.assign(new Error('no space left'), { code: 'ENOSPC' }), true],
+    ['an outage of KMS', kmsFailure('TimeoutError'), true],
+    ['an outage of the table', new BatonError('LeaseUnreachable', 'no answer', { fix: '' }), true],
+    ['a refusal by KMS', kmsFailure('AccessDeniedException'), false],
+    ['a validator that does not start', new Error('it does not start'), false],
+  ])(
+    'a replaced holder withdraws its distress only if the cause is temporary: %s',
+    async (_, error, isWithdrawn) => {
+      await withGuard({}, async (harness) => {
+        harness.driver.onActivate = () => {
+          throw error;
+        };
+        await harness.during(5_000);
+        expect(harness.stored?.distress).toContain(error.message);
+        harness.lease = makeLease({ term: t(2), holder: birch, version: 5 });
+        await harness.during(10_000);
+        expect(harness.stored?.distress === null).toBe(isWithdrawn);
+      });
+    },
+  );
   test('a failed activation is retried and leaves nothing open', async () => {
     await withGuard({}, async (harness) => {
       harness.driver.failActivate = true;

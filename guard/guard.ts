@@ -17,6 +17,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
 import { KeptKey } from './kept-key.ts';
+import { describeOpenFailure } from './open-failure.ts';
 import {
   buildDeclaration,
   readHandover,
@@ -334,7 +335,7 @@ export class Guard {
     } catch (error) {
       this.#dropTerm(term);
       await this.#close().catch(logAndReturn('Closing after a failed open', undefined));
-      reporter.distress = { code: null, message: (error as Error).message };
+      reporter.distress = describeOpenFailure(error);
       throw error;
     }
   }

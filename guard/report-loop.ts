@@ -2,6 +2,7 @@ import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import type { Driver, Health } from '../chains/driver.ts';
 import { formatDistress, healthUnknown, type DistressCode } from '../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import { clearPastOpenFailure } from './open-failure.ts';
 import type { GuardOptions } from './options.ts';
 import type { Pacer } from './pacer.ts';
 import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
@@ -63,6 +64,7 @@ export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): 
     const needsProof =
       (reporter.isAwaitingTakeover || pacer.isAwake(holds)) && reporter.explainUnproven() !== null;
     updateLostTermDistress(options);
+    clearPastOpenFailure(options);
     const state = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
     const intervalMs = pacer.getReportIntervalMs(holds, failed);
     const isDue =

@@ -74,6 +74,13 @@ const kmsError = (what: string, cause: unknown): BatonError =>
     fix: 'Check the key policy and the caller’s role, then run it again; nothing was released.',
   });
 
+/** True if KMS failed in a way that may pass, unlike a refusal. */
+export const isKmsOutage = (error: unknown): boolean =>
+  error instanceof BatonError &&
+  error.code === 'KeyServiceFailed' &&
+  error.cause instanceof Error &&
+  !kmsRefusals.includes(error.cause.name);
+
 const requireField = <T>(value: T | undefined, what: string): T => {
   if (value === undefined) throw new Error(`the answer holds no ${what}`);
   return value;

@@ -63,7 +63,7 @@ export const quarantineNotes = z.strictObject({
 export type QuarantineNotes = z.infer<typeof quarantineNotes>;
 
 /** Distress that says nothing against the daemon. */
-const codesOfOtherParts = ['HealthUnknown', 'RecordLost'] as const;
+const codesOfOtherParts = ['HealthUnknown', 'RecordLost', 'OpenInterrupted'] as const;
 
 /**
  * Classifies the failure of the holder that a plan replaces, or returns null if it has not failed.

@@ -9,6 +9,8 @@ export interface Distress {
 export type DistressCode =
   /** The guard has relinquished the term that the lease gives it, and needs a new one. */
   | 'RecordLost'
+  /** A full disk or an outage of AWS keeps the guard from opening its gate. */
+  | 'OpenInterrupted'
   /** The guard could not check its node. */
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
