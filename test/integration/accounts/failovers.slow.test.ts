@@ -139,6 +139,7 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
       haltAfterMs: 10_000,
       evidence,
       assumptions,
+      powerOn: true,
     };
     const timing = { ...drillTiming, fenceDeadlineMs: evidence[0] === 'attested' ? 8_000 : 60_000 };
     const item = {
@@ -253,6 +254,9 @@ test('fence tests, doctor, fences and rejoin reach each site', async () => {
     [amber, birch, cedar].map(({ name, id, power }) => ({ name, id, power })),
   );
   expect(await fences()).toEqual([false, false, false, false, false]);
+  // A planned move does not rely on a fence whose last test failed.
+  await configure(['stopped', 'powered-off']);
+  expect(await fences()).toEqual([true, true, true, true, true]);
 
   await move(birch, 'relinquished');
   await move(amber, 'stopped');
@@ -260,7 +264,11 @@ test('fence tests, doctor, fences and rejoin reach each site', async () => {
     ended: { by: 'rejoin' },
   });
   await move(cedar, 'powered-off');
-  expect(machine(amber).state()).toBe('stopped');
+  await until(clock, 120_000, 'the return of amber', async () => {
+    await cloud.lambda.invoke('baton-rejoin', { sweep: true });
+    return (await requester.records.readQuarantine(validator, amber.id))?.ended;
+  });
+  expect(machine(amber).state()).toBe('running');
   await machine(cedar).powerOff();
   await move(birch, 'attested');
   await requireSound();

@@ -220,7 +220,10 @@ describe('the command', () => {
     (machines.get(cedar) as TestMachine).up = false;
     const id = await command().sendOnce({ ...send, node: cedar, nonce: 'c'.repeat(32) });
     await systemClock.sleep(durationMs(150));
-    expect(await command().result({ commandId: id, node: cedar })).toEqual({ outcome: 'pending' });
+    expect(await command().result({ commandId: id, node: cedar })).toEqual({
+      outcome: 'pending',
+      isQueued: true,
+    });
     (machines.get(cedar) as TestMachine).up = true;
     expect(await finalResult(id, cedar)).toMatchObject({ outcome: 'done' });
   });

@@ -41,6 +41,19 @@ describe('the power goes last', () => {
     ]);
   });
 
+  test('a guard that waits for its predecessor gets the time to relinquish', async () => {
+    const configure = withPolicy({
+      evidence: ['relinquished', 'powered-off'],
+      onControlPlaneLoss: 'stop',
+    });
+    const world = await startUnattended({ mode: 'auto', configure });
+    world.machine(amber).identity = null;
+    world.injectFault(amber, 'reboot', 0);
+    await advance(world, 60_000, () => world.lease().holder === birch);
+    world.scheduler.end();
+    expect([world.lease().evidence?.kind, wasCut(world)]).toEqual(['relinquished', false]);
+  });
+
   test('a lost machine is cut in the first poll of the fence', async () => {
     const world = await startUnattended({ mode: 'auto' });
     world.injectFault(amber, 'crash', 0);
@@ -84,6 +97,17 @@ describe('a machine on which another validator signs', () => {
     world.scheduler.end();
     expect(world.lease()).toMatchObject({ holder: birch, evidence: { kind: 'powered-off' } });
     expect(world.lines.join('\n')).not.toContain('is refused');
+  });
+
+  test('stays on after a denial, and nobody is asked again', async () => {
+    const world = await startUnattended({ mode: 'auto', configure: withoutSsm });
+    Object.assign(world.scenario, { answerers: ['denier'], approveAfterMs: 0 });
+    void new Neighbour(world, amber);
+    stopGuard(world);
+    await advance(world, 300_000);
+    world.scheduler.end();
+    expect(world.states.executions.size).toBeGreaterThan(1);
+    expect([wasCut(world), listRequests(world)]).toMatchObject([false, [{ state: 'denied' }]]);
   });
 
   test('is cut without an answer once that validator has moved away', async () => {
