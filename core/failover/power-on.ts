@@ -57,7 +57,10 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   }
   // For example a container that starts at boot, with the keys that it has stored.
   if (input.hasUncontrolledSigner) {
-    return { action: 'wait', reason: 'something on it may sign without a guard: run baton doctor' };
+    return {
+      action: 'wait',
+      reason: 'its validator could start without a guard (see baton doctor)',
+    };
   }
   if (input.isSuspended) return { action: 'wait', reason: 'failovers are paused or frozen' };
   if (cut.failures > 0 && input.nowMs < cut.atMs + retryMs * (2 ** cut.failures - 1)) {
