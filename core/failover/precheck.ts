@@ -1,13 +1,12 @@
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { getPowerConfig } from '../config/power.ts';
 import { BatonError } from '../errors.ts';
-import type { FenceResult } from '../fleet/fence-test.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { parseFailureMessage } from '../view/format.ts';
 import { isHolderDown, type WaitsFor } from '../watch/halted-chain.ts';
 import type { VerdictState } from '../watch/verdict.ts';
+import { parseFailureMessage } from './failure-cause.ts';
 import type { Plan } from './plan.ts';
 
 /**
@@ -70,7 +69,11 @@ export interface HolderProspects {
   /** Why its guard expects that no stop of the validator can be verified, or null. */
   readonly stopObstacle: string | null;
   /** The results of the latest fence test. */
-  readonly fenceTests: readonly FenceResult[];
+  readonly fenceTests: readonly {
+    readonly node: string;
+    readonly kind: EvidenceKind;
+    readonly code: string;
+  }[];
 }
 
 /** Why this kind of evidence is known to be unavailable, or null. */

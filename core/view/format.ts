@@ -1,6 +1,5 @@
-import * as z from 'zod';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
-import { tryParseJson } from '../parse.ts';
+import { parseFailureMessage } from '../failover/failure-cause.ts';
 
 /** Formats names, durations and failures for display. */
 
@@ -46,12 +45,6 @@ const maxNamed = 20;
 export const formatList = (names: readonly string[]): string =>
   names.slice(0, maxNamed).join(', ') +
   (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '');
-
-const lambdaError = z.object({ errorMessage: z.string() });
-
-/** The message in the `Cause` of a failed state. */
-export const parseFailureMessage = (cause: string): string =>
-  (tryParseJson(lambdaError, cause)?.errorMessage ?? cause).trim();
 
 /**
  * Explains why a state failed. Step Functions reports a function's error as JSON, its own errors as
