@@ -9,6 +9,7 @@ import { gateBugs } from './bugs/gate.ts';
 import { guardBugs } from './bugs/guard.ts';
 import { holdBugs } from './bugs/hold.ts';
 import { leaseBugs } from './bugs/lease.ts';
+import { livenessBugs } from './bugs/liveness.ts';
 import { powerBugs } from './bugs/power.ts';
 import { watermarkBugs } from './bugs/watermark.ts';
 import { workflowBugs } from './bugs/workflow.ts';
@@ -26,6 +27,7 @@ const bugsByArea = {
   alerts: alertBugs,
   console: consoleBugs,
   workflow: workflowBugs,
+  liveness: livenessBugs,
   documents: documentBugs,
 };
 

@@ -47,6 +47,8 @@ export class InvariantChecker {
   /** The term of each node's last release. `#signedTerms` has the terms in which it signed. */
   readonly #releasedTerm = new Map<string, number>();
   readonly #signedTerms = new Set<string>();
+  /** Each term that was taken, with the node that it fences. */
+  readonly #fencingTerms = new Set<string>();
   /** When the current term was taken. */
   #takenMs = 0;
   signatures = 0;
@@ -167,6 +169,11 @@ export class InvariantChecker {
     this.#watermarks.set(node, watermark);
   }
 
+  onFenceCommand(node: string, term: number): void {
+    if (this.#fencingTerms.has(`${node}/${term}`)) return;
+    this.violate(`a command stops ${this.#getName(node)}, which term ${term} does not fence`);
+  }
+
   /** A node decrypted the key. */
   onDecrypt(arn: string, context: Readonly<Record<string, string>>): void {
     const node = this.#options.config().nodes.find(({ principal }) => principal === arn);
@@ -214,6 +221,7 @@ export class InvariantChecker {
       before.phase === 'FENCED' && isDeepStrictEqual(before.evidence, after.evidence);
     if (after.phase === 'FENCED' && !(isTakeOver && keepsProof)) this.#onFenced(before, after);
     if (after.phase === 'RELEASED') this.#onReleased(before, after);
+    if (before.phase === 'RELEASED' && after.phase === 'HELD') this.#onSettled(after);
     if (after.holder !== before.holder && after.phase !== 'RELEASED') {
       this.violate(`the holder changed in ${after.phase}`);
     }
@@ -258,6 +266,7 @@ export class InvariantChecker {
 
   #onTaken(before: Lease, after: Lease): void {
     this.#requireNotFrozen(`term ${after.term} was taken`);
+    this.#fencingTerms.add(`${after.holder}/${after.term}`);
     this.#takenMs = this.#options.scheduler.nowMs;
     this.#requireApproval(before, after);
   }
@@ -342,6 +351,11 @@ export class InvariantChecker {
     if (!after.watermark) this.violate('released without a floor');
     this.#published.add(`${after.holder}/${after.term}`);
     this.#releasedTerm.set(after.holder, after.term);
+  }
+
+  #onSettled({ holder, term }: Lease): void {
+    if (this.#signedTerms.has(`${holder}/${term}`)) return;
+    this.violate(`term ${term} is settled, and ${this.#getName(holder)} has signed nothing in it`);
   }
 
   /** Registers a key that was released before the run began. */

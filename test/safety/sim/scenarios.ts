@@ -163,7 +163,7 @@ export const scenarios: readonly Scenario[] = [
     power: false,
     evidence: ['powered-off'],
     begin: (world) => {
-      world.startByOperator('switchover', 100);
+      world.startByOperator('failover', 100);
     },
   },
   {
@@ -171,6 +171,16 @@ export const scenarios: readonly Scenario[] = [
     name: 'restored',
     begin: (world) => {
       restoreAfter(world, { copyMs: 0, restoreMs: world.random.between(500, 16_000) });
+      world.startByOperator('switchover', 100);
+    },
+  },
+  {
+    ...common,
+    name: 'twice',
+    power: false,
+    evidence: ['stopped'],
+    nextFailure: 'killNode',
+    begin: (world) => {
       world.startByOperator('switchover', 100);
     },
   },

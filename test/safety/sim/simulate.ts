@@ -24,8 +24,6 @@ export interface RunOptions extends WorldOptions {
   /** Watch runs during the faults too, and not only after them. */
   readonly watched?: boolean;
   readonly outage?: PlannedOutage;
-  /** What happens to the holder once the validator has recovered. Baton must recover again. */
-  readonly nextFailure?: 'killNode' | 'crash';
   /** The machines are virtual ones, whose guards cannot prove that a crash was a reboot. */
   readonly unidentified?: boolean;
 }
@@ -48,9 +46,6 @@ const minSafetyMs = 7_000;
 /** How long the watchers may take to start an execution. */
 const unstartedMs = 40_000;
 const maxSafetyMs = 120_000;
-/** Off by default until Baton passes the check. */
-export const isLivenessRequired = process.env['LIVENESS'] === '1';
-
 const begin = (world: World): void => {
   const { scenario, switches } = world;
   for (const machine of world.machines.values()) machine.boot();
@@ -100,7 +95,8 @@ const requireRecovery = async (world: World): Promise<Liveness[]> => {
   return results;
 };
 
-const checkRecovery = async (world: World, { nextFailure }: RunOptions): Promise<Liveness[]> => {
+const checkRecovery = async (world: World): Promise<Liveness[]> => {
+  const { nextFailure } = world.scenario;
   const first = await requireRecovery(world);
   if (nextFailure === undefined || first[0]?.result !== 'recovered') return first;
   world.injectFault(world.lease().holder, nextFailure, 1e9);
@@ -133,8 +129,7 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
   };
   await scheduler.run(startMs + maxSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
   endFaults(world);
-  const liveness = isLivenessRequired ? await checkRecovery(world, options) : [];
-  if (!isLivenessRequired) await repair(world);
+  const liveness = await checkRecovery(world);
   scheduler.end();
   scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);
   return {

@@ -71,11 +71,14 @@ export const swarmOptions = (seed: number): RunOptions => {
   if (scenario.name === 'drifting') return { seed, scenario: drawn, chances };
   return {
     seed,
-    scenario: { ...drawn, powerOn: random.chance(0.4) },
+    scenario: {
+      ...drawn,
+      powerOn: random.chance(0.4),
+      ...(random.chance(0.2) && { nextFailure: random.pick(['killNode', 'crash'] as const) }),
+    },
     chances,
     watched: random.chance(0.25),
     ...(random.chance(0.25) && { outage: drawOutage(random) }),
-    ...(random.chance(0.2) && { nextFailure: random.pick(['killNode', 'crash'] as const) }),
     unidentified: random.chance(0.5),
   };
 };

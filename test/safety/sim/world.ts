@@ -58,6 +58,8 @@ export const defaultSwitches: Switches = {
 export interface Scenario extends Setup {
   /** Starts the incident. */
   readonly begin: (world: World) => void;
+  /** What happens to the holder once the validator has recovered. Baton must recover again. */
+  readonly nextFailure?: 'killNode' | 'crash';
 }
 
 export interface WorldOptions {
@@ -173,7 +175,13 @@ export class World {
           this.checker.onDecrypt(caller.arn, input['EncryptionContext'] as Record<string, string>);
         return response;
       },
-      ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
+      ssm: (action, input, _caller, staleMs) => {
+        if (action === 'SendCommand' && input['DocumentName'] === 'baton-fence') {
+          const { Term } = input['Parameters'] as { Term: string[] };
+          this.checker.onFenceCommand(String(input['InstanceIds']), Number(Term));
+        }
+        return ssm.serve(action, input, staleMs);
+      },
       ec2: (action, input, _caller, staleMs) => this.ec2.serve(action, input, staleMs),
       sfn: (action, input, caller, staleMs) => {
         if (action === 'SendTaskSuccess' && caller.actor !== 'Answer') throw denied(caller, action);

@@ -22,7 +22,7 @@ export const functionBugs: readonly Bug[] = [
         'result({ commandId, node: activeOf(context), site',
       ),
     ],
-    catchers: [sim('--seeds', '80'), test('functions/failover/fence.test.ts')],
+    catchers: [sim('--seed', '1', '--scenario', 'twice'), test('functions/failover/fence.test.ts')],
   },
   {
     name: 'timed-out-command-is-proof',

@@ -106,6 +106,9 @@ export const workflowBugs: readonly Bug[] = [
         '$advice : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Settle"',
       ),
     ],
-    catchers: [sim('--seeds', '20'), test('test/infra/asl/failover.test.ts')],
+    catchers: [
+      sim('--seed', '1', '--scenario', 'reinstated', '--fault', 'enter Reinstate#1=amber_crash'),
+      test('test/infra/asl/failover.test.ts'),
+    ],
   },
 ];

@@ -1,7 +1,7 @@
 import { homeVantage } from '../../../../core/watch/shard.ts';
 import { Chain } from '../chain.ts';
 import { familyKinds, Faults } from '../faults.ts';
-import { isLivenessRequired, type Outcome } from '../simulate.ts';
+import type { Outcome } from '../simulate.ts';
 import type { Machine } from '../machine.ts';
 import { Prng } from '../prng.ts';
 import { Scheduler } from '../scheduler.ts';
@@ -154,7 +154,7 @@ const simulate = async (seed: number, random: Prng, folder: string): Promise<Ope
   log('The faults end.');
   faults.enabled = false;
   for (const machine of machines) machine.endFaults();
-  const liveness = isLivenessRequired ? await requireRecovery(shared, stacks) : [];
+  const liveness = await requireRecovery(shared, stacks);
 
   log('Every machine is repaired.');
   for (const machine of machines) machine.heal();
