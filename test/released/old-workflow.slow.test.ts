@@ -29,12 +29,14 @@ vi.mock(import('../safety/sim/workflow.ts'), async (original) => {
   };
 });
 
-// The executions with which an operator repairs things begin after the update.
+// Watch's retries and an operator's repairs begin after the update.
 vi.mock(import('../../local/asl/interpreter.ts'), async (original) => {
   const real = await original();
   class Interpretation extends real.Interpretation {
     constructor(options: ConstructorParameters<typeof real.Interpretation>[0]) {
-      const definition = options.execution.name.includes('runbook') ? running.current : undefined;
+      const definition = /runbook|again-/.test(options.execution.name)
+        ? running.current
+        : undefined;
       super({ ...options, definition: definition ?? options.definition });
     }
   }
