@@ -24,6 +24,7 @@ const subfolders = {
     'approvals',
     'slack',
     'failover',
+    'reconcile',
     'fleet',
     'view',
   ],

@@ -1,7 +1,7 @@
 import { planRetry, type RetryPlan } from '../failover/retry.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import { formatUtc } from '../safety/time.ts';
-import { isUnfinished } from '../watch/executions.ts';
+import { isUnfinished } from '../reconcile/executions.ts';
 import { isBlockedByWatermark } from '../watch/halted-chain.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { NodeView } from './nodes.ts';

@@ -4,13 +4,13 @@ import { getActivePause } from '../../core/failover/pause.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import type { Observed } from '../../core/watch/decide.ts';
+import type { Observed } from '../../core/reconcile/decide.ts';
 import {
   listOpenExecutions,
   toExecutionStatus,
   type ExecutionFacts,
   type ExecutionStatus,
-} from '../../core/watch/executions.ts';
+} from '../../core/reconcile/executions.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readReports, type Reports } from '../queries/reports.ts';

@@ -2,7 +2,7 @@ import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
-import { decide, type Observed } from '../../core/watch/decide.ts';
+import { decide, type Observed } from '../../core/reconcile/decide.ts';
 import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { evaluateSample, verdictStates } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';

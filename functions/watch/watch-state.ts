@@ -2,7 +2,7 @@ import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { MonotonicMs } from '../../core/safety/time.ts';
-import type { Reason } from '../../core/watch/decide.ts';
+import type { Reason } from '../../core/reconcile/decide.ts';
 import { getOngoingOutage } from '../../core/watch/outage.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -20,7 +20,7 @@ import { endClaim, type Lease } from '../safety/lease.ts';
 import { epochMs } from '../safety/time.ts';
 import { decide, type Observed, type Reason } from './decide.ts';
 import { toExecutionStatus, type ExecutionStatus } from './executions.ts';
-import { verdictStates, type VerdictState } from './verdict.ts';
+import { verdictStates, type VerdictState } from '../watch/verdict.ts';
 
 const beganMs = 1_000_000;
 const endMs = beganMs + 20_000;

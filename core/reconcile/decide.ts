@@ -12,7 +12,7 @@ import {
   listUnrecordedEnds,
   type ExecutionStatuses,
 } from './executions.ts';
-import { evaluateSample, type Sample, type VerdictState } from './verdict.ts';
+import { evaluateSample, type Sample, type VerdictState } from '../watch/verdict.ts';
 import { decideWithdrawal, type WithdrawAction, type Withdrawal } from './withdrawal.ts';
 
 /**

@@ -4,7 +4,7 @@ import type { ExecutionName } from '../safety/ids.ts';
 import { acceptsEvidence, proveRelinquished } from '../safety/proofs.ts';
 import { isMidMove } from '../safety/resumption.ts';
 import type { ExecutionFacts } from './executions.ts';
-import type { VerdictState } from './verdict.ts';
+import type { VerdictState } from '../watch/verdict.ts';
 
 /** Finds the requests that operators no longer need to answer. */
 
