@@ -82,12 +82,13 @@ const runDay = async (options: { seed: number; forMs: number; guardAnswers: bool
     return makeReport({ node, sequence });
   };
 
+  const isOver = (): boolean => clock.monotonicMs() >= options.forMs || world.started.length > 0;
   let wakeUps = 0;
   const standby = async (): Promise<void> => {
     const fetchJson = async (_: string, path: string) => respond(new URL(path, 'http://node'), 0);
     const detector = new MissDetector({ clock, rpc: '', fetchJson, address });
     const wakeSchedule = new WakeSchedule();
-    while (clock.monotonicMs() < options.forMs) {
+    while (!isOver()) {
       const wakeReason = (await detector.check(head(), never)) ? 'doubt' : null;
       if (wakeSchedule.isDue(wakeReason, String(world.wakeUps.length), clock.monotonicMs())) {
         wakeUps += 1;
@@ -97,7 +98,7 @@ const runDay = async (options: { seed: number; forMs: number; guardAnswers: bool
     }
   };
   const watchers = async (): Promise<void> => {
-    while (clock.monotonicMs() < options.forMs) {
+    while (!isOver()) {
       const endMs = clock.monotonicMs() + 70_000;
       await watch({}, deps, new AbortController().signal, () => endMs - clock.monotonicMs());
     }
@@ -119,6 +120,7 @@ test('there is no false verdict in a day', { timeout: 400_000 }, async () => {
 });
 
 test("control: there are false verdicts if the holder's guard does not respond", async () => {
-  const { verdicts } = await runDay({ seed: 1, forMs: dayMs / 8, guardAnswers: false });
+  // There is about one in three hours, and the run ends at the first.
+  const { verdicts } = await runDay({ seed: 2, forMs: dayMs, guardAnswers: false });
   expect(verdicts).toBeGreaterThan(0);
 });
