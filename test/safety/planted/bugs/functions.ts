@@ -522,13 +522,13 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit('core/failover/retry.ts', "if (isDenied(after)) return { state: 'denied', after };", ''),
     ],
-    catchers: [test('core/watch/decide.test.ts')],
+    catchers: [test('core/reconcile/decide.test.ts')],
   },
   {
     name: 'watch-withdraws-an-operators-request',
     story: "Watch withdraws an operator's planned move, because the validator is healthy.",
-    edits: [edit('core/watch/withdrawal.ts', 'isByWatch(attempt) && ', '')],
-    catchers: [test('core/watch/decide.test.ts')],
+    edits: [edit('core/reconcile/withdrawal.ts', 'isByWatch(attempt) && ', '')],
+    catchers: [test('core/reconcile/decide.test.ts')],
   },
   {
     name: 'watermark-lowered-after-the-chain-resumed',

@@ -10,7 +10,7 @@ export const livenessBugs: readonly Bug[] = [
     story: 'Watch never retries a failover that ended before it took a term.',
     edits: [
       edit(
-        'core/watch/decide.ts',
+        'core/reconcile/decide.ts',
         "plan.state === 'retry' && nowMs < plan.atMs",
         "plan.state === 'retry' && phase === 'HELD'",
       ),
@@ -22,7 +22,7 @@ export const livenessBugs: readonly Bug[] = [
     story: 'Watch leaves a term in FENCING to its execution, although that has ended.',
     edits: [
       edit(
-        'core/watch/decide.ts',
+        'core/reconcile/decide.ts',
         'if (lease && isMidMove(lease)) return null;',
         "if (lease && isMidMove(lease)) return wait('Running', 'A failover has the term.');",
       ),
@@ -32,7 +32,9 @@ export const livenessBugs: readonly Bug[] = [
   {
     name: 'released-term-is-never-settled',
     story: 'Watch is content with a holder that signs, although its lease is still RELEASED.',
-    edits: [edit('core/watch/decide.ts', "lease?.phase === 'RELEASED' ? null :", 'false ? null :')],
+    edits: [
+      edit('core/reconcile/decide.ts', "lease?.phase === 'RELEASED' ? null :", 'false ? null :'),
+    ],
     catchers: [replay('switchover', 'task Settle#1=throttled', 'enter Settle#1=stop')],
   },
   {
