@@ -78,6 +78,17 @@ const backoffByReason: Readonly<Record<string, Backoff>> = {
  */
 const clearedSpeedUp = 16;
 
+/**
+ * An end is stamped by another clock than the outage, which each watcher also notices in its own
+ * round. A denial that is this much older than the outage still belongs to it.
+ */
+const denialMarginMs = 10_000;
+
+const isDeniedInOutage = (attempt: Attempt, outage: RetryFacts['outage']): boolean =>
+  outage !== null &&
+  isDenied(attempt) &&
+  (attempt.end?.atMs ?? 0) >= outage.beganMs - denialMarginMs;
+
 /** The attempts at the current outage or unfinished term, newest first. */
 export const listCurrentAttempts = (
   facts: Pick<RetryFacts, 'lease' | 'attempts' | 'history' | 'outage'>,
@@ -88,14 +99,24 @@ export const listCurrentAttempts = (
   const claimIndex = indexOf(lease.claim);
   const isSettled = lease.phase === 'HELD';
   const settledMs = Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
-  const oldestIndex = Math.max(indexOf(outage?.first), isSettled ? -1 : claimIndex);
+  const firstIndex = indexOf(outage?.first);
+  // If this watcher's first execution joined another request, that request began the outage.
+  const joinedIndex =
+    attempts[firstIndex]?.end?.name === 'Joined'
+      ? attempts.findIndex(
+          (attempt, index) => index > firstIndex && attempt.move && !hasYielded(attempt),
+        )
+      : -1;
+  const oldestIndex = Math.max(firstIndex, joinedIndex, isSettled ? -1 : claimIndex);
   return attempts.filter((attempt, index) => {
     const wasSettled = (claimIndex >= 0 && index >= claimIndex) || attempt.startedMs < settledMs;
     if (isSettled && wasSettled) return false;
     // An operator's refused request says nothing about what Watch should do.
     if (!isByWatch(attempt) && !attempt.move && index !== claimIndex) return false;
     const lastSeenMs = attempt.end?.atMs ?? attempt.move?.answerByMs ?? attempt.startedMs;
-    return index <= oldestIndex || lastSeenMs >= (outage?.beganMs ?? Infinity);
+    const isInOutage =
+      lastSeenMs >= (outage?.beganMs ?? Infinity) || isDeniedInOutage(attempt, outage);
+    return index <= oldestIndex || isInOutage;
   });
 };
 
@@ -113,9 +134,12 @@ const findHold = (
       !hasYielded(attempt) &&
       (attempt.move !== undefined || ['Denied', 'DryRun'].includes(getEndReason(attempt))),
   );
+  if (!after) return undefined;
   const isOfThisOutage =
-    lease.phase === 'HELD' || (after?.end?.atMs ?? -Infinity) >= outage.beganMs;
-  if (!after || !isOfThisOutage) return undefined;
+    lease.phase === 'HELD' ||
+    (after.end?.atMs ?? -Infinity) >= outage.beganMs ||
+    isDeniedInOutage(after, outage);
+  if (!isOfThisOutage) return undefined;
   if (isDenied(after)) return { state: 'denied', after };
   return getEndReason(after) === 'DryRun' ? { state: 'dry-run', after } : undefined;
 };

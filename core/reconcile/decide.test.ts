@@ -374,7 +374,7 @@ describe('the back-off', () => {
 });
 
 describe('a denial', () => {
-  const earlier = denied({ execution: run('hub-1.t1.old') }, { atMs: beganMs - 1 });
+  const earlier = denied({ execution: run('hub-1.t1.old') }, { atMs: beganMs - 15_000 });
   test.each<[string, Partial<Observed>, Reason]>([
     [
       'holds after a request that joined it',
@@ -405,6 +405,19 @@ describe('a denial', () => {
       'by the requester only withdraws the request',
       { attempts: [denied({ askedBy: robin }, { answeredBy: ['robin'] })] },
       'Retry',
+    ],
+    [
+      'holds for a watcher with another episode and a clock that is ahead',
+      { attempts: [denied()], episode: 'beef', beganMs: endMs + 4_000 },
+      'Denied',
+    ],
+    [
+      'holds for a watcher whose own execution joined the request',
+      {
+        attempts: [ended('Joined', { move }), denied({ execution: run('hub-1.t1.beef') })],
+        beganMs: endMs + 60_000,
+      },
+      'Denied',
     ],
     ['ends with its outage', { attempts: [earlier] }, 'Failover'],
     [
