@@ -11,6 +11,14 @@ const laterMs = 18 * minuteMs;
 
 const loseHolder = (stage: Stage): void => machineLost.inject(stage, stage.machine('holder'));
 
+const hideSignatures = (stage: Stage, lengthMs: number): void => {
+  const { chain } = stage.world;
+  chain.blindToSignatures = true;
+  stage.after(lengthMs, () => {
+    chain.blindToSignatures = false;
+  });
+};
+
 export const incidents: readonly UptimeEvent[] = [
   {
     id: 'incident/lost-after-unverified-move',
@@ -19,6 +27,16 @@ export const incidents: readonly UptimeEvent[] = [
     begin: (stage) => {
       stage.requestMove();
       stage.atStep('Verify', () => stage.takeAway('vantage east', 5 * minuteMs));
+      stage.after(laterMs, () => loseHolder(stage));
+    },
+  },
+  {
+    id: 'incident/lost-after-jailed-move',
+    title: 'The chain ignores a moved validator for 5 min, as if jailed. Later, the holder is lost',
+    faults: 1,
+    begin: (stage) => {
+      stage.requestMove();
+      stage.atStep('Verify', () => hideSignatures(stage, 5 * minuteMs));
       stage.after(laterMs, () => loseHolder(stage));
     },
   },
@@ -66,12 +84,7 @@ export const incidents: readonly UptimeEvent[] = [
     id: 'incident/vantages-wrong',
     title: 'Both vantages hide the signatures for 5 min',
     faults: 1,
-    begin: (stage) => {
-      stage.world.chain.blindToSignatures = true;
-      stage.after(5 * minuteMs, () => {
-        stage.world.chain.blindToSignatures = false;
-      });
-    },
+    begin: (stage) => hideSignatures(stage, 5 * minuteMs),
   },
   {
     id: 'incident/lost-during-standby-restart',
