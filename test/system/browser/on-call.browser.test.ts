@@ -100,10 +100,6 @@ describe.concurrent('no response', () => {
 
     await at.world.amber.sandbox.powerOff();
     const request = at.type('requester', failover);
-    await at.type(
-      'approver',
-      await at.agree('unfenceable-again', 'Approve?', 'nobody; fencing amber ended without proof'),
-    );
     await at.until('Nothing proves');
     await eventually(async () =>
       expect(await at.type('second', attest, attesting())).toContain('Attested'),
