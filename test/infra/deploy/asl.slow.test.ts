@@ -87,7 +87,11 @@ describe('faults are detected', () => {
       (d) => delete retry(d)['MaxAttempts'],
       ['RetryUnbounded Fence.Retry[0]'],
     ],
-    ['too many attempts', (d) => (retry(d)['MaxAttempts'] = 11), ['RetryUnbounded Fence.Retry[0]']],
+    [
+      'too many attempts',
+      (d) => (retry(d)['MaxAttempts'] = 201),
+      ['RetryUnbounded Fence.Retry[0]'],
+    ],
     [
       'a retry whose wait grows',
       (d) => delete retry(d)['MaxDelaySeconds'],
@@ -162,7 +166,7 @@ describe('faults are detected', () => {
   test('all findings are thrown together', () => {
     const both = changed((d) => {
       delete state(d, 'Fence')['TimeoutSeconds'];
-      retry(d)['MaxAttempts'] = 99;
+      retry(d)['MaxAttempts'] = 999;
     });
     expect(() => {
       requireNone(aslFindings(both));

@@ -25,7 +25,10 @@ const serviceErrors = [
 ];
 const catchAllErrors = ['States.ALL', 'States.TaskFailed'];
 const knownErrors: readonly string[] = [...errorCodes, ...serviceErrors, ...catchAllErrors];
-const maxAttempts = 10;
+/** The longest that one retrier may wait in all. After that, Watch starts another execution. */
+const maxRetrySeconds = 600;
+/** Errors that cancel a request that is no longer needed, so the execution may succeed. */
+const cancellations: readonly unknown[] = ['Withdrawn'];
 const listAt = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? (value as unknown[]) : [];
 
@@ -69,6 +72,7 @@ const retryFindings = (name: string, state: Tree): Finding[] =>
     const at = `${name}.Retry[${index}]`;
     const { MaxAttempts: attempts, MaxDelaySeconds: delay } = treeAt(retry);
     const errors = listAt(treeAt(retry)['ErrorEquals']).map(String);
+    const maxAttempts = maxRetrySeconds / (typeof delay === 'number' && delay >= 1 ? delay : 1);
     const blind = errors.filter((error) => catchAllErrors.includes(error));
     const unknown = errors.filter((error) => !knownErrors.includes(error));
     return [
@@ -129,6 +133,7 @@ const catchFindings = (name: string, state: Tree, states: ReadonlyMap<string, Tr
         ),
       ];
   for (const [index, item] of catchers.entries()) {
+    if (listAt(item['ErrorEquals']).every((error) => cancellations.includes(error))) continue;
     const at = `${name}.Catch[${index}]`;
     const next = String(item['Next']);
     const ends = findReachableEnds(next, states);
