@@ -13,6 +13,11 @@ export interface Health {
   readonly distress: Distress | null;
   /** The node holds the term but has stopped signing. It must be demoted and activated again. */
   readonly stalled?: boolean;
+  /**
+   * With `stalled`: the daemon has crashed, and only an activation starts it. The guard resumes the
+   * term with back-off.
+   */
+  readonly crashed?: boolean;
   /** The result of `declare` has changed, so the guard should report now. */
   readonly wantsReport?: boolean;
   /** The validator's latest duties are missing from this node's own view of the chain. */
@@ -25,9 +30,9 @@ export interface Activation {
   /** For drivers that keep their own record of the term. */
   readonly term?: Term;
   /**
-   * An earlier guard process declared this term, so this node may already have signed in it, and a
-   * power cut may have erased the daemon's record of that. The driver must start above anything
-   * that it could have signed.
+   * An earlier guard process declared this term, or the daemon has crashed in it. So this node may
+   * already have signed in it, and a power cut or the crash may have erased the daemon's record of
+   * that. The driver must start above anything that it could have signed.
    */
   readonly isResumed?: boolean;
   /** Data from the previous holder. Untrusted: the driver uses only what it can verify. */

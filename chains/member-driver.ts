@@ -41,6 +41,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
     readonly validator: ValidatorId;
     readonly node: NodeId;
     readonly chain: Node;
+    readonly unit?: string;
     readonly paths: { readonly stateDir: string };
   };
   readonly state: StateFile;
@@ -58,4 +59,6 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly readArbiter?: ReadArbiter;
   /** Restarts the node if it is running. Without this option, it is never restarted. */
   readonly restart?: () => Promise<unknown>;
+  /** With `config.unit`, for a driver that restarts a crashed client. */
+  readonly systemctl?: DriverOptions['systemctl'];
 }

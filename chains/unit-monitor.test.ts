@@ -15,7 +15,7 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   ['a start by hand has reset the count', [9, 0, 2], [null, null, loops]],
   ['it is down', ['ActiveState=failed\nNRestarts=5'], ['is failed']],
   ['systemd does not respond', ['', 4], ['is unknown', null]],
-])('findDistress: %s', async (_, polls, expected) => {
+])('check: %s', async (_, polls, expected) => {
   let properties = '';
   let nowMs = 0;
   const systemctl = { properties: async () => parseProperties(properties) };
@@ -26,11 +26,35 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   for (const poll of polls) {
     properties = typeof poll === 'string' ? poll : `ActiveState=active\nNRestarts=${poll}`;
     nowMs += 5_000;
-    found.push(await monitor.findDistress());
+    found.push((await monitor.check()).distress);
   }
   expect(found).toEqual(
     expected.map((reason) => reason && { code: 'ValidatorDown', message: `a.service ${reason}.` }),
   );
+});
+
+const failed = (result: string, status: number): string =>
+  `ActiveState=failed\nLoadState=loaded\nResult=${result}\nExecMainStatus=${status}`;
+const stopping = 'ActiveState=deactivating\nJob=812';
+
+test.each<[string, string[], boolean]>([
+  ['it exits with an error', [failed('exit-code', 1)], true],
+  ['it is killed', [failed('signal', 9)], true],
+  ['it runs out of memory', [failed('oom-kill', 9)], true],
+  ['its children outlive it', ['ActiveState=deactivating\nJob=', failed('core-dump', 11)], true],
+  ['it fails after a restart by hand', [stopping, 'ActiveState=active', failed('signal', 9)], true],
+  ['an operator stops it', ['ActiveState=inactive\nResult=success'], false],
+  ['the stop times out', [failed('timeout', 9)], false],
+  ['the stop makes a JVM exit', [failed('exit-code', 143)], false],
+  ['the stop ends with an error', [stopping, failed('exit-code', 1)], false],
+  ['a fence masks and kills it', ['ActiveState=failed\nLoadState=masked\nResult=signal'], false],
+  ['systemd does not respond', [''], false],
+])('hasCrashed: %s', async (_, polls, expected) => {
+  const pending = [...polls];
+  const systemctl = { properties: async () => parseProperties(pending.shift() ?? '') };
+  const monitor = new UnitMonitor(systemctl, 'a.service', { monotonicMs: () => monotonicMs(0) });
+  while (pending.length > 1) expect((await monitor.check()).hasCrashed).toBe(false);
+  expect((await monitor.check()).hasCrashed).toBe(expected);
 });
 
 const unit = (active: string, sub: string, restarts: number): string =>

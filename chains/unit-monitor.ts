@@ -6,6 +6,17 @@ const windowMs = 15_000;
 const minCrashes = 2;
 /** Each read starts a process, and a standby is in no hurry. */
 const standbyReadMs = 2_000;
+/** How a JVM or a shell exits after SIGTERM. */
+const terminatedStatus = '143';
+const statusProperties = [
+  'ActiveState',
+  'SubState',
+  'NRestarts',
+  'LoadState',
+  'Job',
+  'Result',
+  'ExecMainStatus',
+];
 
 interface UnitStatus {
   readonly state: string;
@@ -13,6 +24,15 @@ interface UnitStatus {
   /** NaN if systemd did not respond. */
   readonly restarts: number;
   readonly isRestartPending: boolean;
+  /** It failed by itself: nobody stopped it, and no fence has masked it. */
+  readonly hasCrashed: boolean;
+}
+
+export interface UnitCheck {
+  /** Why the unit is not running, or null. */
+  readonly distress: Distress | null;
+  readonly hasCrashed: boolean;
+  readonly isMasked: boolean;
 }
 
 /** Follows the state and the restart count of the validator's systemd unit. */
@@ -23,6 +43,7 @@ export class UnitMonitor {
   #samples: readonly { readonly atMs: MonotonicMs; readonly restarts: number }[] = [];
   #restartsWhenLost: number | null = null;
   #isDead = false;
+  #wasStopRequested = false;
   #standby: { readonly atMs: MonotonicMs; readonly distress: Distress | null } | null = null;
 
   constructor(
@@ -36,22 +57,35 @@ export class UnitMonitor {
   }
 
   async #read(): Promise<UnitStatus> {
-    const names = ['ActiveState', 'SubState', 'NRestarts', 'LoadState'];
-    const properties = await this.#systemctl.properties(this.#unit, names);
+    const properties = await this.#systemctl.properties(this.#unit, statusProperties);
+    const state = properties.get('ActiveState') ?? 'unknown';
+    const loadState = properties.get('LoadState') ?? 'unknown';
+    if (state === 'active') this.#wasStopRequested = false;
+    if (state === 'deactivating' && Number(properties.get('Job')) > 0) {
+      this.#wasStopRequested = true;
+    }
+    // `systemctl stop` also leaves a unit failed if it times out, or if the daemon exits non-zero.
+    const wasStopped =
+      this.#wasStopRequested ||
+      properties.get('Result') === 'timeout' ||
+      properties.get('ExecMainStatus') === terminatedStatus;
     return {
-      state: properties.get('ActiveState') ?? 'unknown',
-      loadState: properties.get('LoadState') ?? 'unknown',
+      state,
+      loadState,
+      hasCrashed: state === 'failed' && loadState !== 'masked' && !wasStopped,
       restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
       isRestartPending: properties.get('SubState')?.startsWith('auto-restart') === true,
     };
   }
 
   /**
-   * Why the unit is not running, or null. A unit in a crash loop is `active` most of the time, so
-   * recent restarts count too.
+   * Checks a unit that should be running. A unit in a crash loop is `active` most of the time, so
+   * recent restarts count as distress too.
    */
-  async findDistress(): Promise<Distress | null> {
-    return this.#evaluate(await this.#read());
+  async check(): Promise<UnitCheck> {
+    const status = await this.#read();
+    const { hasCrashed, loadState } = status;
+    return { distress: this.#evaluate(status), hasCrashed, isMasked: loadState === 'masked' };
   }
 
   /**

@@ -1,4 +1,5 @@
 import { logAndReturn } from '../adapters/os/failure-log.ts';
+import { CrashBackoff } from '../chains/crash-backoff.ts';
 import type { Driver } from '../chains/driver.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
@@ -53,8 +54,9 @@ export class Guard {
   #lastMessage = '';
   #lastReason = '';
   #readFailed = false;
-  /** The last term that this guard process declared. */
+  /** The last term that this guard process declared, unless the daemon has crashed since. */
   #declaredTerm: Term | null = null;
+  #crashes: { readonly term: Term; readonly backoff: CrashBackoff } | null = null;
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -228,6 +230,10 @@ export class Guard {
       this.#logReason(unprovenReason);
       return;
     }
+    if (step.action === 'open' && this.#getBackoff(step.state.term)?.isWaiting === true) {
+      this.#hold = { ...step.state, term: null, deadlineMs: null };
+      return;
+    }
     if (step.action !== 'keep' && step.action !== 'ignore') this.#log(step.message);
     if (step.action === 'close') {
       this.#driver.closeGate();
@@ -272,6 +278,7 @@ export class Guard {
 
   async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
     const { config, reporter, peers } = this.#options;
+    const backoff = this.#getBackoff(term);
     try {
       const { lastReport } = reporter;
       const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
@@ -324,6 +331,7 @@ export class Guard {
         key.fill(0);
       }
       this.#isOpen = true;
+      backoff?.onStarted();
       if (this.#hold.term !== term || !this.#maySignNow()) {
         this.#dropTerm(term);
         await this.#close();
@@ -334,18 +342,36 @@ export class Guard {
       await this.#tryReport();
     } catch (error) {
       this.#dropTerm(term);
+      // A failed restart is reported only during this term. After a failover, quarantine decides.
+      const isRestart = backoff?.isDown === true;
+      if (isRestart) backoff.onFailedStart((error as Error).message);
       await this.#close().catch(logAndReturn('Closing after a failed open', undefined));
-      reporter.distress = describeOpenFailure(error);
+      if (!isRestart) reporter.distress = describeOpenFailure(error);
       throw error;
     }
   }
 
   // The term is still held, so the next read opens it again from the state on disk.
-  #reopen(): void {
-    if (!this.#isOpen || this.#hold.term === null) return;
-    this.#dropTerm(this.#hold.term);
+  #reopen(hasCrashed: boolean): void {
+    const { term } = this.#hold;
+    if (!this.#isOpen || term === null) return;
+    if (hasCrashed) {
+      const { config, clock } = this.#options;
+      const backoff = this.#getBackoff(term) ?? new CrashBackoff(config.unit, clock);
+      backoff.onCrash();
+      this.#crashes = { term, backoff };
+      // The crash may have erased the daemon's record, so the term continues as a resumed one.
+      this.#declaredTerm = null;
+      this.#log(`${config.unit} has crashed. The guard will restart it in term ${term}.`);
+    }
+    this.#dropTerm(term);
     this.#driver.closeGate();
     this.#actions.add('close', () => this.#close());
+  }
+
+  /** Null unless the daemon has crashed in this term. */
+  #getBackoff(term: Term | null | undefined): CrashBackoff | null {
+    return this.#crashes !== null && this.#crashes.term === term ? this.#crashes.backoff : null;
   }
 
   async #relinquish(term: Term, signal: AbortSignal): Promise<void> {
@@ -412,9 +438,10 @@ export class Guard {
         pacer: this.#pacer,
         isOpen: () => this.#isOpen,
         isHolder: () => this.#isHolder,
-        reopen: () => {
-          this.#reopen();
+        reopen: (hasCrashed) => {
+          this.#reopen(hasCrashed);
         },
+        getCrashDistress: () => this.#getBackoff(this.#pacer.lease?.term)?.distress ?? null,
         tryReport: () => this.#tryReport(signal),
       },
       signal,

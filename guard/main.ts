@@ -315,6 +315,7 @@ const createMemberGuard = (
         claim: (claim, signal) => arbiter.claim(claim, signal),
         readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
         restart: () => unit.restart(config.unit),
+        systemctl: unit,
       }),
     readMember: (signal) => memberTable.read(signal),
     openKey: createMemberKeyOpener({ config, keys, publicKey, caller }),

@@ -1,6 +1,11 @@
 import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
 import type { Driver, Health } from '../chains/driver.ts';
-import { formatDistress, healthUnknown, type DistressCode } from '../core/guard/distress.ts';
+import {
+  formatDistress,
+  healthUnknown,
+  type Distress,
+  type DistressCode,
+} from '../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { clearPastOpenFailure } from './open-failure.ts';
 import type { GuardOptions } from './options.ts';
@@ -18,7 +23,9 @@ interface ReportedGuard {
   readonly pacer: Pacer;
   isOpen(): boolean;
   isHolder(): boolean;
-  reopen(): void;
+  reopen(hasCrashed: boolean): void;
+  /** Set while the daemon is down after a crash in the lease's term, or keeps crashing. */
+  getCrashDistress(): Distress | null;
   /** Resolves with whether the table acknowledged the report. */
   tryReport(): Promise<boolean>;
 }
@@ -49,15 +56,17 @@ export const runReportLoop = async (guard: ReportedGuard, signal: AbortSignal): 
   let lastState = '';
   let failed = false;
   while (!signal.aborted) {
-    const health: Health = await driver
+    const checked: Health = await driver
       .health(guard.isOpen(), AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
       .catch((error: unknown) => {
         if (!signal.aborted) logFailure('The health check', error);
         return { synced: false, height: null, distress: healthUnknown };
       });
+    if (checked.stalled === true) guard.reopen(checked.crashed === true);
+    const crashDistress = guard.getCrashDistress();
+    const health: Health = { ...checked, distress: crashDistress ?? checked.distress };
     reporter.health = health;
-    if (health.stalled === true) guard.reopen();
-    const wakeReason = getWakeReason(health, guard.isOpen());
+    const wakeReason = getWakeReason(health, guard.isOpen() || crashDistress !== null);
     const wakesWatch = wakeSchedule.isDue(wakeReason, pacer.lease?.call, clock.monotonicMs());
     if (wakesWatch) pacer.wake();
     const holds = guard.isHolder();

@@ -256,6 +256,25 @@ describe('a starting watermark in a client that held the keys before', () => {
       ]).toEqual([false, false, true]);
     }
   });
+  test('is at the head after a crash, even if the first restart fails before the import', async () => {
+    const beaconState = { ...makeBeaconState(), head: 40 };
+    const { url, close } = await serveBeacon(beaconState);
+    const driver = await activatedDriver({ beacon: url });
+    client.crash();
+    expect(await driver.health(true, signal)).toMatchObject({ stalled: true, crashed: true });
+    const restart = async (restartSignal: AbortSignal): Promise<void> => {
+      await driver.demote();
+      driver.prepare(startingWatermark);
+      const activation = { key: keyFile(), floor: startingWatermark, isResumed: true };
+      await driver.activate(activation, restartSignal);
+    };
+    await expect(restart(AbortSignal.abort())).rejects.toThrow('nobody knows what the client');
+    await restart(signal);
+    expect((await driver.health(true, signal)).distress).toBe(null);
+    await close();
+    expect(client.signsWith).toEqual([...publicKeys]);
+    expect([client.wouldPropose(first, 42), client.wouldPropose(first, 43)]).toEqual([false, true]);
+  });
   test('in a resumed term is at the head after a power cut, because the client may have lost its last signatures', async () => {
     const { url, close } = await serveBeacon({ ...makeBeaconState(), head: 40 });
     await taken(startingWatermark);

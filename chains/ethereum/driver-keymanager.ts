@@ -96,10 +96,14 @@ export class KeymanagerDriver implements Driver {
     const stored = this.#options.state.load();
     if (stored !== null) this.#exported = toEthereumWatermark(stored.watermark);
     this.#options.state.remove();
+    this.#saveStartingWatermark(toEthereumWatermark(floor));
+  }
+
+  #saveStartingWatermark(floor: EthereumWatermark): void {
     replaceDurably({
       file: this.#floorFile,
       temporary: `${this.#floorFile}.tmp`,
-      text: JSON.stringify(toEthereumWatermark(floor)),
+      text: JSON.stringify(floor),
       description: 'the floor',
     });
   }
@@ -142,11 +146,20 @@ export class KeymanagerDriver implements Driver {
   async #import({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl } = this.#options;
     const { publicKeys, genesisValidatorsRoot, slotsPerEpoch } = config.chain;
+    // The client may have lost its last entries. If this attempt fails before the import, the next
+    // demotion must not take the client's export for exact.
+    const isHistoryInDoubt = isResumed === true && this.#exported === null;
+    if (isHistoryInDoubt) rmSync(this.#floorFile, { force: true });
     const keys = parseSealedKeys(key, publicKeys, await loadBls());
     try {
       const keystores = await Promise.all(keys.map(sealKeystore));
       if (await systemctl.isDown(config.unit)) await systemctl.start(config.unit);
-      const loadedKeys = await this.#waitForKeyList(() => this.#isClosing() || signal.aborted);
+      const loadedKeys = await this.#waitForKeyList(
+        async () =>
+          this.#isClosing() ||
+          signal.aborted ||
+          (isResumed === true && (await this.#monitor.check()).hasCrashed),
+      );
       if (loadedKeys.length > 0) {
         throw new Error(`the client has ${loadedKeys[0]} already, with a record of its own`);
       }
@@ -157,6 +170,7 @@ export class KeymanagerDriver implements Driver {
           ? await this.#getResumeWatermark(toEthereumWatermark(floor), signal)
           : toEthereumWatermark(floor);
       if (this.#isClosing()) throw new Error('closed before the keys were imported');
+      if (isHistoryInDoubt) this.#saveStartingWatermark(startingWatermark);
       await this.#keymanager.importKeys({
         ...request,
         keystores,
@@ -207,14 +221,15 @@ export class KeymanagerDriver implements Driver {
    * Waits for the client to respond, and returns which of the keys it has.
    * @throws on timeout, or if `shouldGiveUp` returns true.
    */
-  async #waitForKeyList(shouldGiveUp: () => boolean): Promise<string[]> {
+  async #waitForKeyList(shouldGiveUp: () => Promise<boolean>): Promise<string[]> {
     const { clock, config } = this.#options;
     const startedMs = clock.monotonicMs();
     for (;;) {
       try {
         return await this.#keymanager.listLoaded(config.chain.publicKeys);
       } catch (error) {
-        if (shouldGiveUp() || elapsedMs(startedMs, clock.monotonicMs()) > maxStartMs) throw error;
+        const isLate = elapsedMs(startedMs, clock.monotonicMs()) > maxStartMs;
+        if (isLate || (await shouldGiveUp())) throw error;
         await clock.sleep(pollMs);
       }
     }
@@ -264,7 +279,7 @@ export class KeymanagerDriver implements Driver {
     if (!(await systemctl.start(config.unit))) {
       throw new Error(`${config.unit} does not start again`);
     }
-    await this.#waitForKeyList(() => false);
+    await this.#waitForKeyList(async () => false);
   }
 
   /** @throws if the unit does not stop. */
@@ -352,9 +367,11 @@ export class KeymanagerDriver implements Driver {
         },
       };
     }
-    const unitFault = isHolder
-      ? await this.#monitor.findDistress()
-      : await this.#findStandbyDistress(listError);
+    const unitCheck = isHolder ? await this.#monitor.check() : null;
+    if (unitCheck?.hasCrashed === true && !this.#closing) {
+      return { synced, height, distress: unitCheck.distress, stalled: true, crashed: true };
+    }
+    const unitFault = unitCheck ? unitCheck.distress : await this.#findStandbyDistress(listError);
     if (unitFault !== null) return { synced, height, distress: unitFault };
     if (isHolder && isReachable && this.#proposerError !== null) {
       const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';

@@ -56,7 +56,13 @@ const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => 
     },
     state: new StateFile(join(folder, 's', 'watermark.json')),
     clock: systemClock,
-    systemctl: { properties: async () => new Map([['ActiveState', clientState]]) } as never,
+    systemctl: {
+      properties: async () => new Map([['ActiveState', clientState]]),
+      start: async () => {
+        clientState = 'active';
+        return true;
+      },
+    } as never,
     maySign: () => maySign,
   });
 };
@@ -215,8 +221,15 @@ describe('the configuration', () => {
 });
 
 test('a standby reports a validator client that is down', async () => {
-  clientState = 'failed';
+  clientState = 'inactive';
   await vi.waitFor(async () => {
-    expect((await driver.health(false, never)).distress?.message).toBe('client.service is failed.');
+    expect((await driver.health(false, never)).distress?.message).toBe(
+      'client.service is inactive.',
+    );
   });
 });
+
+test('a crashed validator client is restarted', async () => {
+  clientState = 'failed';
+  await vi.waitFor(() => expect(clientState).toBe('active'), { timeout: 10_000 });
+}, 15_000);

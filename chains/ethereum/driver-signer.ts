@@ -3,6 +3,7 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Declaration, Driver, DriverOptions, Health } from '../driver.ts';
 import type { UnitMonitor } from '../unit-monitor.ts';
+import type { ClientKeeper } from './client-keeper.ts';
 import type { EthereumNode } from './config.ts';
 import { toEthereumWatermark } from './watermark.ts';
 import { loadBls } from './signer/bls.ts';
@@ -22,6 +23,8 @@ export type SignerDriverOptions = Pick<
 > & {
   /** Without it, the guard does not notice a validator client that is down. */
   readonly monitor?: Pick<UnitMonitor, 'findStandbyDistress'>;
+  /** Without it, a crashed validator client stays down. */
+  readonly keeper?: ClientKeeper;
 };
 
 /** A third of a slot. A vote that waits longer for the table is late anyway. */
@@ -48,8 +51,11 @@ export class SignerDriver implements Driver {
     });
   }
 
-  run(signal: AbortSignal): Promise<void> {
-    return this.#host.run((publicKey, body) => this.#sign(publicKey, body), signal);
+  async run(signal: AbortSignal): Promise<void> {
+    await Promise.all([
+      this.#host.run((publicKey, body) => this.#sign(publicKey, body), signal),
+      this.#options.keeper?.run(signal),
+    ]);
   }
 
   #isOpen(): boolean {
@@ -112,7 +118,10 @@ export class SignerDriver implements Driver {
       ? null
       : await this.#options.monitor?.findStandbyDistress({ mustRun: true });
     const health = await this.#host.health(
-      { isActivated: isHolder && this.#isGateOpen, fault: fault ?? null },
+      {
+        isActivated: isHolder && this.#isGateOpen,
+        fault: fault ?? this.#options.keeper?.distress ?? null,
+      },
       signal,
     );
     return this.#ceiling.wantsReport ? { ...health, wantsReport: true } : health;

@@ -26,18 +26,25 @@ export const ethereum: Chain = {
   node,
   probe: ethereumProbe,
   driver: async () => {
-    const [{ SignerDriver }, { KeymanagerDriver }, { UnitMonitor }] = await Promise.all([
-      import('./driver-signer.ts'),
-      import('./driver-keymanager.ts'),
-      import('../unit-monitor.ts'),
-    ]);
+    const [{ SignerDriver }, { KeymanagerDriver }, { UnitMonitor }, { ClientKeeper }] =
+      await Promise.all([
+        import('./driver-signer.ts'),
+        import('./driver-keymanager.ts'),
+        import('../unit-monitor.ts'),
+        import('./client-keeper.ts'),
+      ]);
     return (options) => {
       const chain = parseNode(options.config.chain);
       const config = { ...options.config, chain };
       if (chain.mode === 'signer') {
         if (chain.signerPort === undefined) throw missingFieldError('signerPort', chain);
         const monitor = new UnitMonitor(options.systemctl, config.unit, options.clock);
-        return new SignerDriver({ ...options, config, monitor });
+        const keeper = new ClientKeeper({
+          ...options,
+          unit: config.unit,
+          stateDir: config.paths.stateDir,
+        });
+        return new SignerDriver({ ...options, config, monitor, keeper });
       }
       if (chain.keymanager === undefined) throw missingFieldError('keymanager', chain);
       return new KeymanagerDriver({ ...options, config });

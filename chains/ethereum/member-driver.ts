@@ -5,6 +5,7 @@ import { ArbiterVersions } from '../arbiter-versions.ts';
 import { ArbiterClient } from '../arbiter-client.ts';
 import type { Health } from '../driver.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
+import { ClientKeeper } from './client-keeper.ts';
 import type { EthereumNode } from './config.ts';
 import { blockLane, laneParts, voteLane } from './lanes.ts';
 import { loadBls } from './signer/bls.ts';
@@ -25,12 +26,18 @@ export class EthereumMemberDriver implements MemberDriver {
   readonly #options: MemberDriverOptions<EthereumNode>;
   readonly #host: SignerHost;
   readonly #arbiter: ArbiterClient;
+  readonly #keeper: ClientKeeper | null;
   #isGateOpen = false;
   #fault: Distress | null = null;
 
   constructor(options: MemberDriverOptions<EthereumNode>) {
     this.#options = options;
-    const { chain, paths } = options.config;
+    const { chain, paths, unit } = options.config;
+    const { systemctl, clock } = options;
+    this.#keeper =
+      systemctl && unit !== undefined
+        ? new ClientKeeper({ unit, stateDir: paths.stateDir, clock, systemctl })
+        : null;
     const memory = new ArbiterVersions({ stateDir: paths.stateDir, clock: options.clock });
     this.#arbiter = new ArbiterClient({
       claim: options.claim,
@@ -49,8 +56,11 @@ export class EthereumMemberDriver implements MemberDriver {
     });
   }
 
-  run(signal: AbortSignal): Promise<void> {
-    return this.#host.run((publicKey, body) => this.sign(publicKey, body), signal);
+  async run(signal: AbortSignal): Promise<void> {
+    await Promise.all([
+      this.#host.run((publicKey, body) => this.sign(publicKey, body), signal),
+      this.#keeper?.run(signal),
+    ]);
   }
 
   /** Never rejects. */
@@ -141,7 +151,10 @@ export class EthereumMemberDriver implements MemberDriver {
 
   health(isMember: boolean, signal: AbortSignal): Promise<Health> {
     return this.#host.health(
-      { isActivated: isMember && this.#isGateOpen, fault: this.#fault },
+      {
+        isActivated: isMember && this.#isGateOpen,
+        fault: this.#fault ?? this.#keeper?.distress ?? null,
+      },
       signal,
     );
   }

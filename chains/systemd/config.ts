@@ -34,8 +34,8 @@ export const node = z.strictObject({
    */
   stateCheckCommand: argv.nullable(),
   /**
-   * How long the daemon stays down, in milliseconds, when its guard restarts in a term that it had
-   * activated. By then, earlier duties must be too old to be signed again. Use 0 only if the daemon
+   * How long the daemon stays down, in milliseconds, after it crashes or its guard restarts within
+   * a term. By then, earlier duties must be too old to be signed again. Use 0 only if the daemon
    * saves each signature to disk before releasing it.
    */
   restMs: z.number().int().min(0).max(86_400_000).prefault(0),

@@ -24,6 +24,7 @@ import type { SystemdNode } from './config.ts';
 const healthOutput = z.object({ synced: z.boolean(), height: z.number().int().min(0).nullable() });
 const pollMs = durationMs(50);
 const maxPolls = 400;
+const pollsPerCrashCheck = 10;
 
 export type SystemdOptions = Pick<
   DriverOptions<SystemdNode>,
@@ -48,15 +49,23 @@ export class SystemdDriver implements Driver {
   readonly #run: typeof runCommand;
   #closing = false;
   #activating = false;
-  readonly #startupDelay: StartupDelay;
+  /** True from a crash until the daemon is ready again. */
+  #isRestarting = false;
+  /** The daemon has crashed, so `restMs` counts from the next verified stop. */
+  #needsDelay = false;
+  #startupDelay: StartupDelay;
   readonly #monitor: UnitMonitor;
 
   constructor(options: SystemdOptions) {
     this.#options = options;
     this.#run = options.run ?? runCommand;
-    this.#startupDelay = new StartupDelay(options.clock, durationMs(options.config.chain.restMs));
+    this.#startupDelay = this.#createDelay();
     this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
     mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
+  }
+
+  #createDelay(): StartupDelay {
+    return new StartupDelay(this.#options.clock, durationMs(this.#options.config.chain.restMs));
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -74,6 +83,7 @@ export class SystemdDriver implements Driver {
     this.#activating = true;
     try {
       await this.#start(activation, signal);
+      this.#isRestarting = false;
     } finally {
       this.#activating = false;
     }
@@ -89,6 +99,10 @@ export class SystemdDriver implements Driver {
     ) {
       throw new Error('the state check did not pass');
     }
+    // The start would fail too, but only after the key is back on a fenced machine.
+    if (this.#isRestarting && (await this.#monitor.check()).isMasked) {
+      throw new Error(`${unit} is masked`);
+    }
     writeNew(
       join(paths.keyDir, 'watermark.json'),
       JSON.stringify(isResumed === true ? await this.#getResumeWatermark(floor) : floor),
@@ -102,6 +116,10 @@ export class SystemdDriver implements Driver {
         0
       ) {
         return;
+      }
+      const isCheckDue = this.#isRestarting && poll % pollsPerCrashCheck === 0;
+      if (isCheckDue && (await this.#checkUnit()).crashed === true) {
+        throw new Error(`${unit} crashed before it was ready`);
       }
       await clock.sleep(pollMs, signal);
     }
@@ -124,6 +142,15 @@ export class SystemdDriver implements Driver {
       : floor;
   }
 
+  /** Checks a unit that should be running. One that the guard is stopping has not crashed. */
+  async #checkUnit(): Promise<Pick<Health, 'distress' | 'stalled' | 'crashed'>> {
+    const { distress, hasCrashed } = await this.#monitor.check();
+    if (!hasCrashed || this.#closing) return { distress };
+    this.#isRestarting = true;
+    this.#needsDelay = true;
+    return { distress, stalled: true, crashed: true };
+  }
+
   #isClosing(): boolean {
     return this.#closing;
   }
@@ -140,6 +167,8 @@ export class SystemdDriver implements Driver {
     const { config, systemctl: units, clock } = this.#options;
     await ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
     wipe(config.paths.keyDir);
+    if (this.#needsDelay) this.#startupDelay = this.#createDelay();
+    this.#needsDelay = false;
     // A fence would report the stored number as the last duty.
     if (this.#options.isStopConfirmed?.() === false) return;
     const watermark = await this.#readSlot();
@@ -170,17 +199,18 @@ export class SystemdDriver implements Driver {
       timeoutMs: config.timing.stopMs,
     });
     const health = exitCode === 0 ? parseHealth(stdout) : null;
-    const unitFault = isHolder
-      ? await this.#monitor.findDistress()
-      : await this.#monitor.findStandbyDistress({ mustRun: false });
+    const unitHealth = isHolder
+      ? await this.#checkUnit()
+      : { distress: await this.#monitor.findStandbyDistress({ mustRun: false }) };
     const healthFault =
       health === null
         ? { code: 'HealthUnknown', message: 'the health command gave no answer.' }
         : null;
     return {
+      ...unitHealth,
       synced: health?.synced ?? false,
       height: health?.height ?? null,
-      distress: unitFault ?? healthFault,
+      distress: unitHealth.distress ?? healthFault,
     };
   }
 }

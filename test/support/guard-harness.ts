@@ -206,6 +206,9 @@ export const withGuard = async (
     highestTermSeen?: number;
     peers?: GuardOptions['peers'];
     unit?: GuardOptions['unit'];
+    lease?: Lease;
+    /** A real driver, in place of `harness.driver`. */
+    createDriver?: (clock: VirtualClock) => Driver;
   },
   act: (harness: GuardHarness) => Promise<void>,
 ): Promise<GuardHarness> => {
@@ -215,7 +218,7 @@ export const withGuard = async (
   const harness: GuardHarness = {
     clock,
     driver,
-    lease: makeLease(),
+    lease: options.lease ?? makeLease(),
     peeked: undefined,
     reads: 0,
     peeks: 0,
@@ -318,7 +321,7 @@ export const withGuard = async (
     },
     driver: (maySign) => {
       harness.maySign = maySign;
-      return driver;
+      return options.createDriver?.(clock) ?? driver;
     },
   });
   await runDuring(clock, guard, () => act(harness));

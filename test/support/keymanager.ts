@@ -137,6 +137,7 @@ export class TestClient {
   /** Requests that it rejected as invalid. */
   readonly wrongUses: string[] = [];
   up = false;
+  #hasCrashed = false;
   url = '';
   readonly #server = createServer((request, response) => {
     this.#answer(request, response).catch((error: unknown) => {
@@ -240,6 +241,7 @@ export class TestClient {
       if (this.faults.doesNotStart) return false;
       if (!this.up) for (const key of this.#kept()) this.#memory.add(key);
       this.up = true;
+      this.#hasCrashed = false;
       return true;
     },
     stop: async (): Promise<void> => {
@@ -251,8 +253,16 @@ export class TestClient {
       this.#down();
     },
     isDown: async (): Promise<boolean> => !this.up,
-    properties: async () => new Map([['ActiveState', this.up ? 'active' : 'inactive']]),
+    properties: async () => {
+      const downState = this.#hasCrashed ? 'failed' : 'inactive';
+      return new Map([['ActiveState', this.up ? 'active' : downState]]);
+    },
   };
+
+  crash(): void {
+    this.#down();
+    this.#hasCrashed = true;
+  }
 
   #down(): void {
     this.up = false;

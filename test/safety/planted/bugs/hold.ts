@@ -141,6 +141,13 @@ export const holdBugs: readonly Bug[] = [
     catchers: [test('core/safety/writer-record.test.ts'), test('guard/outage.test.ts')],
   },
   {
+    name: 'crash-is-not-resumed',
+    story:
+      "A crashed daemon restarts at the term's starting watermark, although it may have lost its record.",
+    edits: [edit('guard/guard.ts', 'this.#declaredTerm = null;', '')],
+    catchers: [test('guard/daemon-crash.test.ts')],
+  },
+  {
     name: 'closed-without-confirming-the-stop',
     story: 'An exiting guard records that it has closed, although a container may still sign.',
     edits: [

@@ -1,0 +1,74 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Systemctl } from '../../adapters/os/commands.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import type { Distress } from '../../core/guard/distress.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
+import { CrashBackoff } from '../crash-backoff.ts';
+import { UnitMonitor } from '../unit-monitor.ts';
+
+/** Each poll starts a process. */
+const pollMs = durationMs(2_000);
+
+export interface ClientKeeperOptions {
+  readonly unit: string;
+  readonly stateDir: string;
+  readonly clock: Clock;
+  readonly systemctl: Pick<Systemctl, 'properties' | 'start'>;
+}
+
+/**
+ * Keeps the validator client running where the guard is the signer. The client has no key, so a
+ * restart needs no right to sign, and a standby's client is restarted too.
+ */
+export class ClientKeeper {
+  readonly #options: ClientKeeperOptions;
+  readonly #monitor: UnitMonitor;
+  readonly #backoff: CrashBackoff;
+  /**
+   * Exists once the client has run under a guard. The first start is the operator's, because until
+   * then the client may still be configured with keys of its own.
+   */
+  readonly #markerFile: string;
+
+  constructor(options: ClientKeeperOptions) {
+    this.#options = options;
+    this.#monitor = new UnitMonitor(options.systemctl, options.unit, options.clock);
+    this.#backoff = new CrashBackoff(options.unit, options.clock);
+    this.#markerFile = join(options.stateDir, 'client-has-run');
+  }
+
+  /** Set while the client is down after a crash, or keeps crashing. */
+  get distress(): Distress | null {
+    return this.#backoff.distress;
+  }
+
+  /** Runs until the signal aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    await this.#resume().catch(logAndReturn('Starting the validator client', undefined));
+    while (!signal.aborted) {
+      await this.#poll(signal).catch(logAndReturn('Checking the validator client', undefined));
+      await this.#options.clock.sleep(pollMs, signal).catch(() => undefined);
+    }
+  }
+
+  /** The unit is bound to the guard's, so it has stopped with the previous guard or the machine. */
+  async #resume(): Promise<void> {
+    if (!existsSync(this.#markerFile) || (await this.#monitor.check()).isMasked) return;
+    await this.#options.systemctl.start(this.#options.unit);
+  }
+
+  async #poll(signal: AbortSignal): Promise<void> {
+    const { systemctl, unit } = this.#options;
+    const { distress, hasCrashed } = await this.#monitor.check();
+    if (!hasCrashed) {
+      this.#backoff.onStarted();
+      if (distress === null && !existsSync(this.#markerFile)) writeFileSync(this.#markerFile, '');
+      return;
+    }
+    if (!this.#backoff.isDown) this.#backoff.onCrash();
+    if (this.#backoff.isWaiting || signal.aborted) return;
+    if (await systemctl.start(unit)) this.#backoff.onStarted();
+    else this.#backoff.onFailedStart(`${unit} does not start`);
+  }
+}

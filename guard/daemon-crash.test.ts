@@ -1,0 +1,185 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { node } from '../chains/systemd/config.ts';
+import { SystemdDriver } from '../chains/systemd/driver.ts';
+import { StateFile } from '../chains/watermark-file.ts';
+import { birch, fencing, makeLease, t } from '../test/support/core.ts';
+import { makeGuardConfig, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
+import { tempDirForTest } from '../test/support/temp-dir.ts';
+
+/** The guard and the driver of kind `systemd`, with a daemon that crashes under `Restart=no`. */
+
+class Daemon {
+  state = 'inactive';
+  isMasked = false;
+  /** It exits as soon as it is started. */
+  isBroken = false;
+  passesStateCheck = true;
+  height = 90;
+  starts = 0;
+  readonly keyDir = tempDirForTest('crash-');
+
+  readonly systemctl = {
+    start: async (): Promise<boolean> => {
+      this.starts += 1;
+      if (!this.isMasked) this.state = this.isBroken ? 'failed' : 'active';
+      return !this.isMasked;
+    },
+    stop: async (): Promise<void> => {
+      this.state = 'inactive';
+    },
+    kill: async (): Promise<void> => {
+      if (this.state === 'active') this.state = 'failed';
+    },
+    isDown: async (): Promise<boolean> => this.state !== 'active',
+    properties: async (): Promise<Map<string, string>> =>
+      new Map([
+        ['ActiveState', this.state],
+        ['LoadState', this.isMasked ? 'masked' : 'loaded'],
+      ]),
+  };
+
+  readonly run = async ([program]: readonly string[]) => {
+    const fails =
+      (program === 'ready' && this.state !== 'active') ||
+      (program === 'check' && !this.passesStateCheck);
+    const stdout = JSON.stringify({ synced: true, height: this.height });
+    return { exitCode: fails ? 1 : 0, stdout };
+  };
+
+  get watermark(): unknown {
+    return JSON.parse(readFileSync(join(this.keyDir, 'watermark.json'), 'utf8')) as unknown;
+  }
+}
+
+const withHolder = async (
+  { restMs = 0, onControlPlaneLoss = 'stop' },
+  act: (harness: GuardHarness, daemon: Daemon) => Promise<void>,
+): Promise<void> => {
+  const daemon = new Daemon();
+  const chain = node.parse({
+    kind: 'systemd',
+    healthCommand: ['health'],
+    readinessCommand: ['ready'],
+    watermarkCommand: null,
+    stateCheckCommand: ['check'],
+    restMs,
+  });
+  const stateDir = tempDirForTest('crash-');
+  await withGuard(
+    {
+      config: { onControlPlaneLoss },
+      lease: makeLease({ watermark: { kind: 'slot', slot: 7 } }),
+      unit: { audit: async () => null, confirmStop: async () => undefined },
+      deadlineTickMs: 1_000,
+      createDriver: (clock) =>
+        new SystemdDriver({
+          config: { ...makeGuardConfig(), chain, paths: { keyDir: daemon.keyDir, stateDir } },
+          state: new StateFile(join(stateDir, 'watermark.json')),
+          clock,
+          systemctl: daemon.systemctl as never,
+          run: daemon.run,
+        }),
+    },
+    async (harness) => {
+      await harness.during(5_000);
+      expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 7 }]);
+      await act(harness, daemon);
+    },
+  );
+};
+
+test('a crashed daemon is restarted in the same term, above all that it may have signed', async () => {
+  await withHolder({}, async (harness, daemon) => {
+    daemon.state = 'failed';
+    await harness.during(2_000);
+    expect([daemon.state, daemon.watermark]).toEqual(['active', { kind: 'slot', slot: 90 }]);
+    expect(harness.stored).toMatchObject({ armedTerm: 1, signing: true, distress: null });
+  });
+});
+
+test('restMs counts from the crash', async () => {
+  await withHolder({ restMs: 4_000 }, async (harness, daemon) => {
+    daemon.state = 'failed';
+    await harness.during(3_900);
+    expect(daemon.starts).toBe(1);
+    expect(harness.stored?.distress).toContain('ValidatorDown: x.service has crashed');
+    await harness.during(2_000);
+    expect(daemon.state).toBe('active');
+  });
+});
+
+test.each([
+  ['hold', 'active'],
+  ['stop', 'failed'],
+])('during an outage under policy %s, it ends up %s', async (onControlPlaneLoss, state) => {
+  await withHolder({ onControlPlaneLoss }, async (harness, daemon) => {
+    harness.reachable = false;
+    await harness.during(1_000);
+    daemon.state = 'failed';
+    await harness.during(6_000);
+    expect(daemon.state).toBe(state);
+  });
+});
+
+test.each<[string, Partial<Daemon>, string]>([
+  ['an operator has stopped it', { state: 'inactive' }, 'x.service is inactive'],
+  ['a fence has masked it', { state: 'failed', isMasked: true }, 'x.service is failed'],
+  ['the state check fails', { state: 'failed', passesStateCheck: false }, 'state check'],
+])('it stays down and is reported if %s', async (_, fault, message) => {
+  await withHolder({}, async (harness, daemon) => {
+    Object.assign(daemon, fault);
+    await harness.during(15_000);
+    expect(daemon.starts).toBe(1);
+    expect(harness.stored?.distress).toContain(message);
+  });
+});
+
+test('it stays down if a fence masks it between two attempts', async () => {
+  await withHolder({}, async (harness, daemon) => {
+    Object.assign(daemon, { state: 'failed', passesStateCheck: false });
+    await harness.during(2_000);
+    Object.assign(daemon, { isMasked: true, passesStateCheck: true });
+    await harness.during(10_000);
+    expect(daemon.starts).toBe(1);
+    expect(harness.stored?.distress).toContain('x.service is masked');
+  });
+});
+
+test('a daemon that cannot start is retried with back-off until the key moves', async () => {
+  await withHolder({}, async (harness, daemon) => {
+    Object.assign(daemon, { state: 'failed', isBroken: true });
+    for (let second = 0; second < 40; second += 1) {
+      await harness.during(1_000);
+      expect(harness.stored?.signing).toBe(false);
+      expect(harness.stored?.distress).toMatch(/^ValidatorDown: /);
+    }
+    const { starts } = daemon;
+    expect(starts).toBeGreaterThanOrEqual(6);
+    expect(starts).toBeLessThanOrEqual(9);
+    expect(harness.opens).toBe(starts);
+    harness.lease = fencing();
+    daemon.isBroken = false;
+    await harness.during(4_000);
+    expect(harness.stored?.relinquished?.term).toBe(2);
+    harness.lease = makeLease({ term: t(2), holder: birch });
+    await harness.during(15_000);
+    expect([daemon.state, harness.stored?.distress]).toEqual(['failed', null]);
+  });
+});
+
+test('a crash loop is reported until the daemon has run for a minute', async () => {
+  await withHolder({}, async (harness, daemon) => {
+    for (let crash = 0; crash < 2; crash += 1) {
+      daemon.state = 'failed';
+      await harness.during(10_000);
+    }
+    expect(harness.stored).toMatchObject({
+      signing: true,
+      distress: 'ValidatorDown: x.service keeps crashing.',
+    });
+    await harness.during(60_000);
+    expect(harness.stored?.distress).toBe(null);
+  });
+});
