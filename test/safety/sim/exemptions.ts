@@ -127,7 +127,8 @@ const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
   const { config, lease, ec2 } = deployment;
   const { evidence, powerOn = false } = config.policy;
   if (isLockedOut(deployment, machine)) return false;
-  if (ec2.isStoppedOnRequest(machine)) return powerOn;
+  // After a copy's report it looks like a machine that an operator has started and stopped again.
+  if (ec2.isStoppedOnRequest(machine)) return powerOn && !isImpersonated(deployment, machine);
   if (!isRunning(machine) || !(machine.nodeUp || machine.nodeMasked)) return false;
   if (machine.id !== lease.holder || !needsFence(machine)) return true;
   return evidence.includes('stopped') || (powerOn && canPowerOff(deployment, machine));
