@@ -30,6 +30,7 @@ interface Disturbance {
 const needsService =
   'The holder has given up the key, and no node gets it without DynamoDB, KMS, Lambda and Step Functions.';
 const needsVantages = "The release retries for some seconds to read the chain's head.";
+const passesCheck = 'A service that browns out can pass the check, and then fail the release.';
 const failsAfterCheck =
   'KMS fails in the 5 s between its check and the term, when the holder gives up the key.';
 
@@ -73,15 +74,18 @@ const schedule = (stage: Stage, step: string, inject: () => void, move: () => vo
   }
 };
 
+const explainEarly = (step: string, id: string): Pick<UptimeEvent, 'reason' | 'isOccasional'> => {
+  if (step === 'TakeTerm' && id === 'kms-down') return { reason: failsAfterCheck };
+  return /^(kms|lambda)-brownout$/.test(id) ? { reason: passesCheck, isOccasional: true } : {};
+};
+
 const toPlannedMove = (step: string, disturbance: Disturbance): UptimeEvent => {
   const isEarly = stepsBeforeTerm.includes(step);
-  const earlyReason =
-    step === 'TakeTerm' && disturbance.id === 'kms-down' ? failsAfterCheck : undefined;
   return {
     id: `planned/${step}/${disturbance.id}`,
     title: `Planned move, ${isEarly ? 'before' : 'after'} the term is taken: ${disturbance.title}`,
     faults: isEarly ? 1 : 2,
-    reason: isEarly ? earlyReason : disturbance.reason,
+    ...(isEarly ? explainEarly(step, disturbance.id) : { reason: disturbance.reason }),
     quick: step === 'CheckRelease' && /^(kms-down|east-down|standby-lost)$/.test(disturbance.id),
     begin: (stage) => schedule(stage, step, disturbance.inject(stage), () => stage.requestMove()),
   };

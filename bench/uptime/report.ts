@@ -26,7 +26,10 @@ export interface Measurement {
   readonly violations: readonly string[];
 }
 
-export type Row = Pick<UptimeEvent, 'id' | 'title' | 'faults' | 'reason' | 'countsDuties'> &
+export type Row = Pick<
+  UptimeEvent,
+  'id' | 'title' | 'faults' | 'reason' | 'isOccasional' | 'countsDuties'
+> &
   Readonly<Record<Setup, Measurement>> & { readonly seed: number };
 
 const listBatonRuns = (rows: readonly Row[]): Measurement[] =>
@@ -55,7 +58,8 @@ export const buildSummary = (rows: readonly Row[]) => {
     unexplained: listIds((row) => isWorse(row) && row.reason === undefined),
     // One reason covers a whole family of coincidences, so only those of single faults can expire.
     outdatedReasons: listIds(
-      ({ id, faults, reason }) => faults === 1 && reason !== undefined && !worse.includes(id),
+      ({ id, faults, reason, isOccasional = false }) =>
+        faults === 1 && reason !== undefined && !isOccasional && !worse.includes(id),
     ),
     notRecovered: listIds((row) => listBatonRuns([row]).some(({ recovered }) => !recovered)),
     octoberMissedDuties:

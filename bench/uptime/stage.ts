@@ -18,6 +18,8 @@ export interface UptimeEvent {
   readonly faults: 1 | 2;
   /** Why Baton is worse than no Baton here. A single fault still counts against the target. */
   readonly reason?: string | undefined;
+  /** The reason applies with some seeds only. */
+  readonly isOccasional?: boolean;
   /** Part of `--quick`. */
   readonly quick?: boolean;
   /** The event is counted in missed duties too. */

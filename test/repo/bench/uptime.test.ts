@@ -72,6 +72,7 @@ test('a single fault with a reason still counts, and the reason must still apply
     row('worse', { reason, auto: down(50) }),
     row('worse', { reason, seed: 2 }),
     row('fixed', { reason }),
+    row('lucky', { reason, isOccasional: true }),
     row('coincidence', { reason, faults: 2 }),
   ]);
   expect(summary).toMatchObject({
