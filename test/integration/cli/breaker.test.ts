@@ -35,6 +35,7 @@ describe('the breaker', () => {
       last: null,
       cleared: [],
       chains: [],
+      fleet: { started: 0, most: null, heldBy: null, liftedUntil: null, trouble: null },
     });
     await baton('status');
     expect(printedJson).toMatchObject({ frozen: null });
