@@ -80,12 +80,14 @@ const clearedSpeedUp = 16;
 
 /**
  * An end is stamped by another clock than the outage, which each watcher also notices in its own
- * round. A denial that is this much older than the outage still belongs to it.
+ * round. A denial that is this much older than the outage still belongs to it, unless an operator
+ * made the request: that may have been about a validator that still signed.
  */
 const denialMarginMs = 10_000;
 
 const isDeniedInOutage = (attempt: Attempt, outage: RetryFacts['outage']): boolean =>
   outage !== null &&
+  isByWatch(attempt) &&
   isDenied(attempt) &&
   (attempt.end?.atMs ?? 0) >= outage.beganMs - denialMarginMs;
 

@@ -419,6 +419,11 @@ describe('a denial', () => {
       },
       'Denied',
     ],
+    [
+      "of an operator's move does not hold for a failure seconds later",
+      { attempts: [denied({ askedBy: robin })], episode: 'beef', beganMs: endMs + 4_000 },
+      'Failover',
+    ],
     ['ends with its outage', { attempts: [earlier] }, 'Failover'],
     [
       'ends with its outage in an unsettled term too',

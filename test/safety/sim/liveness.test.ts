@@ -38,7 +38,7 @@ describe('Baton recovers without an operator', () => {
       repaired: false,
     });
   });
-  test('after a denial that is older than the failure', async () => {
+  test('when the holder fails seconds after a switchover was denied', async () => {
     expect(await run({ ...getScenario('denied'), nextFailure: 'crash' })).toEqual({
       violations: [],
       results: ['recovered', 'recovered'],
