@@ -2303,7 +2303,7 @@ Resources:
 
   WatchRole:
     Type: AWS::IAM::Role
-    Metadata: { cfn-lint: { config: { ignore_checks: [ W1031 ] } } }
+    Metadata: { cfn-lint: { config: { ignore_checks: [ W1031, W1032 ] } } }
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'

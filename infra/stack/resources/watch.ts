@@ -126,7 +126,7 @@ export const watch = {
       when('Home', allow('FindPing', 'ssm:ListCommands', '*')),
     ],
     // The Home… ARNs are empty in the home stack, which does not use them.
-    roleMetadata: { 'cfn-lint': { config: { ignore_checks: ['W1031'] } } },
+    roleMetadata: { 'cfn-lint': { config: { ignore_checks: ['W1031', 'W1032'] } } },
   }),
   // If one watcher goes silent, the others cover its shard and WatcherSilent fires.
   WatchSchedule: shardSchedule(0),
