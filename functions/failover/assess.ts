@@ -166,6 +166,12 @@ const observe = async (
   // unhealthy. In RELEASED it does, because the verdict decides between settling and moving.
   const needsVerdict = input.cause.kind !== 'operator' || lease?.phase === 'RELEASED';
   const requireNewBlock = input.lowerFloor === true || (input.kind === 'failover' && needsVerdict);
+  // Watch also starts an execution to settle a healthy term. One missed block must not turn that
+  // into a failover.
+  const maySettle = lease?.phase === 'RELEASED' && input.cause.kind === 'verdict' && !input.onward;
+  const minMisses =
+    maySettle && watchRecord?.state !== 'failing' ? config.policy.verdict.failing : 1;
+  const halted = watchRecord?.state === 'halted';
   // Probe the chain and wait for the standbys' reports in parallel, because the validator is down
   // meanwhile.
   const [neighbours, verdict, guardStatus] = await Promise.all([
@@ -173,11 +179,7 @@ const observe = async (
     lease && isMidMove(lease)
       ? probeMidMove(deps, config, signal)
       : getConfirmingStates(deps, input, lease, signal).then((confirms) =>
-          probeUntilVerdict(
-            deps,
-            { config, requireNewBlock, halted: watchRecord?.state === 'halted', confirms },
-            signal,
-          ),
+          probeUntilVerdict(deps, { config, requireNewBlock, halted, confirms, minMisses }, signal),
         ),
     waitForCandidates(
       deps,

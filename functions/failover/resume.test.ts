@@ -44,6 +44,20 @@ describe('Assess', () => {
     await expect(call(world, assess, input)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
   });
 
+  test.each([
+    [2, 'settled', { settle: { term: 2 } }],
+    [3, 'replaced', { decision: 'proceed' }],
+  ])('a released holder that misses %i blocks is %s', async (misses, _, assessment) => {
+    const world = fencedWorld();
+    world.lease = fencing({ phase: 'RELEASED', evidence: proof({ node: birch }) });
+    world.observe = () => {
+      const block = Math.floor(world.clock.monotonicMs() / 2_000);
+      world.head = 100 + block;
+      return block < misses ? 'failing' : 'signing';
+    };
+    expect(await call(world, assess, input)).toMatchObject(assessment);
+  });
+
   test('records the unsettled move that a plan gives up on', async () => {
     const world = fencedWorld();
     world.observe = () => 'failing';

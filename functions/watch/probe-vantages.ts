@@ -155,6 +155,8 @@ const isAtUpgrade = async (
  * without the usual wait.
  * @param options.confirms the states of the first probe that confirm a failure without waiting for
  * the next block.
+ * @param options.minMisses how many new blocks in a row must lack the signature, unless the time runs
+ * out first.
  */
 export const probeUntilVerdict = async (
   deps: ProbeDeps,
@@ -163,17 +165,20 @@ export const probeUntilVerdict = async (
     requireNewBlock,
     halted = false,
     confirms = [],
+    minMisses = 1,
   }: {
     readonly config: ValidatorConfig;
     readonly requireNewBlock: boolean;
     readonly halted?: boolean;
     readonly confirms?: readonly VerdictState[];
+    readonly minMisses?: number;
   },
   signal: AbortSignal,
 ): Promise<FreshVerdict> => {
   let memories: ProbeMemories = {};
   let gathered: Gathered = { sample: null, uncounted: [] };
   let firstHead: number | null = null;
+  const missedHeads = new Set<number | null>();
   let latest: FreshVerdict = {
     state: 'unobservable',
     head: null,
@@ -223,8 +228,10 @@ export const probeUntilVerdict = async (
       return { ...latest, state: 'halted' };
     }
     const stale = (requireNewBlock || halted) && state === 'healthy' && isHeadUnchanged;
+    if (state === 'failing') missedHeads.add(result.head);
+    const isTooFew = state === 'failing' && missedHeads.size < minMisses;
     // The first probe alone may show signatures from before the failure.
-    if (probe > 0 && state !== 'unobservable' && !stale) return latest;
+    if (probe > 0 && state !== 'unobservable' && !stale && !isTooFew) return latest;
     await deps.clock.sleep(intervalMs, signal);
   }
   return latest;
