@@ -3,10 +3,10 @@ import type { Role, Stage, UptimeEvent } from './stage.ts';
 
 /** What happens to one machine, to its daemon or to its guard. */
 
-export interface MachineFault {
-  readonly id: string;
-  readonly title: string;
-  readonly reason?: string;
+export interface MachineFault extends Pick<
+  UptimeEvent,
+  'id' | 'title' | 'reason' | 'isOccasional'
+> {
   readonly inject: (stage: Stage, machine: Machine) => void;
 }
 
@@ -71,7 +71,7 @@ const lasting = (
     inject: (stage, machine) => stage.inject(machine, fault, seconds * 1_000),
   }));
 
-const returnsAfterCut =
+export const returnsAfterCut =
   'The machine looks lost, and Baton cuts its power shortly before it would have come back. EC2 then takes 20 s to confirm the stop.';
 
 const machineFaults: readonly MachineFault[] = [
@@ -95,6 +95,8 @@ const machineFaults: readonly MachineFault[] = [
   {
     id: 'guard-hang',
     title: 'its guard hangs until the watchdog restarts it',
+    reason: 'The watchdog waits 10 s, and the new guard starts 1 s later.',
+    isOccasional: true,
     inject: (stage, machine) => {
       const { guard } = machine;
       stage.inject(machine, 'pauseGuard', 2 * watchdogMs);
@@ -142,11 +144,12 @@ const machineFaults: readonly MachineFault[] = [
 
 const quickIds = ['daemon-crash', 'guard-crash-reporting', 'reset-30s', 'lost', 'no-aws-30s'];
 
-const toEvent = (role: Role, { id, title, reason, inject }: MachineFault): UptimeEvent => ({
+const toEvent = (role: Role, { id, title, inject, ...explanation }: MachineFault): UptimeEvent => ({
   id: `${role}/${id}`,
-  title: role === 'holder' ? `Holder: ${title}` : 'Standby: any of the above',
+  title:
+    role === 'holder' ? `Holder: ${title}` : 'Standby: any fault that is listed for the holder',
   faults: 1,
-  reason: role === 'holder' ? reason : undefined,
+  ...(role === 'holder' && explanation),
   quick: role === 'holder' && quickIds.includes(id),
   begin: (stage) => inject(stage, stage.machine(role)),
 });

@@ -1,5 +1,5 @@
 import type { ServiceName } from '../../test/safety/sim/service-outages.ts';
-import { daemonCrash, guardCrash, machineLost, reset } from './machine-faults.ts';
+import { daemonCrash, guardCrash, machineLost, reset, returnsAfterCut } from './machine-faults.ts';
 import { services, toOutageId } from './outages.ts';
 import type { Role, Stage, UptimeEvent } from './stage.ts';
 
@@ -30,6 +30,8 @@ interface Disturbance {
 const needsService =
   'The holder has given up the key, and no node gets it without DynamoDB, KMS, Lambda and Step Functions.';
 const needsVantages = "The release retries for some seconds to read the chain's head.";
+const needsNewHolder =
+  'The key has left the old holder, and returns only when the new one is fenced.';
 const passesCheck = 'A service that browns out can pass the check, and then fail the release.';
 const failsAfterCheck =
   'KMS fails in the 5 s between its check and the term, when the holder gives up the key.';
@@ -47,6 +49,9 @@ const toOutages = (service: ServiceName): Disturbance[] =>
     reason: explainOutage(service),
   }));
 
+const explainHolderFault = (fault: typeof reset): string | undefined =>
+  fault === reset ? returnsAfterCut : undefined;
+
 const toCrashes = (role: Role, faults: readonly (typeof reset)[]): Disturbance[] =>
   faults.map((fault) => ({
     id: `${role}-${fault.id}`,
@@ -56,10 +61,7 @@ const toCrashes = (role: Role, faults: readonly (typeof reset)[]): Disturbance[]
       const machine = stage.machine(role);
       return () => fault.inject(stage, machine);
     },
-    reason:
-      role === 'standby'
-        ? 'The key has left the old holder, and returns only when the new one is fenced.'
-        : undefined,
+    reason: role === 'standby' ? needsNewHolder : explainHolderFault(fault),
   }));
 
 const restarts = [daemonCrash, guardCrash, reset];
@@ -76,6 +78,7 @@ const schedule = (stage: Stage, step: string, inject: () => void, move: () => vo
 
 const explainEarly = (step: string, id: string): Pick<UptimeEvent, 'reason' | 'isOccasional'> => {
   if (step === 'TakeTerm' && id === 'kms-down') return { reason: failsAfterCheck };
+  if (id === `holder-${reset.id}`) return { reason: returnsAfterCut, isOccasional: true };
   return /^(kms|lambda)-brownout$/.test(id) ? { reason: passesCheck, isOccasional: true } : {};
 };
 
