@@ -31,7 +31,7 @@ const needsService =
   'The holder has given up the key, and no node gets it without DynamoDB, KMS, Lambda and Step Functions.';
 const needsVantages = "The release retries for some seconds to read the chain's head.";
 const needsNewHolder =
-  'The key has left the old holder, and returns only when the new one is fenced.';
+  'The key has left the old holder, and returns only when the new one is fenced. Once the move has ended, that waits for the cool-down of 10 min.';
 const passesCheck = 'A service that browns out can pass the check, and then fail the release.';
 const failsAfterCheck =
   'KMS fails in the 5 s between its check and the term, when the holder gives up the key.';
