@@ -119,7 +119,11 @@ describe('cfn-lint rules that the template disables', () => {
       listCodes(
         lintIgnoreFindings(tree, [{ check: 'W1031', resources: ['FenceRole'], reason: 'x' }]),
       ),
-    ).toEqual(['IgnoreUnexplained W1031 WatchRole', 'IgnoreGone W1031 FenceRole']);
+    ).toEqual([
+      'IgnoreUnexplained W1031 WatchRole',
+      'IgnoreUnexplained W1032 WatchRole',
+      'IgnoreGone W1031 FenceRole',
+    ]);
   });
 });
 

@@ -73,4 +73,9 @@ export const lintIgnores: readonly Skip[] = [
     resources: ['WatchRole'],
     reason: 'The Home… ARNs are empty in the home stack, which does not use them.',
   },
+  {
+    check: 'W1032',
+    resources: ['WatchRole'],
+    reason: 'The ARN of the executions is derived from HomeStateMachineArn, which is empty there.',
+  },
 ];

@@ -128,7 +128,7 @@ test('each power belongs to exactly these roles of the stack', { timeout: 60_000
       (holders[power] ??= []).push(role.replace(/Role$/, ''));
     }
   }
-  const readers = ['Announce', 'Fence', 'FenceTest', 'Relay', 'RequestApproval', 'Slack'];
+  const readers = ['Announce', 'Fence', 'FenceTest', 'Rejoin', 'Relay', 'RequestApproval', 'Slack'];
   expect(holders).toEqual({
     request: ['Requester'],
     answer: ['Approver'],
