@@ -10,7 +10,7 @@ import { requireClosedBreaker } from '../queries/breaker.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
-import { releaseKey as contract, releaseKeyFunction } from '../contract.ts';
+import { type releaseKey as contract, releaseKeyFunction } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { checkRelease } from './check-release.ts';
