@@ -44,7 +44,7 @@ const readKernelBootId = ({ read }: MachineFiles): string | null => {
   return mount?.type === 'proc' ? (read(bootIdFile)?.trim() ?? null) : null;
 };
 
-/** Null if this machine cannot be told from a copy of it. */
+/** Null if this machine cannot be distinguished from a copy of it. */
 export const identifyBoot = (machine: MachineFiles): Boot | null => {
   try {
     const identity = findInstanceId(machine) ?? findServerId(machine);

@@ -46,7 +46,7 @@ const reboot: MachineFault = {
 /** On EC2 or bare metal, a guard can prove that it runs on the same machine as before. */
 const withoutIdentity = ({ id, title, inject }: MachineFault): MachineFault => ({
   id: `${id}-no-identity`,
-  title: `${title}, on a VM that cannot be told from a copy`,
+  title: `${title}, on a VM that cannot be distinguished from a copy`,
   inject: (stage, machine) => {
     machine.identity = null;
     inject(stage, machine);

@@ -52,10 +52,15 @@ const toOutages = (service: ServiceName): Disturbance[] =>
 const explainHolderFault = (fault: typeof reset): string | undefined =>
   fault === reset ? returnsAfterCut : undefined;
 
+const describeCrash = (role: Role, fault: typeof reset): string => {
+  const node = role === 'holder' ? 'old holder' : role;
+  return fault === machineLost ? `the ${node} is lost` : `the ${node} restarts`;
+};
+
 const toCrashes = (role: Role, faults: readonly (typeof reset)[]): Disturbance[] =>
   faults.map((fault) => ({
     id: `${role}-${fault.id}`,
-    title: `the ${role === 'holder' ? 'old holder' : role} ${fault === machineLost ? 'is lost' : 'restarts'}`,
+    title: describeCrash(role, fault),
     inject: (stage) => {
       // The role is the one before the move.
       const machine = stage.machine(role);

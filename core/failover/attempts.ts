@@ -130,7 +130,7 @@ const findSameEnd = (attempts: readonly Attempt[], execution: string): Attempt |
   return undefined;
 };
 
-/** True if operators have already been told of this ending. */
+/** True if operators have already been notified of this ending. */
 export const repeatsEarlierEnd = (attempts: readonly Attempt[], execution: string): boolean =>
   attempts.some((entry) => entry.execution === execution && entry.folded !== undefined) ||
   findSameEnd(attempts, execution) !== undefined;

@@ -27,7 +27,7 @@ export const getPrecheckScope = (plan: Plan, lease: Lease | undefined): Precheck
   if (plan.phase === 'FENCING' || plan.phase === 'FENCED') return 'none';
   if (plan.candidate === plan.holder) return 'none';
   if (plan.kind === 'switchover') return 'planned';
-  // Whoever started the execution, it is Baton that decided to move on from its new holder.
+  // Baton itself decides to leave a new holder, even in an execution that an operator started.
   const isOnward = plan.phase === 'RELEASED' && lease.claim === plan.execution;
   return plan.cause.kind === 'operator' && !isOnward ? 'none' : 'automatic';
 };

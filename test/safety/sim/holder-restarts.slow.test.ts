@@ -17,7 +17,7 @@ const withOneNode = (config: ValidatorConfig): ValidatorConfig => ({
 const bootLater = (world: World, machine: Machine): void => {
   world.scheduler.after(bootMs, 'boot', () => machine.boot());
 };
-/** A virtual machine that cannot be told from a copy of it. */
+/** A virtual machine that cannot be distinguished from a copy of it. */
 const crashUnidentified = (world: World): void => {
   world.machine(amber).identity = null;
   world.injectFault(amber, 'reboot', 0);

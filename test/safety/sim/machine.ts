@@ -49,7 +49,7 @@ export class Machine {
   credentials: CredentialSource | null = null;
   upgrade: NodeAtUpgrade | null = null;
   /**
-   * What its firmware shows, as on EC2. Null for a virtual machine that cannot be told from a copy.
+   * What its firmware shows, as on EC2. Null for a virtual machine that a copy could imitate.
    * Read when a guard starts.
    */
   identity: string | null;
