@@ -22,6 +22,7 @@ const subfolders = {
     'compat',
     'watch',
     'approvals',
+    'health',
     'slack',
     'failover',
     'reconcile',

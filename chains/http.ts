@@ -43,15 +43,17 @@ const withReason = (error: unknown): unknown => {
   return new Error(`${reason} (${code})`, { cause: error });
 };
 
+export type HttpRequest = (
+  url: URL,
+  options: { readonly body?: unknown; readonly limits?: HttpLimits },
+  signal: AbortSignal,
+) => Promise<{ status: number; text: string }>;
+
 /**
  * Sends a GET, or a POST with `body` as JSON. The timeout starts when the request leaves the queue.
  * @throws Error if no complete response arrives.
  */
-export const request = async (
-  url: URL,
-  options: { readonly body?: unknown; readonly limits?: HttpLimits },
-  signal: AbortSignal,
-): Promise<{ status: number; text: string }> => {
+export const request: HttpRequest = async (url, options, signal) => {
   const limits = options.limits ?? { requestMs, maxBytes: maxBodyBytes };
   const release = await limiter.acquire(url.origin);
   try {

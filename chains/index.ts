@@ -1,6 +1,7 @@
-import type { ValidatorConfig } from '../core/config/config.ts';
+import type { MonitoredConfig, Vantage } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { encodeWatermark, type Watermark } from '../core/safety/watermark.ts';
+import { request, type HttpRequest } from './http.ts';
 import { findNetworkMismatch } from './network.ts';
 import {
   unobservable,
@@ -10,7 +11,7 @@ import {
   type ProbeReading,
 } from './probe.ts';
 import { registry } from './registry.ts';
-import { noCache, type RoundCache } from './round-cache.ts';
+import { noCache, type Endpoint, type RoundCache } from './round-cache.ts';
 
 export { RoundCache } from './round-cache.ts';
 export type { PreviousProbe, ProbeMemory } from './probe.ts';
@@ -22,14 +23,14 @@ export interface Chains {
    * nothing is cached.
    */
   probe(
-    config: ValidatorConfig,
+    config: MonitoredConfig,
     vantage: string,
     previous: PreviousProbe | null,
     signal: AbortSignal,
     round?: RoundCache,
   ): Promise<ProbeReading>;
   findSignature(
-    config: ValidatorConfig,
+    config: MonitoredConfig,
     vantage: string,
     above: number,
     signal: AbortSignal,
@@ -39,28 +40,35 @@ export interface Chains {
    * no majority inspected every block above it.
    */
   hasSignedAbove(
-    config: ValidatorConfig,
+    config: MonitoredConfig,
     above: number,
     signal: AbortSignal,
   ): Promise<boolean | null>;
   /** The highest head of all vantages; null unless a majority responded. */
-  getHead(config: ValidatorConfig, signal: AbortSignal): Promise<number | null>;
+  getHead(config: MonitoredConfig, signal: AbortSignal): Promise<number | null>;
   /**
    * The validator's duty that the current consensus round is waiting for. Requires as many agreeing
    * vantages as a verdict does, and none that reports another duty.
    */
-  findAwaitedDuty(config: ValidatorConfig, signal: AbortSignal): Promise<Watermark | null>;
+  findAwaitedDuty(config: MonitoredConfig, signal: AbortSignal): Promise<Watermark | null>;
   /**
    * Milliseconds until the validator has no duties, according to the vantage with the longest wait;
    * null if none reports one.
    */
   getQuietDelay(
-    config: ValidatorConfig,
+    config: MonitoredConfig,
     withinMs: DurationMs,
     signal: AbortSignal,
   ): Promise<number | null>;
   /** Whether any vantage shows that the chain has scheduled an upgrade for this height. */
-  isUpgradeHeight?(config: ValidatorConfig, height: number, signal: AbortSignal): Promise<boolean>;
+  isUpgradeHeight?(config: MonitoredConfig, height: number, signal: AbortSignal): Promise<boolean>;
+  /** For duty health. Absent if the vantages are not real endpoints. */
+  openVantage?(
+    config: MonitoredConfig,
+    vantage: string,
+    signal: AbortSignal,
+    round?: RoundCache,
+  ): Endpoint | undefined;
   /** Absent if the vantages are not real endpoints. */
   readonly findNetworkMismatch?: typeof findNetworkMismatch;
 }
@@ -73,71 +81,98 @@ const unknownChainProbe: ChainProbe = {
   getHead: async () => null,
 };
 
-const getProbe = ({ chain }: ValidatorConfig): ChainProbe =>
+const getProbe = ({ chain }: MonitoredConfig): ChainProbe =>
   Object.hasOwn(registry, chain.kind)
     ? (registry[chain.kind]?.probe ?? unknownChainProbe)
     : unknownChainProbe;
 
-const findVantageUrl = (config: ValidatorConfig, vantage: string): string | undefined =>
-  config.vantages.find(({ name }) => name === vantage)?.url;
+/** Sends a request to one vantage. */
+export type Connect = (vantage: Vantage) => HttpRequest;
 
-export const chains: Chains = {
-  findNetworkMismatch,
-  probe: async (config, vantage, previous, signal, round) => {
-    const url = findVantageUrl(config, vantage);
-    if (url === undefined) return unobservable(`There is no vantage ${vantage}.`, previous);
-    const cache = round?.forVantage({ kind: config.chain.kind, vantage, url }) ?? noCache;
-    return getProbe(config).observe(config, { url, signal, cache }, previous);
-  },
-  findSignature: async (config, vantage, above, signal) => {
-    const url = findVantageUrl(config, vantage);
-    return url === undefined
-      ? { signed: false, head: null, whole: false }
-      : getProbe(config).findSignature(config, url, above, signal);
-  },
-  hasSignedAbove: async (config, above, signal) => {
-    const results = await Promise.all(
-      config.vantages.map(({ url }) => getProbe(config).findSignature(config, url, above, signal)),
-    );
-    if (results.some(({ signed }) => signed)) return true;
-    return results.filter(({ whole }) => whole).length * 2 > results.length ? false : null;
-  },
-  getHead: async (config, signal) => {
-    const heads = await Promise.all(
-      config.vantages.map(({ url }) => getProbe(config).getHead(config, url, signal)),
-    );
-    const reported = heads.filter((head) => head !== null);
-    return reported.length * 2 > heads.length ? Math.max(...reported) : null;
-  },
-  findAwaitedDuty: async (config, signal) => {
-    const probe = getProbe(config);
-    const results = await Promise.all(
-      config.vantages.map(
-        async ({ url }) => (await probe.findAwaitedDuty?.(config, url, signal)) ?? null,
-      ),
-    );
-    const duties = results.filter((duty) => duty !== null);
-    const [first] = duties;
-    const agree =
-      first !== undefined &&
-      duties.every((duty) => encodeWatermark(duty) === encodeWatermark(first));
-    return agree && duties.length >= config.policy.verdict.vantages ? first : null;
-  },
-  isUpgradeHeight: async (config, height, signal) => {
-    const probe = getProbe(config);
-    const results = await Promise.all(
-      config.vantages.map(async ({ url }) => probe.isUpgradeHeight?.(url, height, signal)),
-    );
-    return results.includes(true);
-  },
-  getQuietDelay: async (config, withinMs, signal) => {
-    const probe = getProbe(config);
-    const results = await Promise.all(
-      config.vantages.map(
-        async ({ url }) => (await probe.getQuietDelay?.(config, url, withinMs, signal)) ?? null,
-      ),
-    );
-    const delays = results.filter((delayMs) => delayMs !== null);
-    return delays.length === 0 ? null : Math.max(...delays);
-  },
+export const createChains = (connect: Connect): Chains => {
+  const open = (vantage: Vantage, signal: AbortSignal, cache = noCache): Endpoint => ({
+    url: vantage.url,
+    signal,
+    cache,
+    request: connect(vantage),
+  });
+  const openByName = (
+    config: MonitoredConfig,
+    name: string,
+    signal: AbortSignal,
+    round?: RoundCache,
+  ): Endpoint | undefined => {
+    const vantage = config.vantages.find((candidate) => candidate.name === name);
+    if (vantage === undefined) return undefined;
+    const cache = round?.forVantage({ kind: config.chain.kind, vantage: name, url: vantage.url });
+    return open(vantage, signal, cache);
+  };
+  const queryAll = <T>(
+    config: MonitoredConfig,
+    signal: AbortSignal,
+    query: (probe: ChainProbe, endpoint: Endpoint) => Promise<T>,
+  ): Promise<T[]> =>
+    Promise.all(config.vantages.map((vantage) => query(getProbe(config), open(vantage, signal))));
+
+  return {
+    findNetworkMismatch,
+    probe: async (config, vantage, previous, signal, round) => {
+      const endpoint = openByName(config, vantage, signal, round);
+      return endpoint
+        ? getProbe(config).observe(config, endpoint, previous)
+        : unobservable(`There is no vantage ${vantage}.`, previous);
+    },
+    openVantage: openByName,
+    findSignature: async (config, vantage, above, signal) => {
+      const endpoint = openByName(config, vantage, signal);
+      return endpoint
+        ? getProbe(config).findSignature(config, endpoint, above)
+        : { signed: false, head: null, whole: false };
+    },
+    hasSignedAbove: async (config, above, signal) => {
+      const results = await queryAll(config, signal, (probe, endpoint) =>
+        probe.findSignature(config, endpoint, above),
+      );
+      if (results.some(({ signed }) => signed)) return true;
+      return results.filter(({ whole }) => whole).length * 2 > results.length ? false : null;
+    },
+    getHead: async (config, signal) => {
+      const heads = await queryAll(config, signal, (probe, endpoint) =>
+        probe.getHead(config, endpoint),
+      );
+      const reported = heads.filter((head) => head !== null);
+      return reported.length * 2 > heads.length ? Math.max(...reported) : null;
+    },
+    findAwaitedDuty: async (config, signal) => {
+      const results = await queryAll(
+        config,
+        signal,
+        async (probe, endpoint) => (await probe.findAwaitedDuty?.(config, endpoint)) ?? null,
+      );
+      const duties = results.filter((duty) => duty !== null);
+      const [first] = duties;
+      const agree =
+        first !== undefined &&
+        duties.every((duty) => encodeWatermark(duty) === encodeWatermark(first));
+      return agree && duties.length >= config.policy.verdict.vantages ? first : null;
+    },
+    isUpgradeHeight: async (config, height, signal) => {
+      const results = await queryAll(config, signal, async (probe, endpoint) =>
+        probe.isUpgradeHeight?.(endpoint, height),
+      );
+      return results.includes(true);
+    },
+    getQuietDelay: async (config, withinMs, signal) => {
+      const results = await queryAll(
+        config,
+        signal,
+        async (probe, endpoint) =>
+          (await probe.getQuietDelay?.(config, endpoint, withinMs)) ?? null,
+      );
+      const delays = results.filter((delayMs) => delayMs !== null);
+      return delays.length === 0 ? null : Math.max(...delays);
+    },
+  };
 };
+
+export const chains: Chains = createChains(() => request);

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ValidatorConfig } from '../core/config/config.ts';
+import type { MonitoredConfig } from '../core/config/config.ts';
 import { rpcReply } from './cometbft/reply.ts';
 import { beacon } from './ethereum/beacon.ts';
 import { getJson } from './http.ts';
@@ -48,7 +48,7 @@ export interface NetworkMismatch {
 
 /** The first vantage that reports another network. One that does not respond is no mismatch. */
 export const findNetworkMismatch = async (
-  { chain, vantages }: ValidatorConfig,
+  { chain, vantages }: MonitoredConfig,
   signal: AbortSignal,
 ): Promise<NetworkMismatch | undefined> => {
   const id = networkIds[chain.kind];

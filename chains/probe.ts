@@ -1,9 +1,10 @@
 import { logAndReturn } from '../adapters/os/failure-log.ts';
-import type { ValidatorConfig } from '../core/config/config.ts';
+import type { MonitoredConfig } from '../core/config/config.ts';
+import type { DutyResult } from '../core/health/reading.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { WaitsFor } from '../core/watch/halted-chain.ts';
-import type { Observation } from '../core/watch/verdict.ts';
+import type { NoDuty, Observation } from '../core/watch/verdict.ts';
 import type { Endpoint } from './round-cache.ts';
 
 /**
@@ -18,6 +19,7 @@ export interface ProbeMemory {
   /** How long the head has been unchanged, in milliseconds on the prober's clock. */
   readonly stillMs: number;
   readonly observation: Observation;
+  readonly noDuty?: NoDuty;
   /** Chain counters that are meaningful only as differences between probes. */
   readonly counts?: Readonly<Record<string, number>>;
 }
@@ -41,6 +43,10 @@ export interface ProbeResult {
   readonly decisive?: boolean;
   /** The newest block, on chains where `head` is the last finalized one. */
   readonly tip?: number;
+  /** Set only with the observation `unobservable`. */
+  readonly noDuty?: NoDuty;
+  /** The duties that this probe saw decided, oldest first. */
+  readonly duties?: readonly DutyResult[];
   /** The chain's own evidence of a double signature by this validator. */
   readonly slashed?: string;
 }
@@ -57,7 +63,7 @@ export interface SignatureSearch {
   readonly whole: boolean;
 }
 
-export interface ChainProbe<Config = ValidatorConfig> {
+export interface ChainProbe<Config = MonitoredConfig> {
   /** @param previous the previous probe's memory and age, or null. */
   observe(
     config: Config,
@@ -65,35 +71,25 @@ export interface ChainProbe<Config = ValidatorConfig> {
     previous: PreviousProbe | null,
   ): Promise<ProbeReading>;
   /** Searches for a signature of the validator above this height, and returns the head. */
-  findSignature(
-    config: Config,
-    url: string,
-    above: number,
-    signal: AbortSignal,
-  ): Promise<SignatureSearch>;
-  getHead(config: Config, url: string, signal: AbortSignal): Promise<number | null>;
+  findSignature(config: Config, endpoint: Endpoint, above: number): Promise<SignatureSearch>;
+  getHead(config: Config, endpoint: Endpoint): Promise<number | null>;
   /**
    * This validator's duty that the current consensus round is waiting for. Null if there is none,
    * or if this vantage does not know.
    */
-  findAwaitedDuty?(config: Config, url: string, signal: AbortSignal): Promise<Watermark | null>;
+  findAwaitedDuty?(config: Config, endpoint: Endpoint): Promise<Watermark | null>;
   /** Whether the chain has scheduled an upgrade for this height. */
-  isUpgradeHeight?(url: string, height: number, signal: AbortSignal): Promise<boolean>;
+  isUpgradeHeight?(endpoint: Endpoint, height: number): Promise<boolean>;
   /**
    * For chains that publish their schedule: milliseconds until the best start of a planned move
    * within `withinMs`. 0 means now, and null that this vantage does not know.
    */
-  getQuietDelay?(
-    config: Config,
-    url: string,
-    withinMs: DurationMs,
-    signal: AbortSignal,
-  ): Promise<number | null>;
+  getQuietDelay?(config: Config, endpoint: Endpoint, withinMs: DurationMs): Promise<number | null>;
 }
 
 /** Adapts the probe of a chain with a schedule, whose methods take a parsed configuration. */
 export const withParsedConfig = <Config>(
-  parse: (config: ValidatorConfig) => Config,
+  parse: (config: MonitoredConfig) => Config,
   probe: Required<Omit<ChainProbe<Config>, 'findAwaitedDuty' | 'isUpgradeHeight'>>,
 ): ChainProbe => ({
   observe: (config, ...args) => probe.observe(parse(config), ...args),
@@ -111,6 +107,19 @@ export const unobservable = (message: string, previous: PreviousProbe | null): P
     observation: 'unobservable',
   },
 });
+
+const withoutDuty =
+  (noDuty: NoDuty) =>
+  (head: number, lastSigned: number | null, message: string): ProbeReading => ({
+    result: { observation: 'unobservable', head, lastSigned, sentence: message, noDuty },
+    memory: { head, lastSigned, stillMs: 0, observation: 'unobservable', noDuty },
+  });
+
+/** The head has advanced, and the validator owed nothing that could be checked. */
+export const noDutyDue = withoutDuty('not-due');
+
+/** The head has advanced, and the validator is jailed, unstaked or otherwise out of the set. */
+export const notInSet = withoutDuty('inactive');
 
 /** The reading when the vantage's request failed. */
 export const probeFailed = (error: unknown, previous: PreviousProbe | null): ProbeReading =>
@@ -134,8 +143,9 @@ export const unchangedHead = (
   const message = halted
     ? `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s.`
     : `No new block since ${head}.`;
+  const noDuty = !halted && memory.noDuty && { noDuty: memory.noDuty };
   return {
-    result: { observation, head, lastSigned: memory.lastSigned, sentence: message },
+    result: { observation, head, lastSigned: memory.lastSigned, sentence: message, ...noDuty },
     memory: { ...memory, head, stillMs, observation },
   };
 };

@@ -1,4 +1,5 @@
-import type { RpcCall } from './rpc.ts';
+import { joinUrl, parseJsonResponse, request, type HttpRequest } from './http.ts';
+import { createRpc, type RpcCall } from './rpc.ts';
 
 /**
  * The responses of one vantage in one probe round. Validators of the same chain send the same
@@ -16,6 +17,8 @@ export interface Endpoint {
   readonly url: string;
   readonly signal: AbortSignal;
   readonly cache: VantageCache;
+  /** Every request to a vantage goes through this. */
+  readonly request: HttpRequest;
 }
 
 /** An endpoint without a cache. */
@@ -23,6 +26,7 @@ export const createEndpoint = (url: string, signal: AbortSignal): Endpoint => ({
   url,
   signal,
   cache: noCache,
+  request,
 });
 
 class SharedCache implements VantageCache {
@@ -61,8 +65,13 @@ export class RoundCache {
   }
 }
 
-/** Wraps a JSON-RPC call so that identical requests in this round are sent once. */
-export const withCache =
-  (cache: VantageCache, call: RpcCall): RpcCall =>
-  (url, request, signal) =>
-    cache.once(JSON.stringify(request), () => call(url, request, signal));
+/** JSON-RPC calls to an endpoint. Identical ones in a round are sent once. */
+export const cachedRpc = (endpoint: Endpoint): RpcCall => {
+  const call = createRpc(endpoint.request);
+  return (url, body, signal) =>
+    endpoint.cache.once(JSON.stringify(body), () => call(url, body, signal));
+};
+
+/** Fetches the JSON at `path`, without the cache. @throws Error on any failure. */
+export const fetchJson = async (endpoint: Endpoint, path: string): Promise<unknown> =>
+  parseJsonResponse(await endpoint.request(joinUrl(endpoint.url, path), {}, endpoint.signal));

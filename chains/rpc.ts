@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { parseJsonResponse, request } from './http.ts';
+import { parseJsonResponse, request, type HttpLimits, type HttpRequest } from './http.ts';
 
 /** JSON-RPC 2.0 over HTTP. Responses are untrusted, so callers must parse them. */
 
@@ -27,16 +27,22 @@ export type RpcCall = (
 ) => Promise<unknown>;
 
 /**
- * Returns the `result` of a call.
- * @throws RpcRefused if the endpoint returns an error, and Error on any other failure.
+ * The call returns the `result`. It throws RpcRefused if the endpoint returns an error, and Error on
+ * any other failure.
  */
-export const callRpc: RpcCall = async (url, { method, params }, signal) => {
-  const body = { jsonrpc: '2.0', id, method, ...(params === undefined ? {} : { params }) };
-  const reply = envelope.parse(parseJsonResponse(await request(new URL(url), { body }, signal)));
-  if (reply['error'] !== undefined) {
-    const { code, message } = rpcError.parse(reply['error']);
-    throw new RpcRefused(code, message);
-  }
-  if (!Object.hasOwn(reply, 'result')) throw new Error(`${method} was answered without a result`);
-  return reply['result'];
-};
+export const createRpc =
+  (send: HttpRequest, limits?: HttpLimits): RpcCall =>
+  async (url, { method, params }, signal) => {
+    const body = { jsonrpc: '2.0', id, method, ...(params === undefined ? {} : { params }) };
+    const response = await send(new URL(url), { body, ...(limits && { limits }) }, signal);
+    const reply = envelope.parse(parseJsonResponse(response));
+    if (reply['error'] !== undefined) {
+      const { code, message } = rpcError.parse(reply['error']);
+      throw new RpcRefused(code, message);
+    }
+    if (!Object.hasOwn(reply, 'result')) throw new Error(`${method} was answered without a result`);
+    return reply['result'];
+  };
+
+/** For a node's own endpoint. A vantage is called through its `Endpoint`. */
+export const callRpc: RpcCall = createRpc(request);

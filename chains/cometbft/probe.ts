@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseJsonResponse, joinUrl, request } from '../http.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
+import { parseJsonResponse, joinUrl } from '../http.ts';
 import {
   advancedHead,
   unchangedHead,
@@ -12,7 +12,7 @@ import {
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import { createEndpoint, type Endpoint } from '../round-cache.ts';
+import type { Endpoint } from '../round-cache.ts';
 import { parseCommit, type Commit } from './commit.ts';
 import { parseConfig } from './config.ts';
 import { digits, rpcReply, syncInfo } from './reply.ts';
@@ -62,7 +62,7 @@ export const toAddress = (publicKey: string): string =>
     .slice(0, 40)
     .toUpperCase();
 
-const getIdentity = (config: ValidatorConfig): { chainId: string; address: string } => {
+const getIdentity = (config: MonitoredConfig): { chainId: string; address: string } => {
   const { chainId, publicKey } = parseConfig(config.chain);
   return { chainId, address: toAddress(publicKey) };
 };
@@ -70,7 +70,10 @@ const getIdentity = (config: ValidatorConfig): { chainId: string; address: strin
 /** Behind a load balancer, a request may reach a node that lacks the height and returns 500. */
 const maxAttempts = 5;
 
-const fetchWithRetry = async ({ url, signal }: Endpoint, path: string): Promise<unknown> => {
+const fetchWithRetry = async (
+  { url, signal, request }: Endpoint,
+  path: string,
+): Promise<unknown> => {
   for (let attempt = 1; ; attempt += 1) {
     const reply = await request(joinUrl(url, path), {}, signal);
     if (reply.status !== 500 || !path.includes('height=') || attempt === maxAttempts) {
@@ -89,7 +92,7 @@ const fetchCached = <T>(
   read: (value: unknown) => T,
 ): Promise<T> => endpoint.cache.once(path, async () => read(await fetchWithRetry(endpoint, path)));
 
-const readHead = async (config: ValidatorConfig, endpoint: Endpoint): Promise<number> => {
+const readHead = async (config: MonitoredConfig, endpoint: Endpoint): Promise<number> => {
   const { sync_info: sync, node_info: node } = await fetchCached(endpoint, '/status', (value) =>
     status.parse(value),
   );
@@ -205,7 +208,7 @@ const stuckMs = 5_000;
  * has its vote, it is waiting for others. Otherwise only the stall is reported.
  */
 const observeRound = async (
-  config: ValidatorConfig,
+  config: MonitoredConfig,
   endpoint: Endpoint,
   { result, memory }: ProbeReading,
   round: AwaitedRound,
@@ -232,7 +235,7 @@ const observeRound = async (
 
 /** The head is not advancing. After a while, finds out why. */
 const observeStalledHead = async (
-  config: ValidatorConfig,
+  config: MonitoredConfig,
   endpoint: Endpoint,
   previous: PreviousProbe,
   head: number,
@@ -297,9 +300,8 @@ export const cometbftProbe: ChainProbe = {
       return probeFailed(error, previous);
     }
   },
-  findSignature: async (config, url, above, signal) => {
+  findSignature: async (config, endpoint, above) => {
     try {
-      const endpoint = createEndpoint(url, signal);
       const head = await readHead(config, endpoint);
       const { address } = getIdentity(config);
       for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
@@ -313,9 +315,8 @@ export const cometbftProbe: ChainProbe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  findAwaitedDuty: async (config, url, signal) => {
+  findAwaitedDuty: async (config, endpoint) => {
     try {
-      const endpoint = createEndpoint(url, signal);
       const [head, { awaited: round }] = await Promise.all([
         readHead(config, endpoint),
         readRound(endpoint),
@@ -332,7 +333,7 @@ export const cometbftProbe: ChainProbe = {
       return null;
     }
   },
-  isUpgradeHeight: (url, height, signal) => isPlannedUpgrade(createEndpoint(url, signal), height),
-  getHead: (config, url, signal) =>
-    readHead(config, createEndpoint(url, signal)).catch(logAndReturn('Reading the head', null)),
+  isUpgradeHeight: isPlannedUpgrade,
+  getHead: (config, endpoint) =>
+    readHead(config, endpoint).catch(logAndReturn('Reading the head', null)),
 };

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { getJson, parseJsonResponse, joinUrl, request } from '../http.ts';
-import type { Endpoint } from '../round-cache.ts';
+import { parseJsonResponse, joinUrl } from '../http.ts';
+import { fetchJson, type Endpoint } from '../round-cache.ts';
 
 /**
  * The parts of the beacon node API (ethereum/beacon-APIs) that Baton uses. Responses are parsed
@@ -97,15 +97,15 @@ const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
 
 /** Fetches and parses once per vantage and round. */
 const fetchCached = <S extends z.ZodType>(
-  { url, signal, cache }: Endpoint,
+  endpoint: Endpoint,
   path: string,
   schema: S,
 ): Promise<z.output<S>> =>
-  cache.once(path, async () => schema.parse(await getJson(url, path, signal)));
+  endpoint.cache.once(path, async () => schema.parse(await fetchJson(endpoint, path)));
 
 /** Sends an uncached request. */
 const send = (
-  { url, signal }: Endpoint,
+  { url, signal, request }: Endpoint,
   path: string,
   body?: unknown,
 ): Promise<{ status: number; text: string }> =>
@@ -126,17 +126,17 @@ export const beacon = {
     (
       await fetchCached(endpoint, '/eth/v1/beacon/genesis', genesis)
     ).data.genesis_validators_root.toLowerCase(),
-  genesisForkVersion: async ({ url, signal }: Endpoint): Promise<string> =>
-    forkVersion.parse(await getJson(url, '/eth/v1/beacon/genesis', signal)).data
+  genesisForkVersion: async (endpoint: Endpoint): Promise<string> =>
+    forkVersion.parse(await fetchJson(endpoint, '/eth/v1/beacon/genesis')).data
       .genesis_fork_version,
-  capellaForkVersion: async ({ url, signal }: Endpoint): Promise<string> =>
-    spec.parse(await getJson(url, '/eth/v1/config/spec', signal)).data.CAPELLA_FORK_VERSION,
+  capellaForkVersion: async (endpoint: Endpoint): Promise<string> =>
+    spec.parse(await fetchJson(endpoint, '/eth/v1/config/spec')).data.CAPELLA_FORK_VERSION,
   finalizedEpoch: async (endpoint: Endpoint): Promise<number> =>
     (await fetchCached(endpoint, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints))
       .data.finalized.epoch,
-  validators: async ({ url, signal }: Endpoint, keys: readonly string[]): Promise<Validator[]> => {
+  validators: async (endpoint: Endpoint, keys: readonly string[]): Promise<Validator[]> => {
     const path = `/eth/v1/beacon/states/head/validators?${keys.map((key) => `id=${key}`).join('&')}`;
-    const { data } = validators.parse(await getJson(url, path, signal));
+    const { data } = validators.parse(await fetchJson(endpoint, path));
     return data.filter(({ validator }) => keys.includes(validator.pubkey.toLowerCase()));
   },
   duties: async (

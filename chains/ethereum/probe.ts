@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
 import {
   unchangedHead,
   unobservable,
@@ -8,7 +8,7 @@ import {
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import { createEndpoint, type Endpoint } from '../round-cache.ts';
+import type { Endpoint } from '../round-cache.ts';
 import {
   beacon,
   isBitSet,
@@ -45,7 +45,7 @@ export const sampleKeys = ({ publicKeys }: EthereumConfig): string[] => {
   );
 };
 
-export const readSync = async (config: ValidatorConfig, endpoint: Endpoint): Promise<Sync> => {
+export const readSync = async (config: MonitoredConfig, endpoint: Endpoint): Promise<Sync> => {
   const { genesisValidatorsRoot } = parseConfig(config.chain);
   const actualRoot = await beacon.genesisRoot(endpoint);
   if (actualRoot !== genesisValidatorsRoot) throw new Error(`it is on the chain of ${actualRoot}`);
@@ -267,7 +267,7 @@ const evaluate = async (
 };
 
 const observe = async (
-  config: ValidatorConfig,
+  config: MonitoredConfig,
   endpoint: Endpoint,
   previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
@@ -305,11 +305,10 @@ export const ethereumProbe: ChainProbe = {
       return probeFailed(error, previous);
     }
   },
-  findSignature: async (config, url, above, signal) => {
+  findSignature: async (config, endpoint, above) => {
     try {
       const chain = parseConfig(config.chain);
       const { slotsPerEpoch } = chain;
-      const endpoint = createEndpoint(url, signal);
       const { headSlot, nowSlot } = await readSync(config, endpoint);
       const indices = (await beacon.validators(endpoint, sampleKeys(chain)))
         .filter(isActive)
@@ -340,8 +339,8 @@ export const ethereumProbe: ChainProbe = {
     }
   },
   // The current slot, not the latest block's, because a vote is signed for it either way.
-  getHead: (config, url, signal) =>
-    readSync(config, createEndpoint(url, signal))
+  getHead: (config, endpoint) =>
+    readSync(config, endpoint)
       .then(({ nowSlot }) => nowSlot)
       .catch(logAndReturn('Reading the head', null)),
 };

@@ -59,7 +59,7 @@ const step = (blocks: number): void => {
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   nearProbe.observe(probeConfig, createEndpoint(world.url, signal), previous);
 const findAbove = (height: number) =>
-  nearProbe.findSignature(probeConfig, world.url, height, signal);
+  nearProbe.findSignature(probeConfig, createEndpoint(world.url, signal), height);
 
 describe('a probe', () => {
   test('reports signing if the epoch’s work was done', async () => {
@@ -211,7 +211,7 @@ describe('a probe', () => {
     world.bad = way;
     expect((await probe()).result.observation).toBe('unobservable');
     expect(await findAbove(1)).toEqual(unsearched);
-    expect(await nearProbe.getHead(probeConfig, world.url, signal)).toBe(null);
+    expect(await nearProbe.getHead(probeConfig, createEndpoint(world.url, signal))).toBe(null);
   });
 });
 
@@ -262,7 +262,7 @@ describe('windows', () => {
 
 describe('the delay until a quiet window', () => {
   const getQuietDelay = (within = 600_000): Promise<number | null> | undefined =>
-    nearProbe.getQuietDelay?.(probeConfig, world.url, durationMs(within), signal);
+    nearProbe.getQuietDelay?.(probeConfig, createEndpoint(world.url, signal), durationMs(within));
   const setWindows = (...windows: [number, number][]): void => {
     replies.maintenance_windows = windows.map(([from, to]) => [top + from, top + to]);
   };

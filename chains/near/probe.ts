@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
+import type { Policy, MonitoredConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
@@ -14,8 +14,8 @@ import {
   type ProbeReading,
 } from '../probe.ts';
 import { findBestWindow } from '../quiet-time.ts';
-import { withCache, type Endpoint } from '../round-cache.ts';
-import { callRpc, type RpcCall } from '../rpc.ts';
+import { cachedRpc, type Endpoint } from '../round-cache.ts';
+import type { RpcCall } from '../rpc.ts';
 import { parseConfig, type NearChain } from './config.ts';
 import {
   fetchAuthors,
@@ -122,11 +122,12 @@ const observeInactive = (
 const probe = {
   observe: async (
     config: ProbeConfig,
-    { url, signal, cache }: Endpoint,
+    endpoint: Endpoint,
     previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
+    const { url, signal } = endpoint;
     try {
-      const call = withCache(cache, callRpc);
+      const call = cachedRpc(endpoint);
       const head = await readHead(config, call, url, signal);
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
@@ -145,15 +146,15 @@ const probe = {
   /** Blocks and chunks name their author, but endorsements do not. */
   findSignature: async (
     config: ProbeConfig,
-    url: string,
+    endpoint: Endpoint,
     above: number,
-    signal: AbortSignal,
   ): Promise<SignatureSearch> => {
+    const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, callRpc, url, signal);
+      const head = await readHead(config, cachedRpc(endpoint), url, signal);
       let isComplete = head <= above + maxBlocks;
       for (let height = head; height > Math.max(above, head - maxBlocks); height -= 1) {
-        const authored = await fetchAuthors(callRpc, { url, height }, signal);
+        const authored = await fetchAuthors(cachedRpc(endpoint), { url, height }, signal);
         if (authored.authors.includes(config.chain.accountId)) {
           return { signed: true, head, whole: true };
         }
@@ -165,19 +166,21 @@ const probe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  getHead: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
-    readHead(config, callRpc, url, signal).catch(logAndReturn('Reading the head', null)),
+  getHead: (config: ProbeConfig, endpoint: Endpoint): Promise<number | null> =>
+    readHead(config, cachedRpc(endpoint), endpoint.url, endpoint.signal).catch(
+      logAndReturn('Reading the head', null),
+    ),
   /** Windows consider only blocks and chunks, not endorsements. */
   getQuietDelay: async (
     config: ProbeConfig,
-    url: string,
+    endpoint: Endpoint,
     withinMs: DurationMs,
-    signal: AbortSignal,
   ): Promise<number | null> => {
+    const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, callRpc, url, signal);
+      const head = await readHead(config, cachedRpc(endpoint), url, signal);
       const windows = await fetchMaintenanceWindows(
-        { url, account: config.chain.accountId },
+        { url, account: config.chain.accountId, ask: cachedRpc(endpoint) },
         signal,
       );
       const best = findBestWindow(windows, {
@@ -193,7 +196,7 @@ const probe = {
   },
 };
 
-const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
+const toProbeConfig = ({ chain, policy }: MonitoredConfig): ProbeConfig => ({
   chain: parseConfig(chain),
   policy,
 });

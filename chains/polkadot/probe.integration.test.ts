@@ -102,7 +102,7 @@ beforeEach(() => {
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   polkadotProbe.observe(validator, createEndpoint(endpoint.url, signal), previous);
 const findAbove = (height: number) =>
-  polkadotProbe.findSignature(validator, endpoint.url, height, signal);
+  polkadotProbe.findSignature(validator, createEndpoint(endpoint.url, signal), height);
 
 describe('a probe', () => {
   test('reports signing for a finalized block by the validator', async () => {
@@ -224,8 +224,10 @@ describe('a probe', () => {
       (await polkadotProbe.observe(validator, createEndpoint(bad.url, signal), null)).result
         .observation,
     ).toBe('unobservable');
-    expect(await polkadotProbe.findSignature(validator, bad.url, 1, signal)).toEqual(unsearched);
-    expect(await polkadotProbe.getHead(validator, bad.url, signal)).toBe(null);
+    expect(
+      await polkadotProbe.findSignature(validator, createEndpoint(bad.url, signal), 1),
+    ).toEqual(unsearched);
+    expect(await polkadotProbe.getHead(validator, createEndpoint(bad.url, signal))).toBe(null);
   });
 });
 
@@ -237,5 +239,5 @@ test('a signature is a finalized block above the height, and the search is compl
   world.mine.clear();
   expect(await findAbove(real - 8)).toEqual({ signed: false, head: real, whole: true });
   expect(await findAbove(real - 9)).toEqual({ signed: false, head: real, whole: false });
-  expect(await polkadotProbe.getHead(validator, endpoint.url, signal)).toBe(real);
+  expect(await polkadotProbe.getHead(validator, createEndpoint(endpoint.url, signal))).toBe(real);
 });

@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
 import {
   advancedHead,
   attributeHalt,
@@ -10,8 +10,8 @@ import {
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import { withCache, type Endpoint } from '../round-cache.ts';
-import { callRpc, type RpcCall } from '../rpc.ts';
+import { cachedRpc, type Endpoint } from '../round-cache.ts';
+import type { RpcCall } from '../rpc.ts';
 import { parseConfig } from './config.ts';
 import {
   fetchAuthorship,
@@ -34,7 +34,7 @@ const maxBlocks = 8;
 
 /** The last finalized block. @throws Error if this vantage is unusable. */
 const readHead = async (
-  config: ValidatorConfig,
+  config: MonitoredConfig,
   call: RpcCall,
   url: string,
   signal: AbortSignal,
@@ -97,11 +97,12 @@ const describeSlashing = async (
 };
 
 const observe = async (
-  config: ValidatorConfig,
-  { url, signal, cache }: Endpoint,
+  config: MonitoredConfig,
+  endpoint: Endpoint,
   previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
-  const call = withCache(cache, callRpc);
+  const { url, signal } = endpoint;
+  const call = cachedRpc(endpoint);
   const { stash, patience } = parseConfig(config.chain);
   const head = await readHead(config, call, url, signal);
   const previousHead = previous?.memory.head ?? null;
@@ -154,13 +155,11 @@ const observe = async (
 };
 
 /** Guards report their newest block, which can be far ahead of the finalized head. */
-const withTip = async (
-  reading: ProbeReading,
-  { url, signal, cache }: Endpoint,
-): Promise<ProbeReading> => {
+const withTip = async (reading: ProbeReading, endpoint: Endpoint): Promise<ProbeReading> => {
+  const { url, signal } = endpoint;
   const { result, memory } = reading;
   if (result.observation !== 'failing' && result.observation !== 'halted') return reading;
-  const { number } = await fetchHeader(withCache(cache, callRpc), { url }, signal);
+  const { number } = await fetchHeader(cachedRpc(endpoint), { url }, signal);
   return { result: { ...result, tip: number }, memory };
 };
 
@@ -172,13 +171,14 @@ export const polkadotProbe: ChainProbe = {
       return probeFailed(error, previous);
     }
   },
-  findSignature: async (config, url, above, signal) => {
+  findSignature: async (config, endpoint, above) => {
+    const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, callRpc, url, signal);
+      const head = await readHead(config, cachedRpc(endpoint), url, signal);
       if (head.number <= above) return { signed: false, head: head.number, whole: true };
       const from = Math.max(above + 1, head.number - maxBlocks + 1);
       const { last } = await scanBlocks(
-        { call: callRpc, url, stash: parseConfig(config.chain).stash, head, from },
+        { call: cachedRpc(endpoint), url, stash: parseConfig(config.chain).stash, head, from },
         signal,
       );
       return {
@@ -191,8 +191,8 @@ export const polkadotProbe: ChainProbe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  getHead: (config, url, signal) =>
-    readHead(config, callRpc, url, signal).then(
+  getHead: (config, endpoint) =>
+    readHead(config, cachedRpc(endpoint), endpoint.url, endpoint.signal).then(
       ({ number }) => number,
       logAndReturn('Reading the head', null),
     ),

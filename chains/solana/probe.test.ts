@@ -60,7 +60,7 @@ const becomeDelinquent = (): void => {
 const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
   solanaProbe.observe(validator, createEndpoint(world.url, signal), previous);
 const findAbove = (height: number) =>
-  solanaProbe.findSignature(validator, world.url, height, signal);
+  solanaProbe.findSignature(validator, createEndpoint(world.url, signal), height);
 
 describe('a probe', () => {
   test('reports signing for a fresh vote, and requests only its own account, even if unstaked', async () => {
@@ -197,7 +197,7 @@ describe('a probe', () => {
     world.bad = way;
     expect((await probe()).result.observation).toBe('unobservable');
     expect(await findAbove(1)).toEqual(unsearched);
-    expect(await solanaProbe.getHead(validator, world.url, signal)).toBe(null);
+    expect(await solanaProbe.getHead(validator, createEndpoint(world.url, signal))).toBe(null);
   });
   test('an unreachable vantage is unobservable', async () => {
     expect(
@@ -212,7 +212,7 @@ test('findSignature finds a vote above the slot, and is inconclusive for a missi
   expect(await findAbove(147)).toEqual({ signed: false, head: 148, whole: true });
   replies.getVoteAccounts.current = [];
   expect(await findAbove(147)).toEqual(unsearched);
-  expect(await solanaProbe.getHead(validator, world.url, signal)).toBe(148);
+  expect(await solanaProbe.getHead(validator, createEndpoint(world.url, signal))).toBe(148);
 });
 test('the identity of a node', async () => {
   expect(await fetchIdentity(callRpc, world.url, signal)).toBe(
@@ -238,7 +238,7 @@ describe('the delay until a window without leader slots', () => {
     });
   };
   const getQuietDelay = (within = 600_000): Promise<number | null> | undefined =>
-    solanaProbe.getQuietDelay?.(validator, world.url, durationMs(within), signal);
+    solanaProbe.getQuietDelay?.(validator, createEndpoint(world.url, signal), durationMs(within));
   test.each<[string, number[], number | null]>([
     ['now, where two minutes lie before the next', [0, 1, 2, 3, 400, 401, 402, 403], 0],
     ['after the last one of many', [110, 111, 112, 113, 150, 151, 152, 153], 21_600],
@@ -325,7 +325,11 @@ describe('after the migration to Alpenglow', () => {
       getRecentPerformanceSamples: [{ numSlots: 300, samplePeriodSecs: 60 }],
     });
     expect(
-      await solanaProbe.getQuietDelay?.(validator, world.url, durationMs(600_000), signal),
+      await solanaProbe.getQuietDelay?.(
+        validator,
+        createEndpoint(world.url, signal),
+        durationMs(600_000),
+      ),
     ).toBe(401 * 200);
   });
 });

@@ -1,5 +1,5 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
+import type { Policy, MonitoredConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
@@ -14,8 +14,8 @@ import {
   type ProbeReading,
 } from '../probe.ts';
 import { findBestWindow, findGaps } from '../quiet-time.ts';
-import { withCache, type Endpoint } from '../round-cache.ts';
-import { callRpc, type RpcCall } from '../rpc.ts';
+import { cachedRpc, type Endpoint } from '../round-cache.ts';
+import type { RpcCall } from '../rpc.ts';
 import { parseConfig, type SolanaChain } from './config.ts';
 import {
   fetchBalance,
@@ -89,11 +89,12 @@ const isVoting = (account: VoteAccount, head: number, previous: PreviousProbe | 
 /** A warning to append to the message, or an empty string. It never changes the observation. */
 const getTicketWarning = async (
   { voteAccount }: SolanaChain,
-  { url, signal, cache }: Endpoint,
+  endpoint: Endpoint,
 ): Promise<string> => {
+  const { url, signal } = endpoint;
   try {
-    if ((await fetchConsensus(withCache(cache, callRpc), url, signal)) === 'tower') return '';
-    const lamports = await fetchBalance(callRpc, { url, account: voteAccount }, signal);
+    if ((await fetchConsensus(cachedRpc(endpoint), url, signal)) === 'tower') return '';
+    const lamports = await fetchBalance(cachedRpc(endpoint), { url, account: voteAccount }, signal);
     return lamports >= ticketLamports
       ? ''
       : ` LowTicket: the vote account has ${lamports} lamports, and the next epoch's admission needs up to ${ticketLamports}; send it some.`;
@@ -146,11 +147,15 @@ const evaluate = async (
     );
     return withCounts({ result: { ...result, head }, memory });
   }
-  const lamports = await fetchBalance(callRpc, { url, account: chain.identity }, signal);
+  const lamports = await fetchBalance(
+    cachedRpc(endpoint),
+    { url, account: chain.identity },
+    signal,
+  );
   // Under Alpenglow a vote is not a transaction, so it costs the identity nothing.
   if (
     lamports < chain.minBalanceLamports &&
-    (await fetchConsensus(callRpc, url, signal).catch(
+    (await fetchConsensus(cachedRpc(endpoint), url, signal).catch(
       logAndReturn('Reading the consensus kind', 'tower'),
     )) === 'tower'
   ) {
@@ -175,21 +180,22 @@ const evaluate = async (
 const probe = {
   observe: async (
     config: ProbeConfig,
-    { url, signal, cache }: Endpoint,
+    endpoint: Endpoint,
     previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
+    const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, withCache(cache, callRpc), url, signal);
+      const head = await readHead(config, cachedRpc(endpoint), url, signal);
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
         const query = { url, vote: config.chain.voteAccount };
         return await attributeHalt(
           unchangedHead(previous, previousHead, config.policy.haltAfterMs),
-          () => fetchStakeShare(withCache(cache, callRpc), query, signal),
+          () => fetchStakeShare(cachedRpc(endpoint), query, signal),
         );
       }
       const account = await fetchVoteAccount(
-        callRpc,
+        cachedRpc(endpoint),
         { url, vote: config.chain.voteAccount },
         signal,
       );
@@ -208,21 +214,21 @@ const probe = {
       if (!account.staked) {
         return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, previous);
       }
-      return await evaluate(config, { head, account, previous }, { url, signal, cache });
+      return await evaluate(config, { head, account, previous }, endpoint);
     } catch (error) {
       return probeFailed(error, previous);
     }
   },
   findSignature: async (
     config: ProbeConfig,
-    url: string,
+    endpoint: Endpoint,
     above: number,
-    signal: AbortSignal,
   ): Promise<SignatureSearch> => {
+    const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, callRpc, url, signal);
+      const head = await readHead(config, cachedRpc(endpoint), url, signal);
       const account = await fetchVoteAccount(
-        callRpc,
+        cachedRpc(endpoint),
         { url, vote: config.chain.voteAccount },
         signal,
       );
@@ -233,33 +239,35 @@ const probe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  getHead: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
-    readHead(config, callRpc, url, signal).catch(logAndReturn('Reading the head', null)),
+  getHead: (config: ProbeConfig, endpoint: Endpoint): Promise<number | null> =>
+    readHead(config, cachedRpc(endpoint), endpoint.url, endpoint.signal).catch(
+      logAndReturn('Reading the head', null),
+    ),
   /** Votes are always due, so this looks for a window without leader slots. */
   getQuietDelay: async (
     config: ProbeConfig,
-    url: string,
+    endpoint: Endpoint,
     withinMs: DurationMs,
-    signal: AbortSignal,
   ): Promise<number | null> => {
+    const { url, signal } = endpoint;
     try {
-      await readHead(config, callRpc, url, signal);
-      const { head, start, end } = await fetchEpoch(callRpc, url, signal);
+      await readHead(config, cachedRpc(endpoint), url, signal);
+      const { head, start, end } = await fetchEpoch(cachedRpc(endpoint), url, signal);
       const query = { url, identity: config.chain.identity };
       const slotMs = Math.min(
         maxSlotMs,
-        await fetchSlotMs(callRpc, url, signal).catch(
+        await fetchSlotMs(cachedRpc(endpoint), url, signal).catch(
           logAndReturn('Reading the slot time', Infinity),
         ),
       );
       const quietSlots = Math.ceil(quietMs / slotMs);
       const within = Math.floor(withinMs / slotMs);
-      const leaderSlots = await fetchLeaderSlots(callRpc, { ...query, start }, signal);
+      const leaderSlots = await fetchLeaderSlots(cachedRpc(endpoint), { ...query, start }, signal);
       if (leaderSlots === null) return null;
       const nextEpochSlots =
         head + within + quietSlots < end
           ? null
-          : await fetchLeaderSlots(callRpc, { ...query, start: end }, signal);
+          : await fetchLeaderSlots(cachedRpc(endpoint), { ...query, start: end }, signal);
       const scheduleEnd = nextEpochSlots === null ? end : end + (end - start);
       const best = findBestWindow(
         findGaps([...leaderSlots, ...(nextEpochSlots ?? [])], { head, end: scheduleEnd }),
@@ -277,7 +285,7 @@ const probe = {
   },
 };
 
-const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
+const toProbeConfig = ({ chain, policy }: MonitoredConfig): ProbeConfig => ({
   chain: parseConfig(chain),
   policy,
 });

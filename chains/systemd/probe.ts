@@ -1,8 +1,7 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { getJson } from '../http.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
 import { advancedHead, unchangedHead, probeFailed, type ChainProbe } from '../probe.ts';
-import { createEndpoint, type Endpoint } from '../round-cache.ts';
+import { fetchJson, type Endpoint } from '../round-cache.ts';
 import { parseConfig } from './config.ts';
 
 /**
@@ -22,24 +21,23 @@ export const resolvePointer = (document: unknown, pointer: string): unknown => {
   return current;
 };
 
-const readNumber = async (
-  { url, signal, cache }: Endpoint,
-  path: string,
-  pointer: string,
-): Promise<number> => {
-  const value = resolvePointer(await cache.once(path, () => getJson(url, path, signal)), pointer);
+const readNumber = async (endpoint: Endpoint, path: string, pointer: string): Promise<number> => {
+  const value = resolvePointer(
+    await endpoint.cache.once(path, () => fetchJson(endpoint, path)),
+    pointer,
+  );
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
     throw new Error(`${path}${pointer} is not a whole number`);
   }
   return value;
 };
 
-const readHead = (config: ValidatorConfig, endpoint: Endpoint): Promise<number> => {
+const readHead = (config: MonitoredConfig, endpoint: Endpoint): Promise<number> => {
   const { headPath, headPointer } = parseConfig(config.chain);
   return readNumber(endpoint, headPath, headPointer);
 };
 
-const readProgress = (config: ValidatorConfig, endpoint: Endpoint): Promise<number> => {
+const readProgress = (config: MonitoredConfig, endpoint: Endpoint): Promise<number> => {
   const { progressPath, progressPointer } = parseConfig(config.chain);
   return readNumber(endpoint, progressPath, progressPointer);
 };
@@ -74,9 +72,8 @@ export const systemdProbe: ChainProbe = {
       return probeFailed(error, previous);
     }
   },
-  findSignature: async (config, url, above, signal) => {
+  findSignature: async (config, endpoint, above) => {
     try {
-      const endpoint = createEndpoint(url, signal);
       const progress = await readProgress(config, endpoint);
       return { signed: progress > above, head: await readHead(config, endpoint), whole: true };
     } catch (error) {
@@ -84,6 +81,6 @@ export const systemdProbe: ChainProbe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  getHead: (config, url, signal) =>
-    readHead(config, createEndpoint(url, signal)).catch(logAndReturn('Reading the head', null)),
+  getHead: (config, endpoint) =>
+    readHead(config, endpoint).catch(logAndReturn('Reading the head', null)),
 };

@@ -9,7 +9,7 @@ import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { executionName, nodeId, validatorId } from '../../core/safety/ids.ts';
 import { nodeReport } from '../../core/safety/report.ts';
 import { levels } from '../../core/view/findings.ts';
-import { verdictStates } from '../../core/watch/verdict.ts';
+import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { healthStates } from '../doctor/finding.ts';
 import { text, ms, count, validator, lease } from './fields.ts';
 
@@ -29,7 +29,7 @@ export const statusJson = z.object({
       /** The next planned move. */
       planned: plannedMove.nullable(),
       mode: policy.shape.mode,
-      health: z.enum([...verdictStates, 'unknown']),
+      health: z.enum([...allVerdictStates, 'unknown']),
       level: z.enum(levels),
       /** A message for operators. Programs should read `lease`. */
       signer: text,
@@ -89,7 +89,7 @@ export const explainExecutionJson = z.object({
 });
 export const explainGatesJson = z.object({
   validator,
-  verdict: z.enum(verdictStates),
+  verdict: z.enum(allVerdictStates),
   requests: z.array(
     z.object({
       when: text,
@@ -123,7 +123,7 @@ export const explainPolicyJson = z.object({
   policy,
   lease: lease.nullable(),
   paused: pauseRecord.nullable(),
-  verdict: z.enum(verdictStates),
+  verdict: z.enum(allVerdictStates),
   failoversWithinADay: count,
   nodes: z.array(
     z.object({ name: text, id: nodeId, holder: z.boolean(), notReady: text.nullable() }),

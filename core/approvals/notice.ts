@@ -13,6 +13,8 @@ export type NoticeKind = (typeof noticeKinds)[number];
 
 export interface Notice {
   readonly kind: NoticeKind;
+  /** Overrides the severity of the kind. */
+  readonly severity?: 'critical' | 'warning' | 'info';
   readonly subject: string;
   readonly message: string;
   readonly validator?: string;

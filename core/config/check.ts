@@ -1,7 +1,7 @@
 import { BatonError, type ErrorCode } from '../errors.ts';
 import { getChainRules, type ChainRules, type ChainTable } from './chain-rules.ts';
 import { checkAskTiming, checkTiming } from './check-timing.ts';
-import type { ValidatorConfig } from './config.ts';
+import { hasNodes, type MonitoredConfig, type ValidatorConfig } from './config.ts';
 import { windowMs } from './daily-window.ts';
 import { listMachineIds } from './power.ts';
 import { parseSlackUser } from './slack-names.ts';
@@ -12,7 +12,7 @@ export const findDuplicate = (names: readonly string[]): string | undefined =>
   names.find((name, index) => names.indexOf(name) !== index);
 
 const refuse = (
-  config: ValidatorConfig,
+  config: MonitoredConfig,
   field: string,
   message: string,
   fix: string,
@@ -71,7 +71,7 @@ const checkMachines = (config: ValidatorConfig): void => {
   }
 };
 
-const checkVantages = (config: ValidatorConfig): void => {
+const checkVantages = (config: MonitoredConfig): void => {
   const { policy } = config;
   const duplicate =
     findDuplicate(config.vantages.map(({ name }) => name)) ??
@@ -84,7 +84,7 @@ const checkVantages = (config: ValidatorConfig): void => {
       'Give each vantage its own name and url.',
     );
   }
-  if (policy.verdict.vantages < 2) {
+  if (policy.verdict.vantages < 2 && hasNodes(config)) {
     refuse(
       config,
       'policy.verdict.vantages',
@@ -272,7 +272,7 @@ const checkDrill = (config: ValidatorConfig): void => {
   }
 };
 
-const checkChain = (config: ValidatorConfig, { check }: ChainRules): void => {
+const checkChain = (config: MonitoredConfig, { check }: ChainRules): void => {
   const problem = check?.(config);
   if (problem) refuse(config, problem.field, problem.message, problem.fix);
 };
@@ -351,4 +351,10 @@ export const checkValidator = (config: ValidatorConfig, chains: ChainTable): Val
   checkCustody(config, rules);
   checkChain(config, rules);
   return config;
+};
+
+/** The checks of a validator without nodes. @throws BatonError ConfigInvalid or ChainUnknown. */
+export const checkMonitored = (config: MonitoredConfig, chains: ChainTable): void => {
+  checkVantages(config);
+  checkChain(config, getChainRules(config, chains));
 };

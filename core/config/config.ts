@@ -3,6 +3,7 @@ import { evidenceKinds } from '../safety/evidence.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
 import { timing } from '../safety/timing.ts';
 import { dayWindow } from './daily-window.ts';
+import { health } from './health.ts';
 import { kmsKeyArn } from './kms-key.ts';
 import { power } from './power.ts';
 import { accountId, regionName } from './site.ts';
@@ -43,6 +44,7 @@ export type NodeConfig = z.infer<typeof node>;
 
 /** An RPC endpoint that is independent of the validator's own nodes. */
 export const vantage = z.strictObject({ name, url });
+export type Vantage = z.infer<typeof vantage>;
 
 /** The other fields depend on the kind, and are defined in that chain's folder under chains/. */
 export const chain = z.looseObject({ kind: name });
@@ -136,8 +138,22 @@ export const validatorConfig = z.strictObject({
   vantages: z.array(vantage).min(1).max(10),
   policy: policy.prefault({}),
   timing: timing.prefault({}),
+  health: health.optional(),
 });
 export type ValidatorConfig = z.infer<typeof validatorConfig>;
+
+/** What probes need. A validator without nodes has only this: Baton alerts, and moves nothing. */
+export const monitoredConfig = validatorConfig.pick({
+  id: true,
+  chain: true,
+  vantages: true,
+  policy: true,
+  timing: true,
+  health: true,
+});
+export type MonitoredConfig = z.infer<typeof monitoredConfig>;
+
+export const hasNodes = (config: MonitoredConfig): config is ValidatorConfig => 'nodes' in config;
 
 export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =>
   z.strictObject({
@@ -149,7 +165,10 @@ export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =
       .min(1)
       .max(1_000),
   });
-export type ValidatorsFile = z.infer<ReturnType<typeof buildValidatorsFileSchema>>;
+export type ValidatorsFile = z.infer<ReturnType<typeof buildValidatorsFileSchema>> & {
+  /** The entries without nodes, which `validators` then lacks. Absent if there are none. */
+  readonly monitored?: readonly MonitoredConfig[];
+};
 
 /** Falls back to the id for a node that is not in the configuration. */
 export const nodeName = (

@@ -3,10 +3,16 @@ import { BatonError } from '../errors.ts';
 import { truncate, maxShownLength, parseWith } from '../parse.ts';
 import { normalizeValidator } from './normalize.ts';
 import { isRecord, getChainRules, applyChainDefaults, type ChainTable } from './chain-rules.ts';
-import { checkValidator, findDuplicate } from './check.ts';
-import { buildValidatorsFileSchema, type ChainConfig, type ValidatorsFile } from './config.ts';
+import { checkMonitored, checkValidator, findDuplicate } from './check.ts';
+import {
+  buildValidatorsFileSchema,
+  type ChainConfig,
+  type MonitoredConfig,
+  type ValidatorsFile,
+} from './config.ts';
 import { isDraft, fillPlaceholders } from './draft.ts';
 import { expandGroups } from './groups.ts';
+import { addPlaceholderNode, lacksNodes, toMonitored } from './monitored.ts';
 
 /** The validator entries of a file that has not been validated yet. */
 const listValidators = (value: unknown): readonly unknown[] =>
@@ -35,7 +41,7 @@ export const buildChainSchema = (chains: ChainTable): z.ZodType<ChainConfig> => 
 };
 
 /** Two validators with one key would mean two leases for that key. */
-const checkKeysUnique = ({ validators }: ValidatorsFile, chains: ChainTable): void => {
+const checkKeysUnique = (validators: readonly MonitoredConfig[], chains: ChainTable): void => {
   const ownerByKey = new Map<string, string>();
   for (const config of validators) {
     for (const key of getChainRules(config, chains).listKeys(config.chain)) {
@@ -68,7 +74,9 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
       ? {
           ...value,
           validators: listValidators(value).map((validator, index) =>
-            applyChainDefaults(normalizeValidator(validator, index, chains), chains),
+            addPlaceholderNode(
+              applyChainDefaults(normalizeValidator(validator, index, chains), chains),
+            ),
           ),
         }
       : value;
@@ -79,20 +87,22 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
       ? { fix: 'A node lacks its id or principal. This writes them: baton node add --all' }
       : {}),
   });
-  const file = {
-    ...parsed,
-    validators: parsed.validators.map((config) => expandGroups(config, parsed.groups)),
-  };
-  const duplicate = findDuplicate(file.validators.map(({ id }) => id));
+  const isMonitored = listValidators(value).map(lacksNodes);
+  const monitored = parsed.validators.filter((_, index) => isMonitored[index]).map(toMonitored);
+  const validators = parsed.validators
+    .filter((_, index) => !isMonitored[index])
+    .map((config) => expandGroups(config, parsed.groups));
+  const duplicate = findDuplicate(parsed.validators.map(({ id }) => id));
   if (duplicate !== undefined) {
     throw new BatonError('ConfigInvalid', `validator ${duplicate} is listed twice`, {
       field: 'validators',
       fix: 'Remove one of them.',
     });
   }
-  for (const config of file.validators) checkValidator(config, chains);
-  checkKeysUnique(file, chains);
-  return file;
+  for (const config of validators) checkValidator(config, chains);
+  for (const config of monitored) checkMonitored(config, chains);
+  checkKeysUnique(parsed.validators, chains);
+  return { ...parsed, validators, ...(monitored.length > 0 && { monitored }) };
 };
 
 /** Like `parseValidatorsFile`, but allows nodes that still need `baton node add`. */

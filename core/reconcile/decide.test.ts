@@ -110,6 +110,7 @@ describe('each phase and verdict, with no execution running', () => {
       failing: 'Failover',
       halted: 'NotDown',
       unobservable: 'NotDown',
+      inactive: 'NotDown',
     },
     FENCING: {
       healthy: 'FinishTerm',
@@ -117,6 +118,7 @@ describe('each phase and verdict, with no execution running', () => {
       failing: 'FinishTerm',
       halted: 'FinishTerm',
       unobservable: 'FinishTerm',
+      inactive: 'FinishTerm',
     },
     FENCED: {
       healthy: 'FinishTerm',
@@ -124,6 +126,7 @@ describe('each phase and verdict, with no execution running', () => {
       failing: 'FinishTerm',
       halted: 'FinishTerm',
       unobservable: 'FinishTerm',
+      inactive: 'FinishTerm',
     },
     RELEASED: {
       healthy: 'SettleTerm',
@@ -131,6 +134,7 @@ describe('each phase and verdict, with no execution running', () => {
       failing: 'Retry',
       halted: 'NotDown',
       unobservable: 'NotDown',
+      inactive: 'NotDown',
     },
   };
   const cases = (['HELD', ...unfinishedPhases] as const).flatMap((phase) =>

@@ -183,7 +183,7 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
   if (health === 'failing' || isUnfinished || outlook !== null) {
     return describeStall(snapshot, evaluation, outlook);
   }
-  return health === 'healthy'
+  return health === 'healthy' || health === 'inactive'
     ? null
     : warn(healthConcerns[health], evaluation.healthWhy, `baton doctor ${validator}`);
 };

@@ -73,6 +73,7 @@ const healthLabels: Readonly<Record<DisplayHealth, string>> = {
   failing: 'is down',
   halted: 'is on a halted chain',
   unobservable: 'cannot be seen from enough vantages',
+  inactive: 'is not in the active set',
   unknown: 'is in an unknown state',
 };
 

@@ -46,6 +46,7 @@ const verdictDescriptions: Readonly<Record<VerdictState, string>> = {
   failing: 'Its signatures do not land on the chain.',
   halted: 'The chain has halted.',
   unobservable: 'Too few vantages can tell.',
+  inactive: 'It is not in the active set, and has no duties.',
 };
 
 const getHealth = ({

@@ -3,7 +3,7 @@ import type { Policy } from '../config/config.ts';
 import { checksAppliedBlock } from '../guard/builds.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { isHolderDown, type WaitsFor } from './halted-chain.ts';
-import type { Observation } from './verdict.ts';
+import type { NoDuty, Observation } from './verdict.ts';
 
 /**
  * Compares what each vantage saw in one round with the other vantages and with the guards' reports,
@@ -14,6 +14,7 @@ export interface VantageView {
   readonly name: string;
   readonly observation: Observation;
   readonly sentence: string;
+  readonly noDuty?: NoDuty;
   /** Null if the vantage could not evaluate the validator. */
   readonly head: number | null;
   /** The newest block, on chains where `head` is the last finalized one. */
@@ -47,9 +48,16 @@ const isStalled = ({ stillMs, observation }: VantageView): boolean =>
 const isAccusing = ({ observation }: VantageView): boolean =>
   observation === 'failing' || observation === 'halted';
 
-/** The vantage responds, has no new block, and saw no signature in the last one. */
-export const isIdle = ({ observation, head, stillMs }: VantageView): boolean =>
-  observation === 'unobservable' && head !== null && stillMs > 0;
+/** The vantage responds, and has no new block or duty. It saw no signature in the last block. */
+export const isIdle = ({ observation, head, stillMs, noDuty }: VantageView): boolean =>
+  observation === 'unobservable' && head !== null && (stillMs > 0 || noDuty === 'not-due');
+
+export const findNoDuty = (views: readonly VantageView[]): NoDuty | null => {
+  if (views.some(({ observation }) => observation !== 'unobservable')) return null;
+  const reasons = views.map(({ noDuty }) => noDuty);
+  if (reasons.includes('not-due')) return 'not-due';
+  return reasons.includes('inactive') ? 'inactive' : null;
+};
 
 /** False if the guards' reports cannot change the round, as for every healthy validator. */
 export const needsReports = (views: readonly VantageView[]): boolean =>

@@ -1,5 +1,5 @@
 import type { Policy } from '../config/config.ts';
-import { evaluateSample, type Sample } from './verdict.ts';
+import { evaluateSample, type NoDuty, type Sample } from './verdict.ts';
 
 /**
  * Vantages receive a block at different moments, and a slow chain has none for several rounds. So
@@ -23,7 +23,11 @@ export interface Gathered {
  * the last one.
  */
 export const gatherSample = (
-  round: { readonly sample: Sample; readonly idle: readonly string[] },
+  round: {
+    readonly sample: Sample;
+    readonly idle: readonly string[];
+    readonly noDuty?: NoDuty | null;
+  },
   uncounted: readonly string[],
   rule: Policy['verdict'],
 ): Gathered => {
@@ -31,8 +35,23 @@ export const gatherSample = (
   for (const name of round.idle) if (uncounted.includes(name)) observations[name] = 'failing';
   const failing = Object.keys(observations).filter((name) => observations[name] === 'failing');
   const mayAgree = new Set([...failing, ...round.idle]).size >= rule.vantages;
-  if (mayAgree && evaluateSample({ observations }, rule) === 'unobservable') {
+  const isWaiting = mayAgree || Boolean(round.noDuty);
+  if (isWaiting && evaluateSample({ observations }, rule) === 'unobservable') {
     return { sample: null, uncounted: failing };
   }
   return { sample: { observations }, uncounted: [] };
+};
+
+/**
+ * The samples that still count after a round without a duty. The vantages follow the chain, so an
+ * earlier halt or loss of sight is over. Misses stay, until the validator leaves the set.
+ */
+export const keepRelevantSamples = (
+  samples: readonly Sample[],
+  noDuty: NoDuty | null,
+  rule: Policy['verdict'],
+): readonly Sample[] => {
+  if (noDuty === null) return samples;
+  if (noDuty === 'inactive') return [];
+  return samples.filter((sample) => ['signing', 'failing'].includes(evaluateSample(sample, rule)));
 };

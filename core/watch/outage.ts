@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { reportNotes } from '../guard/report-age.ts';
-import { type Observation, type VerdictState, verdictStates } from './verdict.ts';
+import { type Observation, type StoredVerdictState, verdictStates } from './verdict.ts';
 
 /** What Watch records for operators while a validator is unhealthy. The last outage is kept. */
 
@@ -24,7 +24,7 @@ export const outage = z.object({
 export type Outage = z.infer<typeof outage>;
 
 export interface OutageRound {
-  readonly state: VerdictState;
+  readonly state: StoredVerdictState;
   /** What the last rounds observed, ending with this one. */
   readonly checks: readonly Observation[];
   readonly head: number | null;

@@ -6,13 +6,25 @@ import type { Policy } from '../config/config.ts';
  */
 export type Observation = 'signing' | 'failing' | 'halted' | 'unobservable';
 
+/**
+ * Why a vantage that follows the chain has no signature to show: no duty was due since its last
+ * probe, or the validator is not in the active set. Neither is a loss of sight.
+ */
+export type NoDuty = 'not-due' | 'inactive';
+
 /** One round: each vantage's observation, by name. */
 export interface Sample {
   readonly observations: Readonly<Record<string, Observation>>;
 }
 
 export const verdictStates = ['healthy', 'suspect', 'failing', 'halted', 'unobservable'] as const;
-export type VerdictState = (typeof verdictStates)[number];
+export type StoredVerdictState = (typeof verdictStates)[number];
+/**
+ * `inactive`: the validator is not in the active set, so a failover would not help. Earlier releases
+ * cannot parse it, so Watch stores no verdict then, and duty health records the cause.
+ */
+export const allVerdictStates = [...verdictStates, 'inactive'] as const;
+export type VerdictState = (typeof allVerdictStates)[number];
 
 export interface Verdict {
   readonly state: VerdictState;
@@ -45,12 +57,20 @@ const countTrailing = (rounds: readonly Observation[], observation: Observation)
  * The verdict over the last rounds, oldest first. It is `failing` after K of N failing rounds, and
  * returns to `healthy` only after `rule.healthy` good rounds in a row.
  * @param before the previous round's verdict, for hysteresis.
+ * @param noDuty why the latest round added no sample.
  */
 export const computeVerdict = (
   samples: readonly Sample[],
   rule: Rule,
   before: VerdictState,
+  noDuty: NoDuty | null = null,
 ): Verdict => {
+  if (noDuty === 'inactive') {
+    return { state: 'inactive', sentence: 'It is not in the active set, and has no duties.' };
+  }
+  if (noDuty === 'not-due' && samples.length === 0) {
+    return { state: 'healthy', sentence: 'No duty has been due, and none was missed.' };
+  }
   const rounds = samples.map((sample) => evaluateSample(sample, rule));
   const window = rounds.slice(-rule.window);
   const failing = window.filter((value) => value === 'failing').length;
@@ -74,7 +94,10 @@ export const computeVerdict = (
       sentence: 'Too few vantages can tell whether it signs, so Baton treats it as alive.',
     };
   }
-  if (signingStreak >= rule.healthy || (before === 'healthy' && failing === 0)) {
+  if (
+    signingStreak >= rule.healthy ||
+    ((before === 'healthy' || before === 'inactive') && failing === 0)
+  ) {
     return { state: 'healthy', sentence: 'Its signatures land on the chain.' };
   }
   return {

@@ -13,6 +13,7 @@ const healthSigns: Readonly<Record<DisplayHealth, readonly [sign: string, tone: 
   failing: ['✕', 'bad'],
   halted: ['■', 'warn'],
   unobservable: ['◌', 'warn'],
+  inactive: ['–', 'warn'],
   unknown: ['?', 'dim'],
 };
 const readinessSigns: Readonly<Record<CouldMove['answer'], readonly [sign: string, tone: string]>> =

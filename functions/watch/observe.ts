@@ -1,17 +1,16 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { alertMs } from '../../core/guard/pace.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { unobservableRounds, type Observed } from '../../core/reconcile/decide.ts';
+import type { Observed } from '../../core/reconcile/decide.ts';
 import { isUnfinished, listOpenExecutions } from '../../core/reconcile/executions.ts';
 import { getOngoingOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
-import { computeVerdict, type VerdictState } from '../../core/watch/verdict.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { probeAgain, type ProbeVerdict } from './probe-history.ts';
+import type { ProbeVerdict } from './probe-history.ts';
 import {
   checkExecutions,
   nothingStored,
@@ -44,7 +43,7 @@ export const loadConfig = async (
   const { cachedConfig, state } = before;
   if (
     cachedConfig !== null &&
-    state === 'healthy' &&
+    (state === 'healthy' || state === 'inactive') &&
     elapsedMs(cachedConfig.atMs, nowMs) < configTtlMs
   )
     return cachedConfig;
@@ -61,12 +60,6 @@ export const loadConfig = async (
 
 /** Repeat the wake-up signal well before it expires. */
 const wakeIntervalMs = durationMs(alertMs / 2);
-/**
- * Keep only as many samples as any rule uses, so that a steady state is stored once instead of
- * every round.
- */
-const getMaxSamples = ({ window, healthy }: ValidatorConfig['policy']['verdict']): number =>
-  Math.max(window, healthy, unobservableRounds);
 
 /**
  * Makes two watchers that see the same failure start the same execution: another vantage adopts the
@@ -104,24 +97,6 @@ const wakeGuardsIfDue = async (
   return nowMs;
 };
 
-/** Probes once, and computes the verdict from the whole history. */
-export const probeAndEvaluate = async (
-  deps: Pick<Deps, WatchDeps>,
-  { config, before, round }: { config: ValidatorConfig; before: WatchState; round: RoundCache },
-  signal: AbortSignal,
-): Promise<ProbeVerdict> => {
-  const rule = config.policy.verdict;
-  const history = await probeAgain(
-    deps,
-    { config, before, maxSamples: getMaxSamples(rule), round },
-    signal,
-  );
-  // If another watcher has taken over meanwhile, the result is no longer ours to report.
-  signal.throwIfAborted();
-  deps.metrics.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.monotonicMs()));
-  return { ...history, verdict: computeVerdict(history.samples, rule, before.state) };
-};
-
 /**
  * Longer than the minute after which the next watcher takes over, so that a healthy validator's
  * lease is read once a minute: in each watcher's first round.
@@ -154,7 +129,7 @@ const readAsNeeded = async (
           .read(config.id, signal)
           .catch(logAndReturn(`Reading the lease of ${config.id}`, undefined))
       : undefined,
-    state !== 'healthy' && readIsPaused(deps, config, signal),
+    state !== 'healthy' && state !== 'inactive' && readIsPaused(deps, config, signal),
   ]);
   return lease && isUnfinished(lease) ? readAll() : { ...nothingStored, lease, paused };
 };

@@ -1,8 +1,14 @@
 import type { RoundCache } from '../../chains/index.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
-import type { Sample, Verdict } from '../../core/watch/verdict.ts';
+import { gatherSample, keepRelevantSamples, type Gathered } from '../../core/watch/gather.ts';
+import { unobservableRounds } from '../../core/reconcile/decide.ts';
+import {
+  computeVerdict,
+  type Sample,
+  type Verdict,
+  type VerdictState,
+} from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
 import { probeAll, type ProbeDeps, type ProbeRound } from './probe-vantages.ts';
 
@@ -36,7 +42,7 @@ export interface ProbeVerdict extends LatestProbe {
 export const probeAgain = async (
   deps: ProbeDeps,
   options: {
-    config: ValidatorConfig;
+    config: MonitoredConfig;
     before: ProbeHistory;
     maxSamples: number;
     round?: RoundCache;
@@ -54,6 +60,30 @@ export const probeAgain = async (
     options.round,
   );
   const { sample, uncounted } = gatherSample(result, before.uncounted, config.policy.verdict);
-  const samples = [...before.samples, ...(sample ? [sample] : [])].slice(-options.maxSamples);
+  const kept = keepRelevantSamples(before.samples, result.noDuty, config.policy.verdict);
+  const samples = [...kept, ...(sample ? [sample] : [])].slice(-options.maxSamples);
   return { samples, uncounted, memories: result.memories, probedMs, result };
+};
+
+/** Probes once, and computes the verdict from the whole history. */
+export const probeAndEvaluate = async (
+  deps: ProbeDeps,
+  options: {
+    config: MonitoredConfig;
+    before: ProbeHistory & { readonly state: VerdictState };
+    round: RoundCache;
+  },
+  signal: AbortSignal,
+): Promise<ProbeVerdict> => {
+  const rule = options.config.policy.verdict;
+  // Keeps only as many samples as any rule uses, so that a steady state is stored once.
+  const maxSamples = Math.max(rule.window, rule.healthy, unobservableRounds);
+  const history = await probeAgain(deps, { ...options, maxSamples }, signal);
+  // If another watcher has taken over meanwhile, the result is no longer ours to report.
+  signal.throwIfAborted();
+  const { samples, result } = history;
+  return {
+    ...history,
+    verdict: computeVerdict(samples, rule, options.before.state, result.noDuty),
+  };
 };

@@ -1,10 +1,12 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import {
   crossCheck,
+  findNoDuty,
   isIdle,
   needsReports,
   noReports,
@@ -12,17 +14,28 @@ import {
 } from '../../core/watch/cross-check.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import { findAgreedCause, type WaitsFor } from '../../core/watch/halted-chain.ts';
-import { computeVerdict, type Sample, type VerdictState } from '../../core/watch/verdict.ts';
+import {
+  computeVerdict,
+  type NoDuty,
+  type Sample,
+  type VerdictState,
+} from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readReports } from '../queries/reports.ts';
 
-export type ProbeDeps = Pick<Deps, 'chains' | 'clock' | 'records' | 'lease'>;
+/** Without the table there are no guards' reports to compare with, as in `baton watch`. */
+export type ProbeDeps = Pick<Deps, 'chains' | 'clock'> & Partial<Pick<Deps, 'records' | 'lease'>>;
 
 export interface ProbeRound {
   readonly sample: Sample;
   /** Vantages that are unobservable only because they have no new block. */
   readonly idle: readonly string[];
+  /** Set if no vantage has seen a duty done or missed, and one of them knows why. */
+  readonly noDuty: NoDuty | null;
+  readonly duties: readonly DutyResult[];
+  /** Whether each vantage follows the chain. */
+  readonly responsive: Readonly<Record<string, boolean>>;
   readonly memories: ProbeMemories;
   readonly head: number | null;
   readonly lastSigned: number | null;
@@ -36,14 +49,16 @@ export interface ProbeRound {
 }
 
 const readGuardReports = async (
-  deps: ProbeDeps,
-  { id, nodes, custody }: ValidatorConfig,
+  { records, lease: leases }: ProbeDeps,
+  config: MonitoredConfig,
   signal: AbortSignal,
 ): Promise<GuardReports> => {
+  if (!hasNodes(config) || !records || !leases) return noReports;
+  const { id, nodes, custody } = config;
   const [lease, reports] = await Promise.all([
-    custody === 'release' ? deps.lease.read(id, signal) : undefined,
+    custody === 'release' ? leases.read(id, signal) : undefined,
     readReports(
-      deps,
+      { records },
       id,
       nodes.map((node) => node.id),
       signal,
@@ -63,7 +78,7 @@ const readGuardReports = async (
  */
 export const probeAll = async (
   deps: ProbeDeps,
-  config: ValidatorConfig,
+  config: MonitoredConfig,
   before: { readonly memories: ProbeMemories; readonly agoMs: number },
   signal: AbortSignal,
   round?: RoundCache,
@@ -102,6 +117,9 @@ export const probeAll = async (
       observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
     },
     idle: views.filter(isIdle).map(({ name }) => name),
+    noDuty: findNoDuty(views),
+    duties: probes.flatMap(({ result }) => result.duties ?? []),
+    responsive: Object.fromEntries(views.map(({ name, head }) => [name, head !== null])),
     memories: Object.fromEntries(probes.map(({ name, memory }) => [name, memory])),
     head: heads.length === 0 ? null : Math.max(...heads),
     waitsFor: findAgreedCause(

@@ -12,7 +12,7 @@ import {
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { phases } from '../../core/safety/lease.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
-import { verdictStates } from '../../core/watch/verdict.ts';
+import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { type Reading, getNodeIds, pollReports, readValidator } from '../queries/reading.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -108,7 +108,7 @@ export const emitValidatorMetrics = (
   metrics.split('LeasePhase', validator, phases.indexOf(lease.phase));
   // No stored verdict means healthy, but a failed read means unknown.
   if (readErrors.malformed === null && !readErrors.unreachable) {
-    metrics.split('Verdict', validator, verdictStates.indexOf(verdict));
+    metrics.split('Verdict', validator, allVerdictStates.indexOf(verdict));
   }
 };
 

@@ -2,14 +2,15 @@ import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import { elapsedMs } from '../../core/safety/time.ts';
 import { decide, type Observed } from '../../core/reconcile/decide.ts';
 import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { evaluateSample, verdictStates } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logger } from '../middleware/log.ts';
 import { act, freezeFleet } from './act.ts';
-import { loadConfig, observe, probeAndEvaluate } from './observe.ts';
-import type { ProbeVerdict } from './probe-history.ts';
+import { loadConfig, observe } from './observe.ts';
+import { probeAndEvaluate, type ProbeVerdict } from './probe-history.ts';
 import { recordOutage, type TrackedOutage } from './record-outage.ts';
 import {
   initialWatchState,
@@ -27,7 +28,9 @@ const trackOutage = (
   signal: AbortSignal,
 ): Promise<TrackedOutage | null> | null => {
   const { vantage, before, probe } = options;
-  const { config, verdict: state, samples, nowMs } = options.observed;
+  const { config, verdict, samples, nowMs } = options.observed;
+  // A validator that has left the set misses nothing more.
+  const state = verdict === 'inactive' ? 'healthy' : verdict;
   const known =
     state === 'healthy' ? before.outage?.record : getOngoingOutage(before.outage?.record);
   if (state === 'healthy' && !known) return null;
@@ -51,8 +54,9 @@ const toRecord = ({
   paged,
   unsettled,
 }: WatchState): WatchRecord | null => {
-  if (state !== 'healthy') return { samples: [...samples], state, episode, paged };
-  return unsettled ? { samples: [], state, episode, paged } : null;
+  if (state !== 'healthy' && state !== 'inactive')
+    return { samples: [...samples], state, episode, paged };
+  return unsettled ? { samples: [], state: 'healthy', episode, paged } : null;
 };
 
 /** @param options.source the round to probe in, or the result of a fast probe. */
@@ -80,6 +84,7 @@ export const watchValidator = async (
     ? source
     : await probeAndEvaluate(deps, { config, before, round: source }, signal);
   const { verdict, samples, result, probedMs, uncounted } = probe;
+  if (!isFastProbe) deps.metrics.add('ProbeMs', elapsedMs(probedMs, deps.clock.monotonicMs()));
   const headsKey = `${validator} ${vantage}`;
   const memories =
     before.probedMs === null
@@ -87,8 +92,9 @@ export const watchValidator = async (
       : result.memories;
   deps.lastHeads.save(headsKey, memories, probedMs);
   const { state } = verdict;
-  const episode = state === 'healthy' ? '' : before.episode || deps.randomHex(4);
-  const paged = before.paged && state !== 'healthy';
+  const isOver = state === 'healthy' || state === 'inactive';
+  const episode = isOver ? '' : before.episode || deps.randomHex(4);
+  const paged = before.paged && !isOver;
   const probed = { samples, uncounted, memories, probedMs, state, episode, paged, cachedConfig };
 
   // Each step's result is kept even if a later step fails. During an outage of the table the

@@ -1,5 +1,5 @@
 import { readEpochSilence, type EpochSilence } from '../../../chains/ethereum/epoch-silence.ts';
-import { RoundCache } from '../../../chains/round-cache.ts';
+import { createEndpoint, RoundCache } from '../../../chains/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { SigningCheck } from '../../../core/watch/still-signing.ts';
@@ -25,7 +25,7 @@ const readVantages = (
   Promise.all(
     config.vantages.map(async ({ name: vantage, url }) => {
       const vantageCache = cache.forVantage({ kind: config.chain.kind, vantage, url });
-      const endpoint = { url, cache: vantageCache, signal: clock.timeout(readMs) };
+      const endpoint = { ...createEndpoint(url, clock.timeout(readMs)), cache: vantageCache };
       const result = await readEpochSilence(config, endpoint, (read, blocks) => {
         if (read % blocksPerProgressLine !== 0 && read !== blocks) return;
         output.progress(`${config.id}: read ${read} of ${blocks} slots from ${vantage}.`);

@@ -7,7 +7,7 @@ import {
 } from '../../../chains/probe.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { toAddress } from '../../../chains/cometbft/probe.ts';
-import type { ValidatorConfig } from '../../../core/config/config.ts';
+import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { consensusState, voterAddresses } from '../../support/cometbft-round.ts';
 import { publicKey } from './enrolment.ts';
@@ -55,7 +55,7 @@ export interface ChainOptions {
   /** The chance that a node requests a duty seconds late. The default is 0.03. */
   readonly lateDutyChance?: number | undefined;
   /** The public key whose signatures a validator's probes count. Defaults to the enrolled key. */
-  readonly watchedKey?: (config: ValidatorConfig) => string;
+  readonly watchedKey?: (config: MonitoredConfig) => string;
 }
 
 const block = (fill: number) => ({
@@ -353,7 +353,7 @@ export class Chain {
   getProbes(caller: Caller): Chains {
     const { watchedKey = () => publicKey } = this.#options;
     const observe = (
-      config: ValidatorConfig,
+      config: MonitoredConfig,
       vantage: string,
       signal: AbortSignal,
     ): Promise<View> =>

@@ -90,9 +90,8 @@ export const getQuietDelay = async (chain: ChainConfig, url: string): Promise<nu
   return (
     (await probe.getQuietDelay?.(
       { ...makeConfig(), chain },
-      url,
+      createEndpoint(url, systemClock.timeout(durationMs(2_000))),
       durationMs(600_000),
-      systemClock.timeout(durationMs(2_000)),
     )) ?? null
   );
 };

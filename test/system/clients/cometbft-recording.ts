@@ -40,7 +40,7 @@ const scenes = {
   failing: async (config, url) => (await probe(config, url)).observation === 'failing',
   slashed: async (config, url) => /signed twice/.test((await probe(config, url)).slashed ?? ''),
   awaited: async (config, url) =>
-    Boolean(await cometbftProbe.findAwaitedDuty?.(config, url, limit())),
+    Boolean(await cometbftProbe.findAwaitedDuty?.(config, createEndpoint(url, limit()))),
   synced: async (_, rpc) => {
     const node = new NodeHealth({ clock, rpc, fetchJson: getJson, signed: () => null });
     const { synced, height } = await node.check(true, limit());

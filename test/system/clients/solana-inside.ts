@@ -69,8 +69,14 @@ const checkProbe = async (identity: string, voteAccount: string): Promise<void> 
     );
   }
   const last = before?.memory.lastSigned ?? 0;
-  assert.equal((await solanaProbe.findSignature(config, url, last, signal)).signed, true);
-  assert.equal((await solanaProbe.findSignature(config, url, last + 10_000, signal)).signed, false);
+  assert.equal(
+    (await solanaProbe.findSignature(config, createEndpoint(url, signal), last)).signed,
+    true,
+  );
+  assert.equal(
+    (await solanaProbe.findSignature(config, createEndpoint(url, signal), last + 10_000)).signed,
+    false,
+  );
   ok('the probe sees votes land');
 };
 

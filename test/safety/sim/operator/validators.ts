@@ -80,7 +80,7 @@ export const formatEntry = (entry: Entry, { kind, power, ...policy }: Policy): u
 });
 
 /** The public key whose signatures the probes of this configuration count. */
-export const watchedKey = ({ chain }: ValidatorConfig): string =>
+export const watchedKey = ({ chain }: Pick<ValidatorConfig, 'chain'>): string =>
   keys.find(
     ({ name, publicKey }) =>
       chain['publicKey'] === publicKey || chain['progressPath'] === `/${name}`,

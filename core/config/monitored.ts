@@ -1,0 +1,27 @@
+import { isRecord } from './chain-rules.ts';
+import type { MonitoredConfig } from './config.ts';
+import { fillPlaceholders } from './draft.ts';
+
+/** A validator without nodes: Baton monitors it, and has no key or lease for it. */
+
+const custodyFields = ['nodes', 'holder', 'custody', 'kmsKey'];
+
+/** An entry with only some of these fields is an incomplete protected validator, and is rejected. */
+export const lacksNodes = (validator: unknown): validator is Record<string, unknown> =>
+  isRecord(validator) && !custodyFields.some((field) => field in validator);
+
+/** Lets one schema validate both kinds of entry, with the same errors. The node is never stored. */
+export const addPlaceholderNode = (validator: unknown): unknown =>
+  lacksNodes(validator)
+    ? fillPlaceholders({ ...validator, holder: 'none', nodes: [{ name: 'none' }] })
+    : validator;
+
+/** Drops the nodes. One vantage is then enough for a verdict, because nothing moves on it. */
+export const toMonitored = (config: MonitoredConfig): MonitoredConfig => {
+  const { id, chain, vantages, policy, timing, health } = config;
+  const verdict = {
+    ...policy.verdict,
+    vantages: Math.min(policy.verdict.vantages, vantages.length),
+  };
+  return { id, chain, vantages, policy: { ...policy, verdict }, timing, ...(health && { health }) };
+};

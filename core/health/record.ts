@@ -1,0 +1,195 @@
+import * as z from 'zod';
+import { conditionTypes, type ConditionType } from '../config/health.ts';
+import { allVerdictStates } from '../watch/verdict.ts';
+import {
+  dutyKinds,
+  severities,
+  validatorStatuses,
+  type Conditions,
+  type DutyKind,
+  type DutyResult,
+  type HealthReading,
+} from './reading.ts';
+
+/** What is known and stored about one validator's health, and how new observations change it. */
+
+const severity = z.enum(severities);
+
+const trackedCondition = z.object({
+  type: z.enum(conditionTypes),
+  severity,
+  message: z.string(),
+  action: z.string(),
+  sinceMs: z.number(),
+  /** When it alerts, if it still holds. */
+  dueMs: z.number(),
+  /** Since when it has been absent. */
+  clearedMs: z.number().optional(),
+  /** The highest severity that operators have been notified of. */
+  notified: severity.optional(),
+});
+export type TrackedCondition = z.infer<typeof trackedCondition>;
+
+const dutyTotals = z.object({ at: z.number(), done: z.number(), missed: z.number() });
+
+const observation = z.enum(['signing', 'failing', 'halted', 'unobservable']);
+
+/** The verdict and its history, for a validator that no failover acts on. */
+const probeState = z.object({
+  atMs: z.number(),
+  state: z.enum(allVerdictStates),
+  /** The evidence for the verdict, as operators read it. */
+  details: z.string(),
+  head: z.number().nullable(),
+  samples: z.array(z.object({ observations: z.record(z.string(), observation) })).readonly(),
+  uncounted: z.array(z.string()).readonly(),
+  /** Whether each vantage followed the chain. */
+  vantages: z.record(z.string(), z.boolean()),
+  memories: z.record(
+    z.string(),
+    z
+      .object({
+        head: z.number().nullable(),
+        lastSigned: z.number().nullable(),
+        stillMs: z.number(),
+        observation,
+        noDuty: z.enum(['not-due', 'inactive']).exactOptional(),
+        counts: z.record(z.string(), z.number()).exactOptional(),
+      })
+      .optional(),
+  ),
+});
+export type ProbeState = z.infer<typeof probeState>;
+
+/** A time at which Baton would have started a failover, had it protected the validator. */
+const shadowFailover = z.object({
+  atMs: z.number(),
+  head: z.number().nullable(),
+  /** When the validator signed again, or left the set. */
+  endedMs: z.number().optional(),
+});
+export type ShadowFailover = z.infer<typeof shadowFailover>;
+
+export const healthRecord = z.object({
+  probe: probeState.optional(),
+  /** The latest ones, oldest first. */
+  shadowFailovers: z.array(shadowFailover).optional(),
+  /** The last reading of the chain's monitor. */
+  reading: z
+    .object({
+      atMs: z.number(),
+      /** When the next one is due. */
+      nextMs: z.number(),
+      vantage: z.string(),
+      height: z.number(),
+      status: z.enum(validatorStatuses),
+      summary: z.string(),
+      gauges: z.record(z.string(), z.number()),
+      memory: z.record(z.string(), z.union([z.number(), z.string()])),
+    })
+    .optional(),
+  conditions: z.array(trackedCondition),
+  /** One of `dutySymbols` for each recent duty, oldest first. */
+  recent: z.string(),
+  duties: z.partialRecord(z.enum(dutyKinds), dutyTotals),
+});
+export type HealthRecord = z.infer<typeof healthRecord>;
+
+export const emptyHealthRecord: HealthRecord = { conditions: [], recent: '', duties: {} };
+
+export const dutySymbols = { done: '+', partial: '~', missed: 'x', chainWide: 'o' } as const;
+const maxRecentDuties = 60;
+
+/** A condition that returns within this time continues its alert instead of starting another. */
+export const resolveAfterMs = 60_000;
+
+export const isActive = ({ clearedMs }: TrackedCondition): boolean => clearedMs === undefined;
+
+/** Holds now, and has held long enough to alert. */
+export const isFiring = (condition: TrackedCondition, nowMs: number): boolean =>
+  isActive(condition) && (nowMs >= condition.dueMs || condition.notified !== undefined);
+
+/** The conditions to show, the most severe first. */
+export const listFiring = ({ conditions }: HealthRecord, nowMs: number): TrackedCondition[] =>
+  conditions
+    .filter((condition) => isFiring(condition, nowMs))
+    .sort((left, right) => severities.indexOf(right.severity) - severities.indexOf(left.severity));
+
+/** A cleared condition stays in the record until operators have been notified of its end. */
+export const applyConditions = (
+  record: HealthRecord,
+  conditions: Conditions,
+  nowMs: number,
+): HealthRecord => {
+  const tracked = new Map(record.conditions.map((condition) => [condition.type, condition]));
+  for (const type of Object.keys(conditions) as ConditionType[]) {
+    const condition = conditions[type];
+    const before = tracked.get(type);
+    if (condition) {
+      const { severity, message, action, forMs = 0 } = condition;
+      const sinceMs = before?.sinceMs ?? nowMs;
+      const notified = before?.notified && { notified: before.notified };
+      const dueMs = sinceMs + forMs;
+      tracked.set(type, { type, severity, message, action, sinceMs, dueMs, ...notified });
+    } else if (condition === null && before?.notified) {
+      tracked.set(type, { ...before, clearedMs: before.clearedMs ?? nowMs });
+    } else if (condition === null) {
+      tracked.delete(type);
+    }
+  }
+  return { ...record, conditions: [...tracked.values()] };
+};
+
+const toSymbol = ({ done, missed, chainWide }: DutyResult): string => {
+  if (missed === 0) return dutySymbols.done;
+  if (chainWide) return dutySymbols.chainWide;
+  return done > 0 ? dutySymbols.partial : dutySymbols.missed;
+};
+
+/** Counts each duty once, whichever vantage reports it first. */
+export const applyDuties = (
+  record: HealthRecord,
+  results: readonly DutyResult[],
+  mainDuty: DutyKind | undefined,
+): HealthRecord => {
+  if (results.length === 0) return record;
+  const duties = { ...record.duties };
+  let { recent } = record;
+  for (const result of results.toSorted((a, b) => a.at - b.at || a.missed - b.missed)) {
+    const { kind, at, done, missed } = result;
+    const totals = duties[kind] ?? { at: -1, done: 0, missed: 0 };
+    if (at <= totals.at || done + missed === 0) continue;
+    duties[kind] = { at, done: totals.done + done, missed: totals.missed + missed };
+    if (kind === mainDuty) recent += toSymbol(result);
+  }
+  return { ...record, duties, recent: recent.slice(-maxRecentDuties) };
+};
+
+export const healthIntervalMs = 60_000;
+
+/** Aligned to the clock, so that the validators of a chain fall due together and share requests. */
+export const getNextReadingMs = (nowMs: number, intervalMs = healthIntervalMs): number => {
+  const stepMs = Math.max(1_000, intervalMs);
+  return (Math.floor(nowMs / stepMs) + 1) * stepMs;
+};
+
+export const applyReading = (
+  record: HealthRecord,
+  { height, status, summary, gauges, memory, conditions, duties = [], nextInMs }: HealthReading,
+  { vantage, mainDuty, nowMs }: { vantage: string; mainDuty: DutyKind; nowMs: number },
+): HealthRecord => ({
+  ...applyDuties(applyConditions(record, conditions, nowMs), duties, mainDuty),
+  reading: {
+    atMs: nowMs,
+    nextMs: getNextReadingMs(nowMs, nextInMs),
+    vantage,
+    height,
+    status,
+    summary,
+    // JSON has no infinity.
+    gauges: Object.fromEntries(
+      Object.entries(gauges).filter(([, value]) => Number.isFinite(value)),
+    ),
+    memory,
+  },
+});
