@@ -1,0 +1,37 @@
+import type { ChainConfig, MonitoredConfig } from '../core/config/config.ts';
+import type { ConditionType } from '../core/config/health.ts';
+import type { DutyKind, HealthMemory, HealthReading } from '../core/health/reading.ts';
+import type { Endpoint } from './round-cache.ts';
+
+export interface HealthQuery {
+  readonly config: MonitoredConfig;
+  /** Its cache is shared by all validators that are read in this round. */
+  readonly endpoint: Endpoint;
+  /** From the previous reading, which may be old and from another vantage. Empty at first. */
+  readonly memory: HealthMemory;
+  /** The conditions that hold now, so that a threshold can have hysteresis. */
+  readonly open: ReadonlySet<ConditionType>;
+  readonly nowMs: number;
+}
+
+export interface FoundValidator {
+  /** `chain` for validators.yaml. */
+  readonly chain: ChainConfig;
+  /** Its name on the chain, if it has one. Untrusted text. */
+  readonly name?: string;
+}
+
+/** Reads duty health. `chains/NAME/monitor.ts` exports one, and `chains/monitors.ts` lists it. */
+export interface ChainMonitor {
+  /** The kind that the strip of recent duties shows. */
+  readonly mainDuty: DutyKind;
+  /** @throws Error if this vantage is unusable. The caller then tries the next. */
+  readHealth(query: HealthQuery): Promise<HealthReading>;
+  /**
+   * Finds a validator by any name or address that its operator knows it by.
+   * @returns null if the endpoint responds, but serves another kind of chain.
+   * @throws BatonError InputInvalid if no validator matches, or several do. Error if the endpoint
+   * does not respond.
+   */
+  findValidator(endpoint: Endpoint, query: string): Promise<FoundValidator | null>;
+}

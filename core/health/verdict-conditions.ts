@@ -1,0 +1,88 @@
+import type { MonitoredConfig } from '../config/config.ts';
+import type { Condition, Conditions } from './reading.ts';
+import {
+  applyConditions,
+  type HealthRecord,
+  type ProbeState,
+  type ShadowFailover,
+} from './record.ts';
+
+/** Turns the failover verdict into alerts, for a validator that no failover acts on. */
+
+/** Public endpoints fail for a few minutes now and then, and the validator is unaffected. */
+const unobservableWarningMs = 5 * 60_000;
+const unobservableCriticalMs = 20 * 60_000;
+const maxShadowFailovers = 10;
+
+const describeFailing = ({ vantages }: MonitoredConfig, { details }: ProbeState): Condition => {
+  const caveat = vantages.length < 2 ? ', once a second vantage had agreed' : '';
+  return {
+    severity: 'critical',
+    message: `It has stopped signing. ${details}\nWith a standby, Baton would have started a failover now${caveat}. It moves nothing.`,
+    action:
+      'Check the node and its signer now. Start no second node while this one may still sign.',
+  };
+};
+
+const describeHalt = ({ details }: ProbeState): Condition => ({
+  severity: 'critical',
+  message: details,
+  action: "Check the chain's announcements, and whether your node needs an upgrade.",
+});
+
+const describeUnobservable = (record: HealthRecord, { details, atMs }: ProbeState): Condition => {
+  const sinceMs = record.conditions.find(({ type }) => type === 'Unobservable')?.sinceMs ?? atMs;
+  return {
+    severity: atMs - sinceMs >= unobservableCriticalMs ? 'critical' : 'warning',
+    message: `Baton cannot tell whether it signs. ${details}`,
+    action: 'Check the endpoints under vantages, or add another.',
+    forMs: unobservableWarningMs,
+  };
+};
+
+/** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
+const toConditions = (
+  config: MonitoredConfig,
+  record: HealthRecord,
+  probe: ProbeState,
+): Conditions => {
+  const advancing = { ChainHalted: null, Unobservable: null };
+  switch (probe.state) {
+    case 'healthy':
+    case 'inactive':
+      return { ...advancing, NotSigning: null };
+    case 'suspect':
+      return advancing;
+    case 'failing':
+      return { ...advancing, NotSigning: describeFailing(config, probe) };
+    case 'halted':
+      return { ChainHalted: describeHalt(probe), Unobservable: null };
+    case 'unobservable':
+      return { Unobservable: describeUnobservable(record, probe) };
+  }
+};
+
+const updateShadowFailovers = (
+  failovers: readonly ShadowFailover[],
+  { state, atMs, head }: ProbeState,
+): ShadowFailover[] | null => {
+  const last = failovers.at(-1);
+  if (last === undefined || last.endedMs !== undefined) {
+    return state === 'failing' ? [...failovers, { atMs, head }].slice(-maxShadowFailovers) : null;
+  }
+  const isOver = state === 'healthy' || state === 'inactive';
+  return isOver ? failovers.with(-1, { ...last, endedMs: atMs }) : null;
+};
+
+export const applyVerdict = (
+  config: MonitoredConfig,
+  record: HealthRecord,
+  probe: ProbeState,
+): HealthRecord => {
+  const shadowFailovers = updateShadowFailovers(record.shadowFailovers ?? [], probe);
+  return {
+    ...applyConditions(record, toConditions(config, record, probe), probe.atMs),
+    ...(shadowFailovers && { shadowFailovers }),
+    probe,
+  };
+};

@@ -1,0 +1,186 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import { RoundCache, type Chains } from '../../chains/index.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
+import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
+import {
+  applyDuties,
+  emptyHealthRecord,
+  getNextReadingMs,
+  type HealthRecord,
+  type ProbeState,
+} from '../../core/health/record.ts';
+import { applyVerdict } from '../../core/health/verdict-conditions.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { monotonicMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
+import { planAlerts, type ValidatorHealth } from '../../core/view/health-alerts.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
+import { emptyProbeHistory, probeAndEvaluate, type ProbeHistory } from './probe-history.ts';
+import { getMainDuty, readHealth } from './read-health.ts';
+
+export interface HealthMonitorDeps {
+  readonly clock: Clock;
+  readonly chains: Chains;
+  /** Returns whether the notice was delivered. If not, it is sent again after a later round. */
+  readonly notify: { send(notice: Notice, signal: AbortSignal): Promise<boolean> };
+  /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
+  readonly load: (validator: ValidatorId, signal: AbortSignal) => Promise<HealthRecord | undefined>;
+}
+
+interface Entry {
+  config: MonitoredConfig;
+  record: HealthRecord;
+  /** The time of the last probe by this process. */
+  probedMs: MonotonicMs | null;
+  /** When duty health is read next, on the wall clock. */
+  readMs: number;
+}
+
+/** Older samples say nothing about the present. */
+const maxProbeGapMs = 120_000;
+const readRetryMs = 15_000;
+
+/**
+ * Tracks the duty health of a fleet and sends its alerts, in the Watch function and in `baton watch`.
+ * For a validator without nodes it also computes the verdict. It cannot start a failover. The caller
+ * runs the rounds, and saves the records that `list` returns.
+ */
+export class HealthMonitor {
+  readonly #deps: HealthMonitorDeps;
+  readonly #entries = new Map<ValidatorId, Entry>();
+  /** The work in progress, which a later round does not start again. */
+  readonly #running = new Map<string, Promise<void>>();
+
+  constructor(deps: HealthMonitorDeps) {
+    this.#deps = deps;
+  }
+
+  /** A record is replaced whenever it changes, and never modified. */
+  list(): ValidatorHealth[] {
+    return [...this.#entries.values()].map(({ config, record }) => ({ config, record }));
+  }
+
+  /**
+   * Probes the validators without nodes, and reads duty health where it is due. Never rejects. The
+   * next round may start before this resolves, so that a slow vantage delays no other validator.
+   * @param fleet the state of any other validator is dropped.
+   */
+  async round(
+    fleet: readonly MonitoredConfig[],
+    signal: AbortSignal,
+    round = new RoundCache(),
+  ): Promise<void> {
+    const ids = new Set(fleet.map(({ id }) => id));
+    for (const id of this.#entries.keys()) if (!ids.has(id)) this.#entries.delete(id);
+    await Promise.all(fleet.map((config) => this.#update(config, round, signal)));
+  }
+
+  /** Counts the duties that the failover's own probes saw, for a validator with nodes. */
+  addDuties(validator: ValidatorId, duties: readonly DutyResult[]): void {
+    const entry = this.#entries.get(validator);
+    if (entry) entry.record = applyDuties(entry.record, duties, getMainDuty(entry.config));
+  }
+
+  /** Sends the alerts that are due, and marks them in the records. Never rejects. */
+  sendAlerts(signal: AbortSignal): Promise<void> {
+    const { clock, notify } = this.#deps;
+    return this.#runOnce('Sending health alerts', signal, async () => {
+      for (const { notice, validators, update } of planAlerts(this.list(), clock.epochMs())) {
+        signal.throwIfAborted();
+        if (notice && !(await notify.send(notice, signal))) continue;
+        for (const entry of validators.map((id) => this.#entries.get(id))) {
+          if (entry) entry.record = update(entry.record);
+        }
+      }
+    });
+  }
+
+  /** Resolves when no work is in progress. Abort the signal first to cancel it. */
+  async settle(): Promise<void> {
+    await Promise.all(this.#running.values());
+  }
+
+  #runOnce(action: string, signal: AbortSignal, work: () => Promise<void>): Promise<void> {
+    if (this.#running.has(action)) return Promise.resolve();
+    const done = work()
+      .catch((error: unknown) => {
+        if (!signal.aborted) logFailure(action, error);
+      })
+      .finally(() => this.#running.delete(action));
+    this.#running.set(action, done);
+    return done;
+  }
+
+  async #update(config: MonitoredConfig, round: RoundCache, signal: AbortSignal): Promise<void> {
+    const { id } = config;
+    if (!this.#entries.has(id)) {
+      await this.#runOnce(`Loading the health of ${id}`, signal, async () => {
+        const record = (await this.#deps.load(id, signal)) ?? emptyHealthRecord;
+        this.#entries.set(id, {
+          config,
+          record,
+          probedMs: null,
+          readMs: record.reading?.nextMs ?? 0,
+        });
+      });
+    }
+    const entry = this.#entries.get(id);
+    if (!entry) return;
+    entry.config = config;
+    const isDue = this.#deps.clock.epochMs() >= entry.readMs;
+    await Promise.all([
+      !hasNodes(config) &&
+        this.#runOnce(`Probing ${id}`, signal, () => this.#probe(entry, round, signal)),
+      isDue &&
+        this.#runOnce(`Reading the health of ${id}`, signal, () =>
+          this.#read(entry, round, signal),
+        ),
+    ]);
+  }
+
+  #getHistory({ record: { probe }, probedMs }: Entry): ProbeHistory & { state: VerdictState } {
+    const { clock } = this.#deps;
+    const agoMs = clock.epochMs() - (probe?.atMs ?? 0);
+    if (probe && probedMs !== null) return { ...probe, probedMs };
+    if (!probe || agoMs < 0 || agoMs > maxProbeGapMs)
+      return { ...emptyProbeHistory, state: 'healthy' };
+    return { ...probe, probedMs: monotonicMs(clock.monotonicMs() - agoMs) };
+  }
+
+  async #probe(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
+    const { config } = entry;
+    const { verdict, samples, uncounted, memories, probedMs, result } = await probeAndEvaluate(
+      this.#deps,
+      { config, before: this.#getHistory(entry), round },
+      signal,
+    );
+    const isNormal = verdict.state === 'healthy';
+    const probe: ProbeState = {
+      atMs: this.#deps.clock.epochMs(),
+      state: verdict.state,
+      details: [verdict.sentence, ...(isNormal ? [] : result.messages)].join(' '),
+      head: result.head,
+      samples,
+      uncounted,
+      vantages: result.responsive,
+      memories,
+    };
+    // A change of status, such as jailing, is named without waiting for the next minute.
+    const before = entry.record.probe?.state ?? verdict.state;
+    if ((before === 'inactive') !== (verdict.state === 'inactive')) entry.readMs = 0;
+    entry.probedMs = probedMs;
+    entry.record = applyVerdict(config, entry.record, probe);
+    this.addDuties(config.id, result.duties);
+  }
+
+  async #read(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
+    const { config, record } = entry;
+    const update = await readHealth(this.#deps, { config, record, round }, signal);
+    entry.record = update(entry.record);
+    const { reading } = entry.record;
+    entry.readMs =
+      reading && reading !== record.reading
+        ? reading.nextMs
+        : getNextReadingMs(this.#deps.clock.epochMs(), readRetryMs);
+  }
+}

@@ -1,0 +1,73 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import type { Chains, RoundCache } from '../../chains/index.ts';
+import { monitors } from '../../chains/monitors.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
+import type { DutyKind } from '../../core/health/reading.ts';
+import {
+  applyConditions,
+  applyReading,
+  isActive,
+  type HealthRecord,
+} from '../../core/health/record.ts';
+import { toOneLine } from '../../core/safety/text.ts';
+import type { Clock } from '../../core/safety/time.ts';
+
+/** Reads a validator's duty health from the first vantage that can report it. */
+
+/** Lost sight is reported by the verdict, and sooner. This covers queries that only duty health needs. */
+const unknownAfterMs = 20 * 60_000;
+/** After this long, a lower height is accepted: the higher one may have been wrong. */
+const maxLagMs = 10 * 60_000;
+
+const findMonitor = ({ chain }: MonitoredConfig): (typeof monitors)[string] | undefined =>
+  Object.hasOwn(monitors, chain.kind) ? monitors[chain.kind] : undefined;
+
+export const getMainDuty = (config: MonitoredConfig): DutyKind | undefined =>
+  findMonitor(config)?.mainDuty;
+
+/**
+ * The vantages are tried in the configured order, so that the validators of a chain share requests.
+ * @returns how the result changes the record, which may itself have changed meanwhile.
+ */
+export const readHealth = async (
+  { chains, clock }: { readonly chains: Chains; readonly clock: Clock },
+  { config, record, round }: { config: MonitoredConfig; record: HealthRecord; round: RoundCache },
+  signal: AbortSignal,
+): Promise<(record: HealthRecord) => HealthRecord> => {
+  const monitor = findMonitor(config);
+  if (!monitor || !chains.openVantage) return (current) => current;
+  const previous = record.reading;
+  const open = new Set(record.conditions.filter(isActive).map(({ type }) => type));
+  const errors: string[] = [];
+  for (const { name: vantage } of config.vantages) {
+    const endpoint = chains.openVantage(config, vantage, signal, round);
+    if (!endpoint) continue;
+    try {
+      const query = { config, endpoint, memory: previous?.memory ?? {}, open };
+      const reading = await monitor.readHealth({ ...query, nowMs: clock.epochMs() });
+      const nowMs = clock.epochMs();
+      if (previous && reading.height < previous.height && nowMs - previous.atMs < maxLagMs) {
+        throw new Error(
+          `it is at ${reading.height}, behind the last reading at ${previous.height}`,
+        );
+      }
+      const conditions = { ...reading.conditions, HealthUnknown: null };
+      const options = { vantage, mainDuty: monitor.mainDuty, nowMs };
+      return (current) => applyReading(current, { ...reading, conditions }, options);
+    } catch (error) {
+      signal.throwIfAborted();
+      logFailure(`Reading duty health from ${vantage}`, error);
+      errors.push(`${vantage}: ${toOneLine((error as Error).message).slice(0, 200)}`);
+    }
+  }
+  const HealthUnknown = {
+    severity: 'warning',
+    message: `Its duty health cannot be read (${errors.join('; ')}).`,
+    action: 'Check that a vantage allows the queries that docs/watch.md lists for this chain.',
+    forMs: unknownAfterMs,
+  } as const;
+  return (current) => {
+    const isBlind = current.conditions.some(({ type }) => type === 'Unobservable');
+    return isBlind ? current : applyConditions(current, { HealthUnknown }, clock.epochMs());
+  };
+};
