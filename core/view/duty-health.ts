@@ -1,0 +1,136 @@
+import { formatUtc } from '../safety/time.ts';
+import { chainLabel } from '../config/config.ts';
+import type { ConditionType } from '../config/health.ts';
+import type { Severity, ValidatorStatus } from '../health/reading.ts';
+import { listFiring, type ShadowFailover } from '../health/record.ts';
+import type { ValidatorId } from '../safety/ids.ts';
+import type { VerdictState } from '../watch/verdict.ts';
+import { formatDuration } from './format.ts';
+import { conditionTitles, type ValidatorHealth } from './health-alerts.ts';
+
+/**
+ * The public summary of a validator's health, which the commands, their JSON and the pages show.
+ * Its text may come from the chain, so escape it for the medium.
+ */
+
+/** From best to worst. `unknown`: nothing is known to be wrong, but Baton cannot see enough. */
+export const healthLevels = ['ok', 'unknown', 'warning', 'critical'] as const;
+export type HealthLevel = (typeof healthLevels)[number];
+
+export interface ConditionSummary {
+  readonly type: ConditionType;
+  /** A few words in lower case, such as `heading for a penalty`. */
+  readonly title: string;
+  readonly severity: Severity;
+  readonly message: string;
+  readonly action: string;
+  readonly sinceMs: number;
+  /** Listed in `health.mute`: it sends no alert, and does not affect the level. */
+  readonly muted: boolean;
+}
+
+export interface ShadowFailoverSummary {
+  readonly atMs: number;
+  readonly head: number | null;
+  /** When the validator signed again or left the set; null while it is down. */
+  readonly endedMs: number | null;
+}
+
+export interface HealthSummary {
+  readonly validator: ValidatorId;
+  /** The chain's kind, followed by its id if it has one. */
+  readonly chain: string;
+  readonly level: HealthLevel;
+  /** Null before the first probe, and in the stack for a validator with nodes. */
+  readonly verdict: VerdictState | null;
+  /** The evidence for the verdict. */
+  readonly details: string | null;
+  readonly probedAtMs: number | null;
+  readonly head: number | null;
+  /** Whether each vantage followed the chain in the last probe. */
+  readonly vantages: Readonly<Record<string, boolean>>;
+  /** This and the next two are null until duty health has been read. */
+  readonly status: ValidatorStatus | null;
+  readonly summary: string | null;
+  readonly readAtMs: number | null;
+  /** The conditions that are firing, the most severe first. */
+  readonly conditions: readonly ConditionSummary[];
+  /** One of `dutySymbols` for each recent duty, oldest first. */
+  readonly recent: string;
+  /** Totals by kind of duty, since Baton began to watch. */
+  readonly duties: Readonly<Record<string, { readonly done: number; readonly missed: number }>>;
+  readonly gauges: Readonly<Record<string, number>>;
+  /** The latest times at which Baton would have started a failover, oldest first. */
+  readonly wouldHaveFailedOver: readonly ShadowFailoverSummary[];
+}
+
+/** These are faults of the vantages, and say nothing about the validator. */
+const blindTypes: readonly ConditionType[] = ['Unobservable', 'HealthUnknown'];
+
+const getLevel = (
+  { config, record: { probe, reading } }: ValidatorHealth,
+  conditions: readonly ConditionSummary[],
+): HealthLevel => {
+  const unmuted = conditions.filter(({ muted }) => !muted);
+  const worst = unmuted.find(({ type }) => !blindTypes.includes(type))?.severity;
+  if (worst === 'critical' || worst === 'warning') return worst;
+  // Duty health names the cause, but a vantage may not allow its queries.
+  const isUnexplained = probe?.state === 'inactive' && reading === undefined;
+  if (isUnexplained && !config.health?.mute.includes('NotInSet')) return 'warning';
+  const isBlind =
+    probe?.state === 'unobservable' || unmuted.some(({ type }) => blindTypes.includes(type));
+  return isBlind || (probe === undefined && reading === undefined) ? 'unknown' : 'ok';
+};
+
+const summarizeFailover = ({ atMs, head, endedMs }: ShadowFailover): ShadowFailoverSummary => ({
+  atMs,
+  head,
+  endedMs: endedMs ?? null,
+});
+
+export const summarizeHealth = (health: ValidatorHealth, nowMs: number): HealthSummary => {
+  const { config, record } = health;
+  const { probe, reading } = record;
+  const conditions = listFiring(record, nowMs).map(
+    ({ type, severity, message, action, sinceMs }): ConditionSummary => {
+      const muted = config.health?.mute.includes(type) ?? false;
+      return { type, title: conditionTitles[type], severity, message, action, sinceMs, muted };
+    },
+  );
+  return {
+    validator: config.id,
+    chain: chainLabel(config.chain),
+    level: getLevel(health, conditions),
+    verdict: probe?.state ?? null,
+    details: probe?.details ?? null,
+    probedAtMs: probe?.atMs ?? null,
+    head: probe?.head ?? reading?.height ?? null,
+    vantages: probe?.vantages ?? {},
+    status: reading?.status ?? null,
+    summary: reading?.summary ?? null,
+    readAtMs: reading?.atMs ?? null,
+    conditions,
+    recent: record.recent,
+    duties: Object.fromEntries(
+      Object.entries(record.duties).map(([kind, { done, missed }]) => [kind, { done, missed }]),
+    ),
+    gauges: reading?.gauges ?? {},
+    wouldHaveFailedOver: (record.shadowFailovers ?? []).map(summarizeFailover),
+  };
+};
+
+/** For a stable sort that puts the worst first. */
+export const compareByLevel = (left: HealthSummary, right: HealthSummary): number =>
+  healthLevels.indexOf(right.level) - healthLevels.indexOf(left.level);
+
+export const describeShadowFailover = (
+  { atMs, head, endedMs }: ShadowFailoverSummary,
+  nowMs: number,
+): string => {
+  const height = head === null ? '' : `, at height ${head}`;
+  const outcome =
+    endedMs === null
+      ? `It is still down, ${formatDuration(nowMs - atMs)} later.`
+      : `It stayed down for another ${formatDuration(endedMs - atMs)}.`;
+  return `Baton would have started a failover at ${formatUtc(atMs)}${height}. ${outcome}`;
+};
