@@ -2,6 +2,7 @@ import { scenarioNames } from '../cli/drill/scenarios.ts';
 import { controls, scopes } from '../test/safety/model/scopes.ts';
 import { targets } from '../test/safety/mutation/targets.ts';
 import { plants } from '../test/safety/sim/active-active-bugs.ts';
+import { networks } from '../test/system/watch/networks.ts';
 import type { CiNeed } from './install.ts';
 import type { CiJob } from './job.ts';
 import type { JobGroup } from './runner.ts';
@@ -143,6 +144,12 @@ export const fullParts: readonly CiPart[] = [
     description: 'the long scenarios of the simulator, drills, chains, accounts and recovery',
     needs: ['cometbft'],
     jobs: [{ ...alone('vitest run --project long'), vitest: true }],
+  },
+  {
+    name: 'watch-days',
+    description: 'a simulated day of each chain at mainnet size, with flaky endpoints and restarts',
+    needs: [],
+    jobs: Object.keys(networks).map((name) => ({ command: npm('sim:watch', `--only ${name}`) })),
   },
   {
     name: 'bundles',

@@ -1,0 +1,126 @@
+import { createChains } from '../../../chains/index.ts';
+import { registry } from '../../../chains/registry.ts';
+import type { Notice } from '../../../core/approvals/notice.ts';
+import type { MonitoredConfig } from '../../../core/config/config.ts';
+import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
+import { healthRecord } from '../../../core/health/record.ts';
+import { dayMs, epochMs, monotonicMs, type Clock } from '../../../core/safety/time.ts';
+import { HealthMonitor } from '../../../functions/watch/health-monitor.ts';
+import { Sfc32 } from '../../support/sfc32.ts';
+import { createFlakyVantage } from './flaky-vantage.ts';
+import { dayStartMs, type ScriptedFault, type SimulatedNetwork } from './network.ts';
+import { scoreDay, type DayScore, type SentAlert } from './score.ts';
+
+/**
+ * Runs the real probes, monitors and alerts against a simulated network for a day of virtual time.
+ * The endpoints are flaky, the alert destination sometimes refuses, and the watcher restarts.
+ */
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+const roundMs = 5_000;
+const vantageNames = ['east', 'west'];
+const blackoutMs = 25 * minuteMs;
+
+export interface DayResult extends DayScore {
+  readonly alerts: readonly SentAlert[];
+  readonly restarts: number;
+  readonly requests: number;
+  readonly bytes: number;
+  /** The largest stored record, as JSON. */
+  readonly maxRecordBytes: number;
+}
+
+/** Every 37 minutes, and in one hour of four each minute, as the Watch function does. */
+const isRestartDue = (atMs: number): boolean =>
+  atMs % (Math.floor(atMs / hourMs) % 4 === 1 ? minuteMs : 37 * minuteMs) === 0;
+
+/** Both vantages are unreachable, at the first time when no other fault has to be detected. */
+const planBlackout = (faults: readonly ScriptedFault[]): ScriptedFault => {
+  const overlaps = (atMs: number, { fromMs, untilMs, expected }: ScriptedFault): boolean =>
+    atMs + blackoutMs + 10 * minuteMs > fromMs &&
+    atMs < Math.max(untilMs ?? 0, fromMs + Math.max(0, ...Object.values(expected)));
+  let fromMs = 20 * minuteMs;
+  while (faults.some((fault) => overlaps(fromMs, fault))) fromMs += 5 * minuteMs;
+  return {
+    name: 'both vantages are unreachable',
+    validator: null,
+    fromMs,
+    untilMs: fromMs + blackoutMs,
+    expected: { Unobservable: 7 * minuteMs },
+  };
+};
+
+const buildFleet = ({ validators }: SimulatedNetwork): readonly MonitoredConfig[] => {
+  const vantages = vantageNames.map((name) => ({ name, url: `http://${name}.invalid` }));
+  const file = { version: 1, validators: validators.map((entry) => ({ ...entry, vantages })) };
+  return parseValidatorsFile(file, registry).monitored ?? [];
+};
+
+export const runDay = async (
+  network: SimulatedNetwork,
+  { lengthMs = dayMs, seed = 1 }: { readonly lengthMs?: number; readonly seed?: number } = {},
+): Promise<DayResult> => {
+  const fleet = buildFleet(network);
+  const blackout = planBlackout(network.faults);
+  const generator = new Sfc32({ a: seed, b: 0x9e3779b9, c: 0x243f6a88, turns: 15 });
+  const random = (): number => generator.bits() / 2 ** 32;
+  const { signal } = new AbortController();
+  const totals = { restarts: 0, requests: 0, bytes: 0, maxRecordBytes: 0 };
+  const alerts: SentAlert[] = [];
+  const saved = new Map<string, string>();
+  let atMs = 0;
+
+  const clock: Clock = {
+    epochMs: () => epochMs(dayStartMs + atMs),
+    monotonicMs: () => monotonicMs(atMs),
+    sleep: async () => undefined,
+    timeout: () => signal,
+  };
+  const counted: SimulatedNetwork = {
+    ...network,
+    respond: (request, timeMs) => {
+      const response = network.respond(request, timeMs);
+      totals.requests += 1;
+      totals.bytes += response.text.length;
+      return response;
+    },
+  };
+  const isOffline = (): boolean => atMs >= blackout.fromMs && atMs < blackout.fromMs + blackoutMs;
+  const connect = (name: string): ReturnType<typeof createFlakyVantage> =>
+    createFlakyVantage({
+      network: counted,
+      index: vantageNames.indexOf(name),
+      getElapsedMs: () => atMs,
+      random,
+      isOffline,
+    });
+  const send = async (notice: Notice): Promise<boolean> =>
+    random() >= 0.1 && alerts.push({ atMs, notice }) > 0;
+  const start = (): HealthMonitor =>
+    new HealthMonitor({
+      clock,
+      chains: createChains(({ name }) => connect(name)),
+      notify: { send },
+      load: async (id) => {
+        const text = saved.get(id);
+        return text === undefined ? undefined : healthRecord.parse(JSON.parse(text));
+      },
+    });
+
+  let monitor = start();
+  for (; atMs < lengthMs; atMs += roundMs) {
+    if (isRestartDue(atMs)) {
+      for (const { config, record } of monitor.list()) {
+        const text = JSON.stringify(record);
+        saved.set(config.id, text);
+        totals.maxRecordBytes = Math.max(totals.maxRecordBytes, text.length);
+      }
+      monitor = start();
+      totals.restarts += 1;
+    }
+    await monitor.round(fleet, signal);
+    await monitor.sendAlerts(signal);
+  }
+  return { ...scoreDay([...network.faults, blackout], alerts, lengthMs), ...totals, alerts };
+};
