@@ -60,6 +60,22 @@ margin:0 0 12px;overflow-wrap:anywhere}
 .bt .strip i{flex:0 1 8px;height:4px;border-radius:1px;background:var(--dim)}
 .bt .strip .signing{height:18px;background:var(--good)}
 .bt .strip .failing{height:9px;background:var(--bad)}
+.bt .duties{display:block;width:100%;max-width:210px;height:22px;stroke-dasharray:6 2;stroke-width:12}
+.bt .duties .done{stroke:var(--good)}
+.bt .duties .part{stroke:var(--warn)}
+.bt .duties .miss{stroke:var(--bad)}
+.bt .duties .wide{stroke:var(--dim);stroke-width:4}
+.bt .recent{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:10px 14px;margin-bottom:16px;display:grid;gap:8px}
+.bt .recent>.duties{max-width:none;height:44px}
+.bt .key{display:flex;flex-wrap:wrap;gap:2px 18px;font-size:12px;color:var(--dim)}
+.bt .key span{display:flex;gap:6px;align-items:center}
+.bt .key .duties{width:7px;height:20px}
+.bt .tags{display:flex;flex-wrap:wrap;gap:4px;align-items:baseline}
+.bt .tags .t{white-space:normal}
+.bt .figures{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,150px),1fr));gap:10px}
+.bt .figures div{background:var(--card);border:1px solid var(--line);border-radius:8px;padding:10px 14px;overflow-wrap:anywhere}
+.bt .figures dt{font-size:12px;color:var(--dim)}
+.bt .figures dd{font-size:17px;font-weight:600}
 .bt .names{display:flex;flex-wrap:wrap;gap:4px 12px}
 .bt .rest{margin:0 0 4px}
 .bt .meta{margin:-8px 0 16px;display:flex;flex-wrap:wrap;gap:8px;align-items:baseline}
@@ -99,6 +115,7 @@ background:none}
 .bt .fleet thead,.bt .fleet tbody,.bt .nodes thead,.bt .nodes tbody,.bt .steps thead,.bt .steps tbody{display:block}
 .bt .fleet tr,.bt .nodes tr,.bt .steps tr{display:grid;align-items:start}
 .bt .fleet tr{grid-template-columns:1.15fr 1fr 1.4fr 1.9fr 1.8fr .95fr}
+.bt .fleet.watched tr{grid-template-columns:1.3fr .9fr 1.1fr 1.6fr 2.6fr}
 .bt .nodes tr{grid-template-columns:1.3fr .9fr 3fr 2fr}
 .bt .steps tr{grid-template-columns:1.2fr .6fr .7fr .5fr 3.4fr}
 .bt .fleet tbody tr,.bt .nodes tbody tr,.bt .steps tbody tr{border-top:1px solid var(--line);box-shadow:inset 3px 0 0 transparent}
@@ -149,7 +166,7 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt .card a,.bt summary{display:inline-block;min-height:44px;padding-block:12px}
 .bt .fleet thead,.bt .nodes thead,.bt .steps thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 .bt .fleet tbody tr:first-child,.bt .nodes tbody tr:first-child,.bt .steps tbody tr:first-child{border-top:0}
-.bt .fleet tr{grid-template-columns:minmax(0,1fr) auto;padding:9px 4px 9px 6px}
+.bt .fleet tr,.bt .fleet.watched tr{grid-template-columns:minmax(0,1fr) auto;padding:9px 4px 9px 6px}
 .bt .long tbody tr{contain-intrinsic-size:auto 108px}
 .bt .fleet th,.bt .fleet td{padding:2px 8px}
 .bt .fleet td:nth-child(2){grid-column:2;grid-row:1;text-align:right}

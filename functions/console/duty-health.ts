@@ -1,0 +1,192 @@
+import type { Severity, ValidatorStatus } from '../../core/health/reading.ts';
+import { formatUtc } from '../../core/safety/time.ts';
+import type {
+  ConditionSummary,
+  HealthLevel,
+  HealthSummary,
+  ShadowFailoverSummary,
+} from '../../core/view/duty-health.ts';
+import { formatDuration } from '../../core/view/format.ts';
+import { formatCount, listDutyTotals, listFigures } from './duty-figures.ts';
+import { renderDutyLegend, renderDutyStrip } from './duty-strip.ts';
+import { html, type Html } from './html.ts';
+import { factsTable, healthTag, relativeTime, tag, truncate } from './parts.ts';
+
+/** Renders one validator's duty health, in full for its page and compactly for a fleet's row. */
+
+type Sign = readonly [sign: string, tone: string];
+
+export const healthLevelSigns: Readonly<Record<HealthLevel | Severity, Sign>> = {
+  ok: ['✓', 'good'],
+  unknown: ['?', 'dim'],
+  info: ['i', 'dim'],
+  warning: ['!', 'warn'],
+  critical: ['▲', 'bad'],
+};
+
+const statusSigns: Readonly<Record<ValidatorStatus, Sign>> = {
+  active: ['✓', 'good'],
+  pending: ['…', 'wait'],
+  inactive: ['–', 'warn'],
+  delinquent: ['✕', 'bad'],
+  jailed: ['✕', 'bad'],
+  tombstoned: ['✕', 'bad'],
+  slashed: ['✕', 'bad'],
+  exited: ['–', 'dim'],
+};
+
+const dutiesInRow = 30;
+const dutiesOnPage = 60;
+/** A reading is due every minute. */
+const outdatedAfterMs = 5 * 60_000;
+
+export const healthLevelTag = (level: HealthLevel | Severity): Html =>
+  tag(...healthLevelSigns[level], level);
+
+export const statusTag = ({ status }: HealthSummary): Html =>
+  status === null ? tag('?', 'dim', 'not read yet') : tag(...statusSigns[status], status);
+
+const conditionTag = ({ severity, title, muted }: ConditionSummary): Html =>
+  muted ? tag('‖', 'dim', `${title} (muted)`) : tag(...healthLevelSigns[severity], title);
+
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+const renderOutdated = ({ readAtMs }: HealthSummary, nowMs: number): Html | false =>
+  readAtMs !== null &&
+  nowMs - readAtMs > outdatedAfterMs &&
+  html` <b>Outdated: read ${relativeTime(readAtMs, nowMs)}.</b>`;
+
+/** What happened and what to do, for the inside of a card. */
+export const renderConditionText = (condition: ConditionSummary, nowMs: number): Html =>
+  html`${condition.message.split('\n').map((line) => html`<p>${line}</p>`)}
+    <p><b>Next:</b> ${condition.action}</p>
+    <small
+      >Began
+      ${relativeTime(condition.sinceMs, nowMs)}.${condition.muted && ' Muted: it sends no alert.'}</small
+    >`;
+
+/** A card for each condition, or null if there is none. */
+export const renderConditions = ({ conditions }: HealthSummary, nowMs: number): Html | null =>
+  conditions.length === 0
+    ? null
+    : html`<ul class="cards top">
+        ${conditions.map(
+          (condition) =>
+            html`<li class="card ${!condition.muted && healthLevelSigns[condition.severity][1]}">
+              <h3>${capitalize(condition.title)} ${healthLevelTag(condition.severity)}</h3>
+              ${renderConditionText(condition, nowMs)}
+            </li>`,
+        )}
+      </ul>`;
+
+const renderVantages = ({ vantages }: HealthSummary): Html[] =>
+  Object.entries(vantages).map(
+    ([name, isUp]) => html`${isUp ? tag('✓', 'good', name) : tag('✕', 'bad', `${name} is down`)} `,
+  );
+
+const renderOverview = (health: HealthSummary, nowMs: number): Html =>
+  html`<dl class="sum">
+    <div>
+      <dt>Status on ${health.chain}</dt>
+      <dd>
+        ${statusTag(health)} <span class="dim">${health.summary}</span>
+        ${renderOutdated(health, nowMs)}
+      </dd>
+    </div>
+    ${
+      health.verdict !== null &&
+      html`<div>
+          <dt>Signing</dt>
+          <dd>${healthTag(health.verdict)} <span class="dim">${health.details}</span></dd>
+        </div>
+        <div>
+          <dt>Vantages</dt>
+          <dd class="tags">
+            ${renderVantages(health)}
+            ${health.head !== null && html`<span class="dim">at ${formatCount(health.head)}</span>`}
+          </dd>
+        </div>`
+    }
+  </dl>`;
+
+const renderRecent = ({ recent }: HealthSummary): Html =>
+  html`<div class="recent">
+    <small>Recent duties, the newest on the right</small>
+    ${renderDutyStrip(recent, dutiesOnPage)}
+    ${recent !== '' && html`<p class="key">${renderDutyLegend(recent)}</p>`}
+  </div>`;
+
+const renderFigures = (health: HealthSummary): Html | false => {
+  const figures = listFigures(health);
+  return (
+    figures.length > 0 &&
+    html`<dl class="figures">
+      ${figures.map(
+        ({ name, value }) =>
+          html`<div>
+            <dt>${name}</dt>
+            <dd>${value}</dd>
+          </div>`,
+      )}
+    </dl>`
+  );
+};
+
+const describeOutage = ({ atMs, head, endedMs }: ShadowFailoverSummary, nowMs: number): string => {
+  const outcome =
+    endedMs === null
+      ? `Still down, ${formatDuration(nowMs - atMs)} later.`
+      : `Stayed down for another ${formatDuration(endedMs - atMs)}.`;
+  return head === null ? outcome : `At height ${formatCount(head)}. ${outcome}`;
+};
+
+/** Only a validator without nodes has a verdict here. For the others, Baton does fail over. */
+const renderShadowFailovers = (health: HealthSummary, nowMs: number): Html | false => {
+  const facts = health.wouldHaveFailedOver
+    .map((failover) => ({ name: formatUtc(failover.atMs), value: describeOutage(failover, nowMs) }))
+    .toReversed();
+  return (
+    health.verdict !== null &&
+    html`<section aria-labelledby="bt-shadow">
+      <h2 id="bt-shadow">Would have failed over</h2>
+      ${
+        factsTable('When Baton would have started a failover, newest first', facts) ??
+        html`<p class="dim">Never since Baton began to watch this validator.</p>`
+      }
+    </section>`
+  );
+};
+
+/** The sections for a validator's page. */
+export const renderDutyHealth = (health: HealthSummary, nowMs: number): Html => {
+  const totals = factsTable('Since Baton began to watch', listDutyTotals(health));
+  return html`<section aria-labelledby="bt-duty">
+      <h2 id="bt-duty">Duty health</h2>
+      ${renderConditions(health, nowMs)} ${renderOverview(health, nowMs)} ${renderRecent(health)}
+      ${renderFigures(health)}
+    </section>
+    <div class="cols">
+      ${
+        totals &&
+        html`<section aria-labelledby="bt-totals">
+          <h2 id="bt-totals">Duties</h2>
+          ${totals}
+        </section>`
+      }
+      ${renderShadowFailovers(health, nowMs)}
+    </div>`;
+};
+
+export const renderRowStrip = ({ recent }: HealthSummary): Html =>
+  renderDutyStrip(recent, dutiesInRow);
+
+/** The conditions as tags, above the chain's one-line summary. */
+export const renderRowConditions = (health: HealthSummary, nowMs: number): Html => {
+  const { conditions, summary } = health;
+  return html`${conditions.length > 0 && html`<span class="tags">${conditions.map(conditionTag)}</span>`}
+  ${summary !== null && html`<small>${truncate(summary)}${renderOutdated(health, nowMs)}</small>`}`;
+};
+
+/** Both of the above, for a single cell. */
+export const renderDutyCell = (health: HealthSummary, nowMs: number): Html =>
+  html`${renderRowStrip(health)} ${renderRowConditions(health, nowMs)}`;
