@@ -54,6 +54,11 @@ describe('whether a validator signs now', () => {
       [view('east', 'failing'), view('north', 'failing'), view('west', 'unobservable', none)],
       'stopped',
     ],
+    [
+      'outside the active set the chain confirms nothing, however long one waits',
+      ['east', 'west'].map((name) => view(name, 'unobservable', { noDuty: 'inactive' })),
+      'unseen',
+    ],
     ['a halted chain confirms nothing', [view('east', 'halted'), view('west', 'halted')], 'still'],
     [
       'no vantage responds',

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Observation } from './verdict.ts';
+import type { NoDuty, Observation } from './verdict.ts';
 
 /**
  * Checks an operator's statement about a fenced node against the chain: is the validator still
@@ -37,6 +37,7 @@ export interface VantageView {
   readonly head: number | null;
   readonly lastSigned: number | null;
   readonly sentence: string;
+  readonly noDuty?: NoDuty;
   /**
    * How far the chain has advanced since a probe after which no signature was seen, or null if
    * there is no such probe.
@@ -92,10 +93,12 @@ export const checkStillSigning = (
   if (isMajority(stopped, views)) {
     return { state: 'stopped', sentence: 'The chain has gone on without its signature.' };
   }
-  // A vantage that reports the same head as before has simply not advanced yet.
+  // A vantage that reports the same head as before has simply not advanced yet. Outside the
+  // active set no duty will come, so waiting would decide nothing.
   const undecided = views.filter(
-    ({ observation, head }) =>
-      observation === 'failing' || (observation === 'unobservable' && head !== null),
+    ({ observation, head, noDuty }) =>
+      observation === 'failing' ||
+      (observation === 'unobservable' && head !== null && noDuty !== 'inactive'),
   );
   if (isMajority(undecided, views)) {
     return { state: 'open', sentence: 'It has not been silent for long enough to tell.' };
