@@ -1,7 +1,6 @@
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import { systemClock } from '../adapters/os/clock.ts';
-import { readBodyText } from '../adapters/os/reply.ts';
 import { FairLimiter } from '../adapters/os/fair-limiter.ts';
+import { createSender, type OutgoingRequest } from '../adapters/os/http-client.ts';
 
 /**
  * HTTP requests to a chain's endpoint: limited in time, size and concurrency, and without
@@ -14,7 +13,7 @@ const maxBodyBytes = 2_000_000;
  * Limits concurrent requests, per endpoint and in total. Each uses a connection, and Lambda allows
  * 1,024 file descriptors.
  */
-const limiter = new FairLimiter({ each: 8, all: 256 });
+export const createLimiter = (): FairLimiter => new FairLimiter({ each: 8, all: 256 });
 
 export interface HttpLimits {
   readonly requestMs: DurationMs;
@@ -25,54 +24,41 @@ export interface HttpLimits {
 export const joinUrl = (base: string, path: string): URL =>
   new URL(path.replace(/^\//, ''), base.endsWith('/') ? base : `${base}/`);
 
-const reasons: readonly (readonly [RegExp, string])[] = [
-  [/^(ENOTFOUND|EAI_AGAIN)$/, 'its name does not resolve'],
-  [/^ECONNREFUSED$/, 'nothing listens on its port'],
-  [/CERT|^UNABLE_TO_VERIFY/, 'its certificate is not trusted'],
-  [/^ERR_SSL/, 'its port does not speak this TLS'],
-];
-
-/**
- * `fetch` reports "fetch failed" for every cause. Only the cause's code is added, because a URL may
- * contain a token.
- */
-const withReason = (error: unknown): unknown => {
-  const code: unknown = (error as { cause?: { code?: unknown } } | undefined)?.cause?.code;
-  if (!(error instanceof TypeError) || typeof code !== 'string') return error;
-  const reason = reasons.find(([pattern]) => pattern.test(code))?.[1] ?? 'the connection failed';
-  return new Error(`${reason} (${code})`, { cause: error });
-};
-
 export type HttpRequest = (
   url: URL,
   options: { readonly body?: unknown; readonly limits?: HttpLimits },
   signal: AbortSignal,
 ) => Promise<{ status: number; text: string }>;
 
+export const buildRequest = (
+  url: URL,
+  { body, limits }: Parameters<HttpRequest>[1],
+  headers: Readonly<Record<string, string>> = {},
+): OutgoingRequest => ({
+  url,
+  headers: {
+    accept: 'application/json',
+    ...(body !== undefined && { 'content-type': 'application/json' }),
+    ...headers,
+  },
+  ...(body !== undefined && { body: JSON.stringify(body) }),
+  timeoutMs: limits?.requestMs ?? requestMs,
+  maxBytes: limits?.maxBytes ?? maxBodyBytes,
+});
+
+const limiter = createLimiter();
+const sendDirectly = createSender({});
+
 /**
- * Sends a GET, or a POST with `body` as JSON. The timeout starts when the request leaves the queue.
+ * Sends a GET, or a POST with `body` as JSON, to a node's own endpoint and never through a proxy.
+ * The timeout starts when the request leaves the queue.
  * @throws Error if no complete response arrives.
  */
 export const request: HttpRequest = async (url, options, signal) => {
-  const limits = options.limits ?? { requestMs, maxBytes: maxBodyBytes };
   const release = await limiter.acquire(url.origin);
   try {
-    const response = await fetch(url, {
-      signal: AbortSignal.any([signal, systemClock.timeout(limits.requestMs)]),
-      redirect: 'error',
-      headers: {
-        accept: 'application/json',
-        ...(options.body === undefined ? {} : { 'content-type': 'application/json' }),
-      },
-      ...(options.body === undefined ? {} : { method: 'POST', body: JSON.stringify(options.body) }),
-    });
-    if (response.ok) {
-      return { status: response.status, text: await readBodyText(response, limits.maxBytes) };
-    }
-    await response.body?.cancel();
-    return { status: response.status, text: '' };
-  } catch (error) {
-    throw withReason(error);
+    const { status, text } = await sendDirectly(buildRequest(url, options), signal);
+    return { status, text };
   } finally {
     release();
   }
@@ -87,7 +73,12 @@ export const parseJsonResponse = ({
   readonly text: string;
 }): unknown => {
   if (status < 200 || status > 299) throw new Error(`HTTP ${status}`);
-  return JSON.parse(text) as unknown;
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    // The parser's own error quotes the text, which may echo a credential.
+    throw new SyntaxError('the response is not JSON');
+  }
 };
 
 /** Fetches the JSON at `path` under a base URL. @throws Error on any failure. */

@@ -1,8 +1,11 @@
+import { systemClock } from '../adapters/os/clock.ts';
 import type { MonitoredConfig, Vantage } from '../core/config/config.ts';
+import { resolveFromEnv } from '../core/config/secret-reference.ts';
+import { toBaseUrl } from '../core/config/vantage.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { encodeWatermark, type Watermark } from '../core/safety/watermark.ts';
-import { request, type HttpRequest } from './http.ts';
-import { findNetworkMismatch } from './network.ts';
+import { createConnect, type Connect } from './connect.ts';
+import { findNetworkMismatch, type NetworkMismatch } from './network.ts';
 import {
   unobservable,
   type PreviousProbe,
@@ -11,8 +14,9 @@ import {
   type ProbeReading,
 } from './probe.ts';
 import { registry } from './registry.ts';
-import { noCache, type Endpoint, type RoundCache } from './round-cache.ts';
+import { createEndpoint, noCache, type Endpoint, type RoundCache } from './round-cache.ts';
 
+export { createConnect, type Connect } from './connect.ts';
 export { RoundCache } from './round-cache.ts';
 export type { PreviousProbe, ProbeMemory } from './probe.ts';
 
@@ -70,7 +74,10 @@ export interface Chains {
     round?: RoundCache,
   ): Endpoint | undefined;
   /** Absent if the vantages are not real endpoints. */
-  readonly findNetworkMismatch?: typeof findNetworkMismatch;
+  findNetworkMismatch?(
+    config: MonitoredConfig,
+    signal: AbortSignal,
+  ): Promise<NetworkMismatch | undefined>;
 }
 
 /** A chain that this version does not know is always unobservable. */
@@ -86,12 +93,9 @@ const getProbe = ({ chain }: MonitoredConfig): ChainProbe =>
     ? (registry[chain.kind]?.probe ?? unknownChainProbe)
     : unknownChainProbe;
 
-/** Sends a request to one vantage. */
-export type Connect = (vantage: Vantage) => HttpRequest;
-
 export const createChains = (connect: Connect): Chains => {
   const open = (vantage: Vantage, signal: AbortSignal, cache = noCache): Endpoint => ({
-    url: vantage.url,
+    url: toBaseUrl(vantage.url),
     signal,
     cache,
     request: connect(vantage),
@@ -104,7 +108,9 @@ export const createChains = (connect: Connect): Chains => {
   ): Endpoint | undefined => {
     const vantage = config.vantages.find((candidate) => candidate.name === name);
     if (vantage === undefined) return undefined;
-    const cache = round?.forVantage({ kind: config.chain.kind, vantage: name, url: vantage.url });
+    // Validators with other credentials must not share a refusal.
+    const url = vantage.auth ? JSON.stringify([vantage.url, vantage.auth]) : vantage.url;
+    const cache = round?.forVantage({ kind: config.chain.kind, vantage: name, url });
     return open(vantage, signal, cache);
   };
   const queryAll = <T>(
@@ -115,7 +121,8 @@ export const createChains = (connect: Connect): Chains => {
     Promise.all(config.vantages.map((vantage) => query(getProbe(config), open(vantage, signal))));
 
   return {
-    findNetworkMismatch,
+    findNetworkMismatch: (config, signal) =>
+      findNetworkMismatch(config, (vantage) => open(vantage, signal)),
     probe: async (config, vantage, previous, signal, round) => {
       const endpoint = openByName(config, vantage, signal, round);
       return endpoint
@@ -175,4 +182,20 @@ export const createChains = (connect: Connect): Chains => {
   };
 };
 
-export const chains: Chains = createChains(() => request);
+/** For a query that `Chains` does not offer. */
+export const openEndpoint = (
+  source: Pick<Chains, 'openVantage'>,
+  target: {
+    readonly config: MonitoredConfig;
+    readonly vantage: Vantage;
+    readonly round?: RoundCache;
+  },
+  signal: AbortSignal,
+): Endpoint =>
+  source.openVantage?.(target.config, target.vantage.name, signal, target.round) ??
+  createEndpoint(toBaseUrl(target.vantage.url), signal);
+
+/** For the local simulation and for tests: it can read no secret. */
+export const chains: Chains = createChains(
+  createConnect({ clock: systemClock, resolveSecret: resolveFromEnv({}), urgent: true }),
+);

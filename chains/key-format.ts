@@ -1,5 +1,7 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
+import { cachedRpc, type Endpoint } from './round-cache.ts';
+import type { RpcCall } from './rpc.ts';
 
 /** How `baton seal` reads the key file of one chain. Only the command line loads these readers. */
 
@@ -33,13 +35,13 @@ export interface KeyFormat {
   readonly findMismatch: (
     publicKey: string,
     config: ValidatorConfig,
-    signal: AbortSignal,
+    endpoints: readonly Endpoint[],
   ) => Promise<string | null>;
   /** @throws BatonError KeyInvalid if the chain has authorized another voter, or ProbeFailed. */
   readonly requireVoter?: (
     voter: string,
     config: ValidatorConfig,
-    signal: AbortSignal,
+    endpoints: readonly Endpoint[],
   ) => Promise<void>;
 }
 
@@ -69,10 +71,13 @@ export const matchConfiguredKey =
  * @throws BatonError ProbeFailed if none responds.
  */
 export const queryVantages = async <T>(
-  { id, vantages }: ValidatorConfig,
-  query: (url: string) => Promise<T>,
+  { id }: ValidatorConfig,
+  endpoints: readonly Endpoint[],
+  query: (call: RpcCall, endpoint: Endpoint) => Promise<T>,
 ): Promise<T[]> => {
-  const results = await Promise.allSettled(vantages.map(({ url }) => query(url)));
+  const results = await Promise.allSettled(
+    endpoints.map((endpoint) => query(cachedRpc(endpoint), endpoint)),
+  );
   const responses = results
     .filter((result) => result.status === 'fulfilled')
     .map(({ value }) => value);

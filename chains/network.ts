@@ -1,12 +1,10 @@
 import * as z from 'zod';
-import type { MonitoredConfig } from '../core/config/config.ts';
+import type { MonitoredConfig, Vantage } from '../core/config/config.ts';
 import { rpcReply } from './cometbft/reply.ts';
 import { beacon } from './ethereum/beacon.ts';
-import { getJson } from './http.ts';
 import { fetchStatus } from './near/node-rpc.ts';
 import { fetchBlockHash } from './polkadot/node-rpc.ts';
-import { createEndpoint } from './round-cache.ts';
-import { callRpc } from './rpc.ts';
+import { cachedRpc, fetchJson, type Endpoint } from './round-cache.ts';
 import { fetchGenesisHash } from './solana/node-rpc.ts';
 
 /** Checks that an endpoint serves the network named in a configuration. */
@@ -14,7 +12,7 @@ import { fetchGenesisHash } from './solana/node-rpc.ts';
 interface NetworkId {
   /** The field of `chain` that names the network. */
   readonly field: string;
-  readonly read: (url: string, signal: AbortSignal) => Promise<string>;
+  readonly read: (endpoint: Endpoint) => Promise<string>;
 }
 
 const cometbftStatus = rpcReply({ node_info: z.object({ network: z.string() }) });
@@ -22,22 +20,27 @@ const cometbftStatus = rpcReply({ node_info: z.object({ network: z.string() }) }
 const networkIds: Readonly<Record<string, NetworkId>> = {
   cometbft: {
     field: 'chainId',
-    read: async (url, signal) =>
-      cometbftStatus.parse(await getJson(url, '/status', signal)).node_info.network,
+    read: async (endpoint) =>
+      cometbftStatus.parse(await fetchJson(endpoint, '/status')).node_info.network,
   },
   ethereum: {
     field: 'genesisValidatorsRoot',
-    read: (url, signal) => beacon.genesisRoot(createEndpoint(url, signal)),
+    read: (endpoint) => beacon.genesisRoot(endpoint),
   },
   near: {
     field: 'chainId',
-    read: async (url, signal) => (await fetchStatus(callRpc, url, signal)).chain_id,
+    read: async (endpoint) =>
+      (await fetchStatus(cachedRpc(endpoint), endpoint.url, endpoint.signal)).chain_id,
   },
   polkadot: {
     field: 'genesisHash',
-    read: (url, signal) => fetchBlockHash(callRpc, { url, height: 0 }, signal),
+    read: (endpoint) =>
+      fetchBlockHash(cachedRpc(endpoint), { url: endpoint.url, height: 0 }, endpoint.signal),
   },
-  solana: { field: 'genesisHash', read: (url, signal) => fetchGenesisHash(callRpc, url, signal) },
+  solana: {
+    field: 'genesisHash',
+    read: (endpoint) => fetchGenesisHash(cachedRpc(endpoint), endpoint.url, endpoint.signal),
+  },
 };
 
 export interface NetworkMismatch {
@@ -49,16 +52,16 @@ export interface NetworkMismatch {
 /** The first vantage that reports another network. One that does not respond is no mismatch. */
 export const findNetworkMismatch = async (
   { chain, vantages }: MonitoredConfig,
-  signal: AbortSignal,
+  open: (vantage: Vantage) => Endpoint,
 ): Promise<NetworkMismatch | undefined> => {
   const id = networkIds[chain.kind];
   if (id === undefined) return undefined;
   const { field, read } = id;
   const results = await Promise.allSettled(
-    vantages.map(async ({ name, url }) => ({
-      vantage: name,
+    vantages.map(async (vantage) => ({
+      vantage: vantage.name,
       field,
-      found: await read(url, signal),
+      found: await read(open(vantage)),
     })),
   );
   return results

@@ -2,10 +2,10 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import type { RequiredSilence } from '../core/watch/still-signing.ts';
 import { probeLatestVote } from './ethereum/newest-vote.ts';
-import type { Chains } from './index.ts';
+import { openEndpoint, type Chains } from './index.ts';
 import type { PreviousProbe, ProbeMemory, ProbeReading } from './probe.ts';
 import { registry } from './registry.ts';
-import { createEndpoint, type Endpoint } from './round-cache.ts';
+import type { Endpoint } from './round-cache.ts';
 
 /**
  * Determines whether a validator is signing right now. Some chains sign every block; others sign so
@@ -90,7 +90,7 @@ export const getRecheckDelay = ({ chain, timing, policy }: ValidatorConfig): Dur
 
 /** One probe from one vantage, for any chain. */
 export const probeSigning = async (
-  chains: Pick<Chains, 'probe'>,
+  chains: Pick<Chains, 'probe' | 'openVantage'>,
   options: {
     readonly config: ValidatorConfig;
     readonly vantage: ValidatorConfig['vantages'][number];
@@ -103,7 +103,7 @@ export const probeSigning = async (
     ? latestDutyProbes[config.chain.kind]
     : undefined;
   return chainProbe
-    ? chainProbe(config, createEndpoint(vantage.url, signal), previous)
+    ? chainProbe(config, openEndpoint(chains, { config, vantage }, signal), previous)
     : refine(
         config.chain.kind,
         await chains.probe(config, vantage.name, previous, signal),

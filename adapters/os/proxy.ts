@@ -1,4 +1,8 @@
-/** The HTTP proxy for HTTPS requests, from the usual environment variables. */
+import { logFailure } from './failure-log.ts';
+
+/** HTTP proxies, from the usual environment variables. */
+
+type ProxyVariable = 'https_proxy' | 'http_proxy';
 
 export type ProxySetting =
   | { readonly state: 'none' }
@@ -8,11 +12,11 @@ export type ProxySetting =
       readonly state: 'set';
       /** The proxy's host and port, without credentials. */
       readonly host: string;
-      /** For the `proxyEnv` option of Node's HTTPS agent. */
-      readonly env: { readonly https_proxy: string; readonly no_proxy: string };
+      /** For the `proxyEnv` option of Node's agents. */
+      readonly env: Readonly<Record<string, string>>;
     };
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 const readVariable = (env: Environment, name: string): string =>
   env[name]?.trim() || env[name.toUpperCase()]?.trim() || '';
@@ -44,8 +48,9 @@ const parseProxyUrl = (value: string): URL | null => {
 export const readProxySetting = (
   env: Environment = process.env,
   nodeVersion: string = process.versions.node,
+  variable: ProxyVariable = 'https_proxy',
 ): ProxySetting => {
-  const value = readVariable(env, 'https_proxy');
+  const value = readVariable(env, variable);
   if (value === '') return { state: 'none' };
   const url = parseProxyUrl(value);
   if (url === null || !['http:', 'https:'].includes(url.protocol)) {
@@ -60,6 +65,20 @@ export const readProxySetting = (
   return {
     state: 'set',
     host: url.host,
-    env: { https_proxy: url.href, no_proxy: includeSubdomains(readVariable(env, 'no_proxy')) },
+    env: { [variable]: url.href, no_proxy: includeSubdomains(readVariable(env, 'no_proxy')) },
   };
 };
+
+/** The `proxyEnv` for both protocols, or undefined if there is no usable proxy. */
+export const readProxyEnv = (env: Environment): Record<string, string> | undefined => {
+  const entries = (['https_proxy', 'http_proxy'] as const).flatMap((variable) => {
+    const setting = readProxySetting(env, process.versions.node, variable);
+    if (setting.state === 'unusable') logFailure(`Using ${variable}`, setting.reason);
+    return setting.state === 'set' ? Object.entries(setting.env) : [];
+  });
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+};
+
+/** @param hostname as `URL` normalizes it. */
+export const isLoopback = (hostname: string): boolean =>
+  /^(127(\.\d+){3}|0\.0\.0\.0|\[::1\]|(.+\.)?localhost\.?)$/.test(hostname);

@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
 import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
-import { callRpc } from '../rpc.ts';
 import { parseConfig } from './config.ts';
 import { findKeyFault, keyFile } from './own-key.ts';
 
@@ -23,11 +22,11 @@ export const nearKey: KeyFormat = {
     if (fault) throw invalidKey(fault.message, fault.field);
     return { plaintext: Buffer.from(text), publicKey: `${file.account_id} ${file.public_key}` };
   },
-  findMismatch: async (publicKey, config, signal) => {
+  findMismatch: async (publicKey, config, endpoints) => {
     const { accountId } = parseConfig(config.chain);
     if (!publicKey.startsWith(`${accountId} `)) return `one of ${accountId}`;
-    const responses = await queryVantages(config, async (url) =>
-      validators.parse(await callRpc(url, { method: 'validators', params: [null] }, signal)),
+    const responses = await queryVantages(config, endpoints, async (call, { url, signal }) =>
+      validators.parse(await call(url, { method: 'validators', params: [null] }, signal)),
     );
     const staked = responses
       .flatMap((response) => Object.values(response).flat())

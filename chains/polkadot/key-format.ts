@@ -1,7 +1,6 @@
 import * as hdkd from '@polkadot-labs/hdkd-helpers';
 import { tryParseJson } from '../../core/parse.ts';
 import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
-import { callRpc } from '../rpc.ts';
 import { parseConfig, keyList } from './config.ts';
 import { fetchStorage } from './node-rpc.ts';
 import { nextKeys } from './storage.ts';
@@ -49,10 +48,10 @@ export const polkadotKey: KeyFormat = {
       throw invalidKey(`the suri of ${mismatched.type} does not give its public key`, 'keys');
     return { plaintext: Buffer.from(text), publicKey: keys.map((key) => key.public).join(' ') };
   },
-  findMismatch: async (publicKey, config, signal) => {
+  findMismatch: async (publicKey, config, endpoints) => {
     const key = nextKeys(parseConfig(config.chain).stash);
-    const responses = await queryVantages(config, (url) =>
-      fetchStorage(callRpc, { url, key }, signal),
+    const responses = await queryVantages(config, endpoints, (call, { url, signal }) =>
+      fetchStorage(call, { url, key }, signal),
     );
     // The chain concatenates them in the order of its runtime.
     const publicKeys = publicKey.split(' ').map((hex) => hex.slice(2));

@@ -2,18 +2,20 @@ import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { matchConfiguredKey, invalidKey, type KeyFormat } from '../key-format.ts';
-import { callRpc } from '../rpc.ts';
+import { cachedRpc } from '../round-cache.ts';
 import { parseConfig } from './config.ts';
 import { parseKeys, KeypairError } from './keys.ts';
 import { fetchVoteAuthorities } from './node-rpc.ts';
 
 const keypair = z.union([z.array(z.number()), z.object({ identity: z.array(z.number()) })]);
 
-const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain, vantages }, signal) => {
+const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain }, endpoints) => {
   const { identity, voteAccount: vote } = parseConfig(chain);
   const results = await Promise.all(
-    vantages.map(({ url }) =>
-      fetchVoteAuthorities(callRpc, { url, vote }, signal).catch(() => null),
+    endpoints.map((endpoint) =>
+      fetchVoteAuthorities(cachedRpc(endpoint), { url: endpoint.url, vote }, endpoint.signal).catch(
+        () => null,
+      ),
     ),
   );
   const accounts = results.filter((account) => account !== null);

@@ -1,5 +1,7 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
+import { openEndpoint } from '../../chains/index.ts';
 import { findKeyFormat } from '../../chains/key-formats.ts';
+import type { Endpoint } from '../../chains/round-cache.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { truncate, maxShownLength } from '../../core/parse.ts';
@@ -38,7 +40,7 @@ export const requireNetwork = async (
  * @throws BatonError KeyInvalid, or ProbeFailed if only the chain knows and no vantage responds.
  */
 const requireOwnKey = async (
-  { clock, output }: CompareContext,
+  { chains, clock, output }: CompareContext,
   config: ValidatorConfig,
   { publicKey, voter, raw }: KeyIdentity,
 ): Promise<void> => {
@@ -61,7 +63,11 @@ const requireOwnKey = async (
     );
     return;
   }
-  const expected = await format.findMismatch(publicKey, config, clock.timeout(requestMs));
+  const open = (): Endpoint[] =>
+    config.vantages.map((vantage) =>
+      openEndpoint(chains, { config, vantage }, clock.timeout(requestMs)),
+    );
+  const expected = await format.findMismatch(publicKey, config, open());
   if (expected !== null) {
     throw new BatonError(
       'KeyInvalid',
@@ -72,7 +78,7 @@ const requireOwnKey = async (
       },
     );
   }
-  if (voter !== undefined) await format.requireVoter?.(voter, config, clock.timeout(requestMs));
+  if (voter !== undefined) await format.requireVoter?.(voter, config, open());
 };
 
 /** The error that keeps the key from verifiably matching the configuration and network, or null. */

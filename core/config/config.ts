@@ -7,6 +7,7 @@ import { health } from './health.ts';
 import { kmsKeyArn } from './kms-key.ts';
 import { power } from './power.ts';
 import { accountId, regionName } from './site.ts';
+import { vantageAuth } from './vantage.ts';
 
 /**
  * The schema of `validators.yaml`, shared by the functions, the guard and the CLI. Times are in
@@ -43,7 +44,12 @@ export const node = z.strictObject({
 export type NodeConfig = z.infer<typeof node>;
 
 /** An RPC endpoint that is independent of the validator's own nodes. */
-export const vantage = z.strictObject({ name, url });
+export const vantage = z.strictObject({
+  name,
+  url,
+  /** Credentials, by reference. They are added to every request, and never stored or shown. */
+  auth: vantageAuth.optional(),
+});
 export type Vantage = z.infer<typeof vantage>;
 
 /** The other fields depend on the kind, and are defined in that chain's folder under chains/. */

@@ -1,5 +1,5 @@
 import { readEpochSilence, type EpochSilence } from '../../../chains/ethereum/epoch-silence.ts';
-import { createEndpoint, RoundCache } from '../../../chains/round-cache.ts';
+import { openEndpoint, RoundCache } from '../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { SigningCheck } from '../../../core/watch/still-signing.ts';
@@ -14,23 +14,22 @@ const slotMs = durationMs(12_000);
 const maxAttempts = 4;
 const blocksPerProgressLine = 16;
 
-type SilenceContext = Pick<Context, 'clock' | 'output'>;
+type SilenceContext = Pick<Context, 'chains' | 'clock' | 'output'>;
 type VantageResult = EpochSilence & { readonly vantage: string };
 
 const readVantages = (
-  { clock, output }: SilenceContext,
+  { chains, clock, output }: SilenceContext,
   config: ValidatorConfig,
-  cache: RoundCache,
+  round: RoundCache,
 ): Promise<VantageResult[]> =>
   Promise.all(
-    config.vantages.map(async ({ name: vantage, url }) => {
-      const vantageCache = cache.forVantage({ kind: config.chain.kind, vantage, url });
-      const endpoint = { ...createEndpoint(url, clock.timeout(readMs)), cache: vantageCache };
+    config.vantages.map(async (vantage) => {
+      const endpoint = openEndpoint(chains, { config, vantage, round }, clock.timeout(readMs));
       const result = await readEpochSilence(config, endpoint, (read, blocks) => {
         if (read % blocksPerProgressLine !== 0 && read !== blocks) return;
-        output.progress(`${config.id}: read ${read} of ${blocks} slots from ${vantage}.`);
+        output.progress(`${config.id}: read ${read} of ${blocks} slots from ${vantage.name}.`);
       });
-      return { ...result, vantage };
+      return { ...result, vantage: vantage.name };
     }),
   );
 

@@ -1,4 +1,12 @@
-/** Replaces the global `fetch` with a fake chain endpoint. */
+import {
+  joinUrl,
+  parseJsonResponse,
+  type getJson,
+  type HttpRequest,
+} from '../../../chains/http.ts';
+import { createChains } from '../../../chains/index.ts';
+
+/** A fake endpoint behind the global `fetch`, and behind the probes of `chains`. */
 
 export interface Reply {
   readonly status: number;
@@ -32,9 +40,20 @@ const toResponse = ({ status, body }: Reply): unknown => {
 };
 
 const realFetch = globalThis.fetch;
+let current: (url: URL, body: string) => Reply;
+
+const request: HttpRequest = async (url, { body, limits }) => {
+  const { status, body: text } = current(url, body === undefined ? '' : JSON.stringify(body));
+  if (text.length > (limits?.maxBytes ?? 2_000_000)) throw new Error('the answer is too large');
+  return { status, text: status >= 200 && status < 300 ? Buffer.from(text).toString() : '' };
+};
+export const fetchJson: typeof getJson = async (base, path, signal) =>
+  parseJsonResponse(await request(joinUrl(base, path), {}, signal));
+export const chains = createChains(() => request);
 
 /** Routes every request to `respond` until `restoreFetch` is called. */
 export const stubFetch = (respond: (url: URL, body: string) => Reply): void => {
+  current = respond;
   globalThis.fetch = (async (url: URL, init?: { body?: string }) =>
     toResponse(respond(url, init?.body ?? ''))) as unknown as typeof fetch;
 };

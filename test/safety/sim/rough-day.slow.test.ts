@@ -1,8 +1,8 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { MissDetector } from '../../../chains/cometbft/miss-detector.ts';
 import { toAddress } from '../../../chains/cometbft/probe.ts';
-import type * as Http from '../../../chains/http.ts';
-import { chains } from '../../../chains/index.ts';
+import type { HttpRequest } from '../../../chains/http.ts';
+import { createChains } from '../../../chains/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { watch } from '../../../functions/watch/watch.ts';
 import { WakeSchedule } from '../../../guard/wake-schedule.ts';
@@ -16,12 +16,6 @@ import { Sfc32 } from '../../support/sfc32.ts';
  * misses one commit in twenty, and stalls for up to 6 s every five minutes. Vantages lag, are slow,
  * and time out.
  */
-
-const http = vi.hoisted(() => ({}) as { request: typeof Http.request });
-vi.mock('../../../chains/http.ts', async (real) => ({
-  ...(await real<typeof Http>()),
-  request: (...args: Parameters<typeof Http.request>) => http.request(...args),
-}));
 
 const dayMs = 86_400_000;
 
@@ -54,7 +48,7 @@ const runDay = async (options: { seed: number; forMs: number; guardAnswers: bool
     const sync = { latest_block_height: String(head() - lag), catching_up: false };
     return { sync_info: sync, node_info: { network: 'hub' } };
   };
-  http.request = async (url) => {
+  const request: HttpRequest = async (url) => {
     const isLost = oneIn(100);
     await clock.sleep(durationMs(isLost ? 2_000 : between(10, oneIn(20) ? 1_500 : 120)));
     if (isLost) throw new Error('timed out');
@@ -64,7 +58,7 @@ const runDay = async (options: { seed: number; forMs: number; guardAnswers: bool
   // The holder's guard reports every 5 s, and after the read that shows it a wake-up signal.
   const deps = {
     ...world.deps(),
-    chains,
+    chains: createChains(() => request),
     metrics: { add: () => 0, split: () => 0, flush: () => 0 },
   };
   let respondedAtMs: number[] = [];

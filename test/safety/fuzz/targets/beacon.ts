@@ -1,8 +1,8 @@
 import recorded from '../../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
-import { chains, type PreviousProbe } from '../../../../chains/index.ts';
+import type { PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { makeConfig } from '../../../support/core.ts';
-import { stubFetch, restoreFetch } from '../replies.ts';
+import { chains, stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target } from '../target.ts';
 import { jsonText } from './ethereum.ts';
 

@@ -1,10 +1,10 @@
-import { chains, type PreviousProbe } from '../../../../chains/index.ts';
+import type { PreviousProbe } from '../../../../chains/index.ts';
 import { toAddress } from '../../../../chains/cometbft/probe.ts';
 import type { Observation } from '../../../../core/watch/verdict.ts';
 import { makeConfig } from '../../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { stubFetch, restoreFetch } from '../replies.ts';
+import { chains, stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target } from '../target.ts';
 
 /**

@@ -1,12 +1,13 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { getJson } from '../../../../chains/http.ts';
+import { readLimited } from '../../../../adapters/os/http-client.ts';
+import { getJson, parseJsonResponse } from '../../../../chains/http.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { longLength, mutateText, noise } from '../mutate.ts';
-import { restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target, type Outcome } from '../target.ts';
 
 /**
@@ -31,12 +32,12 @@ let server: Server;
 let base = '';
 let serve: Input;
 
-const toStream = ({ bytes, chunk, trick }: Input): ReadableStream<Uint8Array> | null => {
-  if (trick === 'empty') return null;
+const toStream = ({ bytes, chunk, trick }: Input): ReadableStream<Uint8Array> => {
   let at = 0;
   return new ReadableStream({
     pull: (controller) => {
-      if (trick === 'broken' && at >= bytes.length / 2) {
+      if (trick === 'empty') controller.close();
+      else if (trick === 'broken' && at >= bytes.length / 2) {
         controller.error(new Error('the peer went away'));
       } else if (trick === 'endless') controller.enqueue(new Uint8Array(200_000).fill(0x20));
       else if (trick === 'large' && at < limit + 10) {
@@ -75,7 +76,6 @@ export const http = target<Input>({
     base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   },
   close: async () => {
-    restoreFetch();
     server.closeAllConnections();
     server.close();
     await once(server, 'close');
@@ -108,15 +108,17 @@ export const http = target<Input>({
   },
   run: async (input): Promise<Outcome> => {
     serve = input;
-    restoreFetch();
-    if (input.wire === 'no') {
-      globalThis.fetch = async () => new Response(toStream(input), { status: input.status });
-    }
-    const found = await getJson(
-      base,
-      '/status',
-      input.wire === 'drip' ? systemClock.timeout(durationMs(60)) : never,
-    );
+    const found =
+      input.wire === 'no'
+        ? parseJsonResponse({
+            status: input.status,
+            text: await readLimited(Readable.fromWeb(toStream(input)), limit),
+          })
+        : await getJson(
+            base,
+            '/status',
+            input.wire === 'drip' ? systemClock.timeout(durationMs(60)) : never,
+          );
     const { wire, trick, status, bytes } = input;
     ensure(
       ['no', 'plain', 'gzip'].includes(wire) &&

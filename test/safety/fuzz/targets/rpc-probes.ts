@@ -1,9 +1,9 @@
-import { chains, type PreviousProbe } from '../../../../chains/index.ts';
+import type { PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { makeConfig } from '../../../support/core.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
-import { stubFetch, restoreFetch } from '../replies.ts';
+import { chains, stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, target } from '../target.ts';
 
 /**

@@ -14,7 +14,7 @@ import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
 import { amber, validator } from '../examples.ts';
 import { mutate, mutateBytes, mutateText, weirdText, type Plain } from '../mutate.ts';
-import { stubFetch, restoreFetch } from '../replies.ts';
+import { fetchJson, stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
 import { findHead } from './cometbft-probe.ts';
 
@@ -290,6 +290,7 @@ const rpc = target<{ status: string; http: number }>({
       state: {} as CometbftOptions['state'],
       clock,
       maySign: () => false,
+      fetchJson,
     });
     const found = await driver.health(false, new AbortController().signal);
     check.assertValid(check.orNull(check.isInt(0)), found.height, 'a height');

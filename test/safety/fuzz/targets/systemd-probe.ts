@@ -1,9 +1,8 @@
-import { chains } from '../../../../chains/index.ts';
 import { findLastPossibleDuty } from '../../../../core/safety/watermark.ts';
 import { makeConfig } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
-import { stubFetch, restoreFetch } from '../replies.ts';
+import { chains, stubFetch, restoreFetch } from '../replies.ts';
 import { ensure, ensureEqual, target } from '../target.ts';
 
 /**

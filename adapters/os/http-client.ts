@@ -1,0 +1,169 @@
+import {
+  Agent as HttpAgent,
+  request as requestByHttp,
+  type ClientRequest,
+  type IncomingMessage,
+} from 'node:http';
+import { Agent as HttpsAgent, request as requestByHttps } from 'node:https';
+import { pipeline, type Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { isLoopback, readProxyEnv, type Environment } from './proxy.ts';
+
+/**
+ * One HTTP exchange on a kept-alive connection, limited in time and size, without redirects. It
+ * uses `node:http`, which takes a fraction of the CPU time of `fetch`. No error quotes the request.
+ */
+
+export interface OutgoingRequest {
+  readonly url: URL;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Sent with POST. Without it, the request is a GET. */
+  readonly body?: string;
+  readonly timeoutMs: number;
+  /** Applies after decompression. */
+  readonly maxBytes: number;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  /** Empty unless the status is 2xx. */
+  readonly text: string;
+  /** The `retry-after` header. */
+  readonly retryAfter?: string | undefined;
+}
+
+/** @throws Error if no complete response arrives. */
+export type Send = (request: OutgoingRequest, signal: AbortSignal) => Promise<HttpResponse>;
+
+/** Closes an idle connection, and a tunnel that the proxy never opens. */
+const idleMs = 30_000;
+
+const reasons: readonly (readonly [RegExp, string])[] = [
+  [/^(ENOTFOUND|EAI_AGAIN)$/, 'its name does not resolve'],
+  [/^ECONNREFUSED$/, 'nothing listens on its port'],
+  [/CERT|^UNABLE_TO_VERIFY/, 'its certificate is not trusted'],
+  [/^(ERR_SSL|EPROTO$)/, 'its port does not speak this TLS'],
+  [/^ERR_PROXY/, 'the proxy did not connect to it'],
+  [/^ERR_INVALID_CHAR$/, 'a header contains an invalid character'],
+  [/^Z_/, 'its response cannot be decompressed'],
+];
+
+/** Only the code is used, because Node's messages may quote a URL, a header or the proxy. */
+const withReason = (error: unknown): Error => {
+  const { code } = error as { code?: unknown };
+  if (typeof code !== 'string') return error as Error;
+  const reason = reasons.find(([pattern]) => pattern.test(code))?.[1] ?? 'the connection failed';
+  return new Error(`${reason} (${code})`);
+};
+
+/** @throws Error if the body is larger than `maxBytes`, or ends early. */
+export const readLimited = (body: Readable, maxBytes: number): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let size = 0;
+    body.on('data', (chunk: Buffer) => {
+      size += chunk.length;
+      if (size <= maxBytes) chunks.push(chunk);
+      else body.destroy(new Error(`the answer is larger than ${maxBytes} bytes`));
+    });
+    body.on('error', reject);
+    body.once('end', () => {
+      resolve(Buffer.concat(chunks).toString('utf8'));
+    });
+  });
+
+const readResponse = async (response: IncomingMessage, maxBytes: number): Promise<HttpResponse> => {
+  const { statusCode: status = 0, headers } = response;
+  if (status < 200 || status > 299) {
+    // An error page may echo the credentials. A short one is drained, to keep the connection.
+    if (Number(headers['content-length']) < 4_096) response.resume();
+    else response.destroy();
+    return { status, text: '', retryAfter: headers['retry-after'] };
+  }
+  const isCompressed = /^(x-)?gzip$/i.test(headers['content-encoding'] ?? '');
+  // The pipeline passes its error to the last stream, where `readLimited` receives it.
+  const body = isCompressed ? pipeline(response, createGunzip(), () => undefined) : response;
+  return { status, text: await readLimited(body, maxBytes) };
+};
+
+interface Agents {
+  readonly http: HttpAgent;
+  readonly https: HttpsAgent;
+}
+
+/** Selects the agent for a URL. This machine is never reached through a proxy. */
+export const createAgents = (env: Environment): ((url: URL) => HttpAgent) => {
+  const create = (proxyEnv?: Record<string, string>): Agents => {
+    const options = { keepAlive: true, timeout: idleMs, ...(proxyEnv && { proxyEnv }) };
+    return { http: new HttpAgent(options), https: new HttpsAgent(options) };
+  };
+  const direct = create();
+  const proxyEnv = readProxyEnv(env);
+  const remote = proxyEnv ? create(proxyEnv) : direct;
+  return ({ protocol, hostname }) =>
+    (isLoopback(hostname) ? direct : remote)[protocol === 'https:' ? 'https' : 'http'];
+};
+
+/** @param env may name proxies: `https_proxy`, `http_proxy` and `no_proxy`. */
+export const createSender = (env: Environment): Send => {
+  const getAgent = createAgents(env);
+  return ({ url, headers, body, timeoutMs, maxBytes }, signal) =>
+    new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      let call: ClientRequest | undefined;
+      let isSettled = false;
+      const settle = (): void => {
+        isSettled = true;
+        clearTimeout(timer);
+        signal.removeEventListener('abort', abort);
+      };
+      const fail = (error: unknown): void => {
+        if (isSettled) return;
+        settle();
+        call?.destroy();
+        reject(error as Error);
+      };
+      const abort = (): void => {
+        fail(signal.reason);
+      };
+      const timer = setTimeout(() => {
+        fail(new DOMException(`no response within ${timeoutMs} ms`, 'TimeoutError'));
+      }, timeoutMs);
+      signal.addEventListener('abort', abort);
+
+      const start = (): void => {
+        let hasResponse = false;
+        const options = {
+          method: body === undefined ? 'GET' : 'POST',
+          headers: { 'accept-encoding': 'gzip', 'user-agent': 'Baton', ...headers },
+          agent: getAgent(url),
+        };
+        try {
+          call = (url.protocol === 'https:' ? requestByHttps : requestByHttp)(url, options);
+        } catch (error) {
+          fail(withReason(error));
+          return;
+        }
+        call.once('response', (response) => {
+          hasResponse = true;
+          readResponse(response, maxBytes).then(
+            (result) => {
+              settle();
+              resolve(result);
+            },
+            (error: unknown) => {
+              fail(withReason(error));
+            },
+          );
+        });
+        call.on('error', ({ code }: NodeJS.ErrnoException) => {
+          // The server closed an idle connection just as it was reused.
+          const isStale = call?.reusedSocket && (code === 'ECONNRESET' || code === 'EPIPE');
+          if (isStale && !hasResponse && !isSettled) start();
+          else fail(withReason({ code: code ?? 'unknown' }));
+        });
+        call.end(body);
+      };
+      start();
+    });
+};

@@ -1,0 +1,60 @@
+import * as z from 'zod';
+import { secretReference, type SecretReference } from './secret-reference.ts';
+
+/** A vantage's credentials, and the forms of its URL that are safe to compare and to show. */
+
+const headerName = z
+  .string()
+  .regex(/^[A-Za-z][\w-]{0,63}$/)
+  .refine((name) => !/^(host|connection|(content|transfer|proxy)-.*|accept-encoding)$/i.test(name));
+
+export const vantageAuth = z.strictObject({
+  /** Header values by name. For `authorization`, the secret includes its scheme: `Bearer …`. */
+  headers: z.record(headerName, secretReference).optional(),
+  /** HTTP basic authentication. The secret is `USER:PASSWORD`. */
+  basic: secretReference.optional(),
+  /** Query parameters by name. */
+  query: z.record(z.string().regex(/^[\w.-]{1,64}$/), secretReference).optional(),
+  /** A token that is appended to the URL's path. */
+  path: secretReference.optional(),
+});
+export type VantageAuth = z.infer<typeof vantageAuth>;
+
+export const listReferences = (auth: VantageAuth | undefined): SecretReference[] =>
+  [
+    ...Object.values(auth?.headers ?? {}),
+    auth?.basic,
+    ...Object.values(auth?.query ?? {}),
+    auth?.path,
+  ].filter((reference) => reference !== undefined);
+
+/** Without user, password, query and fragment. The path may still hold a token. */
+export const toBaseUrl = (url: string): string => {
+  if (!/[@?#]/.test(url)) return url;
+  const { origin, pathname } = new URL(url);
+  return `${origin}${pathname}`;
+};
+
+/**
+ * The same for every spelling of one endpoint: letter case, default port, trailing dot or slash,
+ * http or https. Other credentials do not make it another observer either.
+ */
+export const getEndpointId = (url: string): string => {
+  const { hostname, port, pathname } = new URL(url);
+  const host = hostname.replace(/\.$/, '').replace(/^(localhost|\[::1\])$/, '127.0.0.1');
+  const path = pathname
+    .replaceAll(/%[0-7][0-9a-f]/gi, decodeURIComponent)
+    .replaceAll(/\/+/g, '/')
+    .replace(/\/$/, '');
+  return `${host}${port === '' ? '' : `:${port}`}${path}`;
+};
+
+/** Any part after the host can be a token, so only the scheme, host and port are shown. */
+export const redactUrl = (url: string): string => {
+  if (!URL.canParse(url)) return '(not shown)';
+  const { protocol, username, password, host, pathname, search, hash } = new URL(url);
+  if (host === '') return '(not shown)';
+  const user = username === '' && password === '' ? '' : '***@';
+  const path = pathname.length > 1 ? '/***' : '';
+  return `${protocol}//${user}${host}${path}${search === '' && hash === '' ? '' : '?***'}`;
+};
