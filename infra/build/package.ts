@@ -65,6 +65,13 @@ const compileModules = async (): Promise<void> => {
   }
 };
 
+/** Programs rely on every validator of a `ValidatorsFile` having `nodes`. `AnyValidatorsFile` need not. */
+const requireNodes = (schema: object): object => {
+  const file = schema as { properties: { validators: { items: { required: string[] } } } };
+  file.properties.validators.items.required.push('holder', 'nodes');
+  return file;
+};
+
 /** Types for programs that write validators.yaml or read `--json`. */
 const compileTypes = async (): Promise<void> => {
   const options = { bannerComment: '', ignoreMinAndMaxItems: true };
@@ -76,7 +83,8 @@ const compileTypes = async (): Promise<void> => {
     additionalProperties: false,
   };
   const schemas: Record<string, object> = {
-    ValidatorsFile: readJson('docs/validators.schema.json'),
+    ValidatorsFile: requireNodes(readJson('docs/validators.schema.json')),
+    AnyValidatorsFile: readJson('docs/validators.schema.json'),
     JsonOutput: outputs,
   };
   const types = await Promise.all(

@@ -104,6 +104,8 @@ export const renderValidatorsSchema = async (): Promise<string> => {
   describeAll(fields['nodes']?.items, 'node', comments);
   describeAll(fields['policy'], 'policy', comments);
   describeAll(fields['timing'], 'timing', comments);
+  // A validator without `holder` and `nodes` is only monitored.
+  Object.assign(validatorSchema ?? {}, { required: ['id', 'chain', 'vantages'] });
   return formatJson({ title: 'validators.yaml of Baton', ...json });
 };
 
