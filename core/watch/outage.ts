@@ -20,6 +20,8 @@ export const outage = z.object({
   /** Oldest first. */
   checks: z.array(z.enum(['signing', 'failing', 'halted', 'unobservable'])).max(maxChecks),
   reports: reportNotes.optional(),
+  /** The key of the page that Watch sent about it, so that a later watcher can resolve it. */
+  page: z.string().max(40).optional(),
 });
 export type Outage = z.infer<typeof outage>;
 

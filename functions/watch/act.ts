@@ -49,6 +49,8 @@ export const freezeFleet = async (
 
 export interface Outcome extends Pick<WatchState, 'requested' | 'held' | 'paged'> {
   readonly started: ExecutionName | null;
+  /** The key of the page that this round sent. */
+  readonly page: string | null;
 }
 
 const startExecution = async (
@@ -99,8 +101,8 @@ export const act = async (
   signal: AbortSignal,
 ): Promise<Outcome> => {
   const { observed, decision } = options;
-  const { config, verdict: state, details, requested, paged } = observed;
-  let outcome: Outcome = { started: null, requested, held: null, paged };
+  const { config, verdict: state, details, episode, requested, paged } = observed;
+  let outcome: Outcome = { started: null, requested, held: null, paged, page: null };
   for (const action of decision.actions) {
     switch (action.kind) {
       case 'record':
@@ -120,8 +122,8 @@ export const act = async (
       case 'page': {
         await options.outageWrite;
         const status = await readStatusLine(deps, { validator: config.id }, signal);
-        const isSent = await pageOperators(deps, { config, state, details, status }, signal);
-        outcome = { ...outcome, paged: isSent };
+        const page = await pageOperators(deps, { config, state, details, episode, status }, signal);
+        outcome = { ...outcome, paged: page !== null, page };
       }
     }
   }

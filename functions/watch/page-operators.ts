@@ -1,3 +1,4 @@
+import { hashJson } from '../../core/canonical.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -17,13 +18,15 @@ interface PageReason {
   readonly config: ValidatorConfig;
   readonly state: VerdictState;
   readonly details: string;
+  /** Identifies the validator's streak of unhealthy rounds. */
+  readonly episode: string;
   /** The validator's status text, if it could be read. */
   readonly status?: string | undefined;
 }
 
 interface PageBatch {
   readonly all: PageReason[];
-  readonly sent: Promise<boolean>;
+  readonly sent: Promise<string | null>;
 }
 
 /** The batches that are still open, per notifier. */
@@ -58,24 +61,35 @@ const buildGroupNotice = (
   };
 };
 
-const send = (
+const send = async (
   { notify }: Pick<Deps, 'notify'>,
   all: readonly PageReason[],
   signal: AbortSignal,
-): Promise<boolean> => {
+): Promise<string | null> => {
   const [first] = all as readonly [PageReason];
-  return notify.send(
-    all.length === 1 ? buildSingleNotice(first) : buildGroupNotice(all, first),
-    signal,
-  );
+  const notice = all.length === 1 ? buildSingleNotice(first) : buildGroupNotice(all, first);
+  const page = hashJson([first.config.id, first.episode]).slice(0, 32);
+  return (await notify.send({ ...notice, page }, signal)) ? page : null;
 };
 
 /** @returns whether the message was sent. */
+export const resolvePage = (
+  { notify }: Pick<Deps, 'notify'>,
+  { page, validators }: { readonly page: string; readonly validators: readonly string[] },
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const names = formatList(validators);
+  const message = `Resolved: Baton no longer finds ${names} failing, halted or unobservable.`;
+  const subject = `Baton: resolved, ${names}`;
+  return notify.send({ kind: 'trouble', page, over: true, subject, message }, signal);
+};
+
+/** @returns the page's key, or null if the message was not sent. */
 export const pageOperators = (
   deps: Pick<Deps, 'clock' | 'notify'>,
   reason: PageReason,
   signal: AbortSignal,
-): Promise<boolean> => {
+): Promise<string | null> => {
   const groups = pendingBatches.get(deps.notify) ?? new Map<string, PageBatch>();
   pendingBatches.set(deps.notify, groups);
   const key = `${chainLabel(reason.config.chain)} ${reason.state}`;

@@ -2,10 +2,12 @@ import { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { isSameReport, type ReportRef } from '../../core/watch/holder-health.ts';
+import { getOngoingOutage } from '../../core/watch/outage.ts';
 import { evaluateSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { runFastProbe } from './fast-probe.ts';
+import { resolvePage } from './page-operators.ts';
 import { watchValidator } from './watch-round.ts';
 import {
   loadWatchState,
@@ -28,6 +30,9 @@ const missedLastDuty = ({ state, samples, cachedConfig }: WatchState): boolean =
   return evaluateSample(last, cachedConfig.config.policy.verdict) === 'failing';
 };
 
+const getOpenPage = ({ outage }: WatchState): string | undefined =>
+  getOngoingOutage(outage?.record)?.page;
+
 interface FleetWatcherOptions {
   readonly vantage: string;
   /** False once the next watcher has taken over. */
@@ -47,6 +52,8 @@ export class FleetWatcher {
   #fleet: readonly ValidatorId[] = [];
   readonly #states = new Map<ValidatorId, WatchState>();
   readonly #busy = new Map<ValidatorId, Promise<void>>();
+  /** The validators that have recovered, by the key of the page that is not resolved yet. */
+  readonly #recovered = new Map<string, ValidatorId[]>();
   readonly #fastProbes = new Map<ValidatorId, Promise<void>>();
   /**
    * Null until the wake-up item has been read once, so that an old signal is not mistaken for a new
@@ -83,6 +90,7 @@ export class FleetWatcher {
     const timeout = this.#deps.clock.sleep(timeoutMs, controller.signal).catch(() => undefined);
     await Promise.race([Promise.all(this.#busy.values()), timeout]);
     controller.abort();
+    await this.#resolvePages();
   }
 
   /** Polls for the guards' wake-up signal until no time is left. */
@@ -106,6 +114,19 @@ export class FleetWatcher {
   async stop(): Promise<void> {
     this.#stopController.abort();
     await Promise.all([...this.#fastProbes.values(), ...this.#busy.values()]);
+  }
+
+  /** A page about several validators is resolved when the last of them has recovered. */
+  async #resolvePages(): Promise<void> {
+    if (this.#recovered.size === 0) return;
+    const open = new Set([...this.#states.values()].map(getOpenPage));
+    const due = [...this.#recovered].filter(([page]) => !open.has(page));
+    await Promise.all(
+      due.map(async ([page, validators]) => {
+        const isSent = await resolvePage(this.#deps, { page, validators }, this.#signal);
+        if (isSent) this.#recovered.delete(page);
+      }),
+    );
   }
 
   /** Work that `stop` cancels has not failed. */
@@ -170,6 +191,10 @@ export class FleetWatcher {
         this.#signal,
       );
       this.#states.set(validator, after);
+      const page = getOpenPage(before);
+      if (page !== undefined && getOpenPage(after) === undefined) {
+        this.#recovered.set(page, [...(this.#recovered.get(page) ?? []), validator]);
+      }
       if (started) this.started.push(started);
       if (missedLastDuty(after)) this.#startFastProbe(validator);
     } catch (error) {

@@ -78,7 +78,8 @@ export const watchValidator = async (
     isFastProbe ? initialWatchState : before,
     signal,
   );
-  if (!cachedConfig) return { after: { ...before, cachedConfig: null }, started: null };
+  if (!cachedConfig)
+    return { after: { ...before, cachedConfig: null, outage: null }, started: null };
   const { config } = cachedConfig;
   const probe = isFastProbe
     ? source
@@ -117,12 +118,17 @@ export const watchValidator = async (
     after = { ...after, ...remembered, reason, paused: observed.paused && state !== 'healthy' };
     // Runs in the background, so that starting a failover does not wait for it.
     outageWrite = trackOutage(deps, { vantage, before, probe, observed }, signal);
-    const { started: name, ...outcome } = await act(
-      deps,
-      { observed, decision, outageWrite },
-      signal,
-    );
+    const {
+      started: name,
+      page,
+      ...outcome
+    } = await act(deps, { observed, decision, outageWrite }, signal);
     started = name;
+    const tracked = page !== null && (await outageWrite);
+    if (tracked) {
+      const withPage = { record: { ...tracked.record, page }, stored: null };
+      outageWrite = recordOutage(deps, { config, vantage, ...withPage }, signal);
+    }
     after = { ...after, ...outcome, unsettled: after.unsettled || outcome.requested !== null };
 
     const record = toRecord(after);

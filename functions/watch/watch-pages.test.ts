@@ -1,0 +1,111 @@
+import { describe, expect, test } from 'vitest';
+import type { Chains } from '../../chains/index.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
+import {
+  type ProbeReading,
+  advancedHead,
+  noDutyDue,
+  notInSet,
+  unobservable,
+} from '../../chains/probe.ts';
+import { hashJson } from '../../core/canonical.ts';
+import { validatorId } from '../../core/safety/ids.ts';
+import { makeConfig } from '../../test/support/core.ts';
+import { FakeWorld } from '../../test/support/deps.ts';
+import { watchUntil } from '../../test/support/failover.ts';
+
+/** What Watch pages about, over several invocations. */
+
+const readings = {
+  signing: (head) => advancedHead(head, head, true, 'Signed.'),
+  failing: (head) => advancedHead(head, null, false, 'Missed.'),
+  idle: (head) => noDutyDue(head, null, 'No duty was due.'),
+  jailed: (head) => notInSet(head, null, 'Not in the set.'),
+  blind: () => unobservable('HTTP 502', null),
+} satisfies Record<string, (head: number) => ProbeReading>;
+
+type Observe = (id: string, second: number, vantage: number) => keyof typeof readings;
+
+const watchFor = async (
+  minutes: number,
+  ids: string[],
+  observe: Observe,
+  { refusals = 0 } = {},
+) => {
+  const world = new FakeWorld();
+  const notices: (Notice & { second: number })[] = [];
+  const deps = world.deps();
+  let refused = 0;
+  deps.records.readFleet = async () => ids.map((id) => validatorId.parse(id));
+  deps.records.readConfig = async (id) => {
+    const config = { ...makeConfig(), id };
+    return { config, hash: hashJson(config) };
+  };
+  const probe: Chains['probe'] = async ({ id, vantages }, vantage) => {
+    const second = world.clock.monotonicMs() / 1_000;
+    const index = vantages.findIndex(({ name }) => name === vantage);
+    return readings[observe(id, second, index)](Math.floor(second));
+  };
+  const send = async (notice: Notice) => {
+    if (notice.over && (refused += 1) <= refusals) return false;
+    notices.push({ ...notice, second: world.clock.monotonicMs() / 1_000 });
+    return true;
+  };
+  const watching = { ...deps, chains: { ...deps.chains, probe }, notify: { send } };
+  const started = [];
+  for (let minute = 1; minute <= minutes; minute += 1) {
+    started.push(...(await watchUntil(world, minute * 60_000 + 10_000, watching)).started);
+  }
+  return { notices, started, world };
+};
+
+describe('a page', () => {
+  test('is resolved by a later invocation, under the same key', async () => {
+    const { notices } = await watchFor(4, ['one'], (_, at) => (at < 130 ? 'blind' : 'signing'));
+    expect(notices).toMatchObject([
+      { subject: 'Baton: one is unobservable' },
+      { subject: 'Baton: resolved, one', over: true, page: notices[0]?.page },
+    ]);
+  });
+
+  test('is resolved although the first attempts to send that fail', async () => {
+    const observe: Observe = (_, at) => (at < 70 ? 'blind' : 'signing');
+    const { notices } = await watchFor(2, ['one'], observe, { refusals: 2 });
+    expect(notices.map(({ over }) => over)).toEqual([undefined, true]);
+  });
+
+  test('about several validators is resolved once, when the last recovers', async () => {
+    const backAt: Record<string, number> = { one: 70, two: 190, three: 190 };
+    const { notices } = await watchFor(5, Object.keys(backAt), (id, at) =>
+      at < Number(backAt[id]) ? 'blind' : 'signing',
+    );
+    expect(notices).toMatchObject([
+      { subject: expect.stringContaining('3 validators') as string },
+      { over: true, page: notices[0]?.page },
+    ]);
+    expect(notices[1]?.second).toBeGreaterThan(190);
+  });
+});
+
+describe('a vantage that follows the chain is not blind', () => {
+  test.each<[string, Observe]>([
+    ['no duty is due', () => 'idle'],
+    ['no duty is due, and one vantage is down', (_, __, index) => (index === 0 ? 'idle' : 'blind')],
+    ['the validator is jailed', () => 'jailed'],
+    ['it is jailed, and one vantage is down', (_, __, index) => (index === 0 ? 'jailed' : 'blind')],
+  ])('when %s', async (_, observe) => {
+    const { notices, started, world } = await watchFor(3, ['one'], observe);
+    expect([notices, started, [...world.watched.keys()]]).toEqual([[], [], []]);
+    expect(world.measured.figures).not.toContain('FleetUnobservable 1');
+  });
+
+  test('a jailed validator does not count as healthy', async () => {
+    const { world } = await watchFor(1, ['one'], () => 'jailed');
+    expect(world.measured.figures).not.toContain('FleetHealthy 1');
+  });
+
+  test('sight that returns between two duties resolves the page', async () => {
+    const { notices } = await watchFor(2, ['one'], (_, at) => (at < 50 ? 'blind' : 'idle'));
+    expect(notices.map(({ over }) => over)).toEqual([undefined, true]);
+  });
+});
