@@ -1,3 +1,5 @@
+import type { Send } from '../../../adapters/os/http-client.ts';
+import { createConnect } from '../../../chains/connect.ts';
 import { createChains } from '../../../chains/index.ts';
 import { registry } from '../../../chains/registry.ts';
 import type { Notice } from '../../../core/approvals/notice.ts';
@@ -87,20 +89,22 @@ export const runDay = async (
     },
   };
   const isOffline = (): boolean => atMs >= blackout.fromMs && atMs < blackout.fromMs + blackoutMs;
-  const connect = (name: string): ReturnType<typeof createFlakyVantage> =>
-    createFlakyVantage({
-      network: counted,
-      index: vantageNames.indexOf(name),
-      getElapsedMs: () => atMs,
-      random,
-      isOffline,
-    });
+  const senders = new Map(
+    vantageNames.map((name, index) => [
+      `${name}.invalid`,
+      createFlakyVantage({ network: counted, index, getElapsedMs: () => atMs, random, isOffline }),
+    ]),
+  );
+  const route: Send = (request) => (senders.get(request.url.hostname) as Send)(request, signal);
+  const resolveSecret = (): never => {
+    throw new Error('the simulated vantages need no secret');
+  };
   const send = async (notice: Notice): Promise<boolean> =>
     random() >= 0.1 && alerts.push({ atMs, notice }) > 0;
   const start = (): HealthMonitor =>
     new HealthMonitor({
       clock,
-      chains: createChains(({ name }) => connect(name)),
+      chains: createChains(createConnect({ clock, resolveSecret, send: route })),
       notify: { send },
       load: async (id) => {
         const text = saved.get(id);

@@ -1,11 +1,10 @@
-import type { HttpRequest } from '../../../chains/http.ts';
+import type { Send } from '../../../adapters/os/http-client.ts';
 import type { SimulatedNetwork } from './network.ts';
 
 /** A public endpoint of a simulated network, with the usual faults of one. */
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-const defaultMaxBytes = 2_000_000;
 const errorRate = 0.02;
 
 interface Period {
@@ -35,8 +34,8 @@ export interface FlakyVantageOptions {
 }
 
 export const createFlakyVantage =
-  ({ network, index, getElapsedMs, random, isOffline }: FlakyVantageOptions): HttpRequest =>
-  async (url, { body, limits }) => {
+  ({ network, index, getElapsedMs, random, isOffline }: FlakyVantageOptions): Send =>
+  async ({ url, body, maxBytes }) => {
     const atMs = getElapsedMs();
     const offsetMs = (atMs + (index * cycleMs) / 2) % cycleMs;
     const period = periods.find(
@@ -56,9 +55,11 @@ export const createFlakyVantage =
       // A block reaches the second vantage a little later.
       none: index * 300,
     }[period?.fault ?? 'none'];
-    const request = { path: `${url.pathname}${url.search}`, body };
+    const request = {
+      path: `${url.pathname}${url.search}`,
+      body: body === undefined ? undefined : (JSON.parse(body) as unknown),
+    };
     const response = network.respond(request, Math.max(0, atMs - behindMs));
-    const maxBytes = limits?.maxBytes ?? defaultMaxBytes;
     if (response.text.length > maxBytes) throw new Error(`the reply exceeds ${maxBytes} bytes`);
     return response;
   };
