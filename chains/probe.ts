@@ -49,6 +49,11 @@ export interface ProbeResult {
   readonly duties?: readonly DutyResult[];
   /** The chain's own evidence of a double signature by this validator. */
   readonly slashed?: string;
+  /**
+   * A stable name for each offence in `slashed`, the same from every vantage. An offence freezes the
+   * fleet once. Evidence without names freezes it again after every clearance.
+   */
+  readonly offences?: readonly string[];
 }
 
 export interface ProbeReading {
@@ -61,6 +66,8 @@ export interface SignatureSearch {
   readonly head: number | null;
   /** True if every block from `above` to the head was inspected. */
   readonly whole: boolean;
+  /** Too few duties above `above` have been due yet for silence to mean anything. */
+  readonly isEarly?: boolean;
 }
 
 export interface ChainProbe<Config = MonitoredConfig> {

@@ -32,6 +32,38 @@ const afterClearance = (record: BreakerRecord, through: number): BreakerRecord =
   clearance: addClearance(record, { through, by: robin, reason: 'Looked.', atMs: 5 }),
 });
 
+describe('an offence that the chain keeps showing', () => {
+  const first = { ...slashed, offences: ['key 1'] };
+  const both = { ...slashed, offences: ['key 1', 'key 2'] };
+  const cleared = afterClearance(afterSuspicion(none, first), 1);
+
+  test('does not freeze the fleet again after its clearance', () => {
+    expect(suspicions.parse(cleared.suspicions)).toEqual(cleared.suspicions);
+    expect(addSuspicion(cleared, { ...first, what: 'Other words.', by: 'watch west' })).toBe(null);
+  });
+  test.each<[string, NewSuspicion]>([
+    ['another key', both],
+    ['another validator', { ...first, validator: hub2 }],
+    ['evidence without a name', slashed],
+    ['evidence with an empty list of names', { ...slashed, offences: [] }],
+  ])('does not excuse %s', (_name, added) => {
+    expect(findFreeze(afterSuspicion(cleared, added))?.last).toBe(2);
+  });
+  test('does not excuse an offence that appeared while the fleet was frozen', () => {
+    const record = afterClearance(afterSuspicion(afterSuspicion(none, first), both), 1);
+    const again = afterSuspicion(record, both);
+    expect(findFreeze(again)?.last).toBe(2);
+    expect(addSuspicion(afterClearance(again, 2), both)).toBe(null);
+  });
+  test('is remembered after its suspicion has been dropped', () => {
+    let record = cleared;
+    for (let last = 2; last < 30; last += 1) {
+      record = afterClearance(afterSuspicion(record, two), last);
+    }
+    expect(addSuspicion(record, first)).toBe(null);
+  });
+});
+
 describe('the breaker', () => {
   test('is closed before anything was suspected', () => {
     expect(findFreeze(none)).toBe(null);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { hashJson } from '../canonical.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
@@ -17,10 +18,15 @@ import { formatUtc } from '../safety/time.ts';
  *
  * These are two items, so that IAM can let functions freeze the fleet but never clear it. Only a
  * clearance ends a freeze. It never expires.
+ *
+ * A chain shows the evidence of an offence long after operators have cleared it. So the suspicions
+ * item also lists the offences that have frozen the fleet, and none of them does so again.
  */
 
 export const suspicionKinds = ['two-signers', 'slashed'] as const;
 const maxKept = 20;
+/** Several full sets of Ethereum keys. An offence that is dropped freezes the fleet once more. */
+const maxOffences = 4_000;
 export const maxDescriptionLength = 500;
 const number = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER);
 const actor = z.string().overwrite(toOneLine).min(1).max(2_048);
@@ -60,7 +66,12 @@ export const isOperatorStop = ({ by }: Pick<Suspicion, 'by'>): boolean => by.sta
 
 /** `last` is the newest number. `found` is oldest first, and old entries are dropped. */
 export const suspicions = z
-  .strictObject({ last: number, found: z.array(suspicion).min(1).max(maxKept) })
+  .strictObject({
+    last: number,
+    found: z.array(suspicion).min(1).max(maxKept),
+    /** Digests of the offences that suspicions have reported, oldest first. */
+    offences: z.array(z.string().max(64)).max(maxOffences).optional(),
+  })
   .refine(({ last, found }) => found.at(-1)?.number === last, 'expected the newest last');
 export type Suspicions = z.infer<typeof suspicions>;
 
@@ -129,23 +140,35 @@ export const findFreeze = ({
   return { open, last, sentence: [...frozen, ...stops].join(' ') };
 };
 
-export type NewSuspicion = Omit<Suspicion, 'number'>;
+export interface NewSuspicion extends Omit<Suspicion, 'number'> {
+  /** The chain's names for the offences behind it, if it has any. */
+  readonly offences?: readonly string[];
+}
 
 /**
- * Returns the suspicions with this one added, or null if an equivalent one is already open, so that
- * each cause is reported once.
+ * Returns the suspicions with this one added, or null if an equivalent one is open or all its offences
+ * have been reported. An offence that appears while a suspicion is open is not recorded, so it freezes
+ * the fleet again after the clearance: the operator has not seen it.
  */
-export const addSuspicion = (record: BreakerRecord, added: NewSuspicion): Suspicions | null => {
+export const addSuspicion = (
+  record: BreakerRecord,
+  { offences = [], ...added }: NewSuspicion,
+): Suspicions | null => {
   const isSame = (existing: Suspicion): boolean =>
     existing.kind === added.kind &&
     existing.validator === added.validator &&
     isOperatorStop(existing) === isOperatorStop(added);
   if (findFreeze(record)?.open.some(isSame)) return null;
+  const reported = new Set(record.suspicions?.offences);
+  const digests = offences.map((offence) => hashJson([added.validator, offence]).slice(0, 16));
+  if (digests.length > 0 && digests.every((digest) => reported.has(digest))) return null;
+  const known = [...new Set([...reported, ...digests])].slice(-maxOffences);
   // Stay above every cleared number, even if the suspicions item was lost.
   const next = Math.max(record.suspicions?.last ?? 0, record.clearance?.through ?? 0) + 1;
   return {
     last: next,
     found: [...(record.suspicions?.found ?? []), { ...added, number: next }].slice(-maxKept),
+    ...(known.length > 0 && { offences: known }),
   };
 };
 

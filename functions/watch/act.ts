@@ -24,7 +24,13 @@ export const freezeFleet = async (
     validator,
     vantage,
     evidence,
-  }: { readonly validator: ValidatorId; readonly vantage: string; readonly evidence: string },
+    offences,
+  }: {
+    readonly validator: ValidatorId;
+    readonly vantage: string;
+    readonly evidence: string;
+    readonly offences: readonly string[];
+  },
   signal: AbortSignal,
 ): Promise<void> => {
   const suspicion = {
@@ -33,6 +39,7 @@ export const freezeFleet = async (
     what: evidence.slice(0, maxDescriptionLength),
     by: `watch ${vantage}`,
     atMs: deps.clock.epochMs(),
+    offences,
   } as const;
   if (!(await deps.records.suspect(suspicion, signal))) return;
   const message = `${evidence} No failover starts and no key is released for any validator until a person has looked. Next: baton breaker`;

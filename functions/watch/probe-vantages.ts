@@ -46,6 +46,8 @@ export interface ProbeRound {
   readonly upgradeHeight: number | null;
   /** A vantage's report that this validator double-signed, or null. */
   readonly slashed: string | null;
+  /** The names of the offences in that report. */
+  readonly offences: readonly string[];
 }
 
 const readGuardReports = async (
@@ -111,6 +113,12 @@ export const probeAll = async (
   const { views, upgradeHeight } = crossCheck(seen, guards, config.policy);
   const heads = views.flatMap(({ head }) => head ?? []);
   const signed = probes.flatMap(({ result }) => result.lastSigned ?? []);
+  // A lagging vantage, which knows only the old offences, must not hide a new one.
+  const countOffences = ({ result }: (typeof probes)[number]): number =>
+    result.offences?.length ?? Number.MAX_SAFE_INTEGER;
+  const [accuser] = probes
+    .filter(({ result }) => result.slashed !== undefined)
+    .sort((left, right) => countOffences(right) - countOffences(left));
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
     sample: {
@@ -127,10 +135,8 @@ export const probeAll = async (
       config.policy.verdict.vantages,
     ),
     upgradeHeight,
-    slashed:
-      probes.flatMap(({ name, result }) =>
-        result.slashed === undefined ? [] : [`${name}: ${result.slashed}`],
-      )[0] ?? null,
+    slashed: accuser ? `${accuser.name}: ${accuser.result.slashed}` : null,
+    offences: accuser?.result.offences ?? [],
     messages: views.map(({ name, sentence }) => `${name}: ${toOneLine(sentence)}`),
   };
 };

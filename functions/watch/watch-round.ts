@@ -105,7 +105,8 @@ export const watchValidator = async (
   let outageWrite: Promise<TrackedOutage | null> | null = null;
   try {
     if (result.slashed !== null) {
-      await freezeFleet(deps, { validator, vantage, evidence: result.slashed }, signal);
+      const { slashed: evidence, offences } = result;
+      await freezeFleet(deps, { validator, vantage, evidence, offences }, signal);
     }
     const { observed, ...remembered } = await observe(
       deps,
