@@ -10,7 +10,14 @@ import { toPrintable } from '../../core/safety/text.ts';
  * else. No message is dropped.
  */
 
-export type Severity = 'critical' | 'error' | 'warning' | 'info';
+export const alertSeverity = z.enum(['info', 'warning', 'error', 'critical']);
+export type Severity = z.infer<typeof alertSeverity>;
+export const severityRanks: Readonly<Record<Severity, number>> = {
+  info: 0,
+  warning: 1,
+  error: 2,
+  critical: 3,
+};
 
 export interface AlertLink {
   readonly href: string;
@@ -78,6 +85,11 @@ const severities: Readonly<Record<NoticeKind, Severity>> = {
   ended: 'critical',
   test: 'info',
 };
+
+/** The severity of the alert that this one belongs to. A decision goes where its request went. */
+export const getRoutingSeverity = ({ kind, severity }: Alert): Severity =>
+  kind === 'answered' ? severities.waiting : severity;
+
 /** The only alarm that can wait until morning. */
 const nonUrgentAlarm = 'FleetNeedsCare';
 const pagingAlarms = [
@@ -123,11 +135,11 @@ const alarmLink = (topic: string, alarm: string): AlertLink => ({
 });
 
 /** Ignores an invalid attribute, because any publisher can set it. */
-const readAttribute = (
+const readAttribute = <T extends string>(
   sns: SnsMessage,
   name: string,
-  schema: z.ZodType<string>,
-): string | undefined => schema.safeParse(sns.MessageAttributes?.[name]?.Value).data;
+  schema: z.ZodType<T>,
+): T | undefined => schema.safeParse(sns.MessageAttributes?.[name]?.Value).data;
 const testId = z.string().regex(/^[a-f0-9]{1,40}$/);
 
 const buildNoticeKey = (notice: {
@@ -172,7 +184,7 @@ const toNoticeAlert = (
     ...subjects,
     kind,
     over: over === undefined ? kind === 'answered' : over === 'true',
-    severity: severities[kind],
+    severity: readAttribute(sns, 'severity', alertSeverity) ?? severities[kind],
     text: getText(sns, common.subject),
     key: buildNoticeKey({ stack, kind, id: common.id, page, ...subjects }),
     links: execution === undefined ? [] : [executionLink(sns.TopicArn, stack, execution)],

@@ -1,12 +1,15 @@
 import * as z from 'zod';
-import type { Alert } from './alert.ts';
+import type { DurationMs } from '../../core/safety/time.ts';
+import { alertSeverity, type Alert } from './alert.ts';
 
 /** The interface of every kind of alert destination. */
 
 /**
- * One HTTP POST. Its URL and headers may contain secrets, so they never appear in a message or log.
+ * One HTTP request. Its URL and headers may contain secrets, so they never appear in a message or log.
  */
 export interface DestinationRequest {
+  /** Defaults to POST. */
+  readonly method?: 'GET';
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
@@ -26,6 +29,8 @@ export interface DestinationReply {
 }
 
 export interface DestinationKind<S> {
+  /** For chats: the time between two messages that keeps within the service's rate limit. */
+  readonly intervalMs?: DurationMs;
   /** Pure: the same alert, settings and time give the same request. */
   readonly buildRequest: (
     alert: Alert,
@@ -39,13 +44,32 @@ export interface DestinationKind<S> {
    * header.
    */
   readonly getRetryAfter?: (reply: DestinationReply) => number | undefined;
+  /** Why the service refused, in fixed words. Its own text may echo a secret. */
+  readonly getReason?: (reply: DestinationReply) => string | undefined;
+  /** If the destination has moved: its new settings, and what the operator should change. */
+  readonly findMove?: (
+    reply: DestinationReply,
+    settings: S,
+  ) => { readonly settings: S; readonly advice: string } | undefined;
 }
 
 /**
  * Identifies a destination in messages, logs and metrics. It distinguishes two of the same kind,
  * and is not secret.
  */
-export const destinationName = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/);
+const destinationName = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/);
+
+export const commonSettings = {
+  name: destinationName,
+  /** Less severe alerts are not sent here. */
+  minSeverity: alertSeverity.optional(),
+};
+
+/** Every chat takes this much in one message, beside the subject and the links. */
+export const maxChatTextLength = 3_000;
+
+/** A chat shows these without a sound. */
+export const isQuiet = ({ over, severity }: Alert): boolean => over || severity === 'info';
 
 export const jsonBody = (
   value: unknown,

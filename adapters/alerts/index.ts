@@ -1,15 +1,19 @@
 import * as z from 'zod';
-import type { Alert } from './alert.ts';
+import type { DurationMs } from '../../core/safety/time.ts';
+import { getRoutingSeverity, severityRanks, type Alert } from './alert.ts';
 import type {
   DestinationReply,
   Hosts,
   DestinationKind,
   DestinationRequest,
 } from './destination.ts';
+import { discord, discordSettings } from './discord.ts';
 import { opsgenie, opsgenieSettings } from './opsgenie.ts';
 import { pagerduty, pagerdutySettings } from './pagerduty.ts';
+import { slack, slackSettings } from './slack.ts';
 import { telegram, telegramSettings } from './telegram.ts';
-import { loopbackWebhookSettings, webhook, webhookSettings } from './webhook.ts';
+import { destinationUrl, type AlertScope } from './url.ts';
+import { webhook, webhookSettings } from './webhook.ts';
 
 /** Every kind of destination, and the schema of their settings. */
 
@@ -17,40 +21,50 @@ export type { Alert } from './alert.ts';
 export { toAlert } from './alert.ts';
 export type { Hosts, DestinationRequest } from './destination.ts';
 
+export type { AlertScope } from './url.ts';
+
 const maxDestinations = 10;
 
-const schemaWith = (webhooks: typeof webhookSettings) =>
-  z.strictObject({
-    destinations: z
-      .array(
-        z.discriminatedUnion('kind', [
-          pagerdutySettings,
-          opsgenieSettings,
-          telegramSettings,
-          webhooks,
-        ]),
-      )
-      .min(1)
-      .max(maxDestinations)
-      // Deliveries are recorded by destination name.
-      .refine(
-        (destinations) =>
-          new Set(destinations.map(({ name }) => name)).size === destinations.length,
-        'each name once',
-      ),
-  });
-
-/**
- * The schema of the SSM parameter.
- * @param scope `loopback` for the local cloud, whose webhooks go only to this machine.
- */
-export const relaySettings = (scope: AlertScope) =>
-  schemaWith(scope === 'public' ? webhookSettings : loopbackWebhookSettings);
+/** The schema of the SSM parameter, and of the alerts file of `baton watch`. */
+export const relaySettings = (scope: AlertScope) => {
+  const url = destinationUrl(scope);
+  return z
+    .strictObject({
+      destinations: z
+        .array(
+          z.discriminatedUnion('kind', [
+            pagerdutySettings,
+            opsgenieSettings,
+            telegramSettings,
+            discordSettings(url),
+            slackSettings(url),
+            webhookSettings(url),
+          ]),
+        )
+        .max(maxDestinations)
+        // Deliveries are recorded by destination name.
+        .refine(
+          (destinations) =>
+            new Set(destinations.map(({ name }) => name)).size === destinations.length,
+          'each name once',
+        )
+        .default([]),
+      /** Requested regularly while the validators are being watched. */
+      heartbeat: z.strictObject({ url }).optional(),
+    })
+    .refine(({ destinations, heartbeat }) => destinations.length > 0 || heartbeat !== undefined, {
+      path: ['destinations'],
+      error: 'expected a destination or a heartbeat',
+    });
+};
 export type RelaySettings = z.output<ReturnType<typeof relaySettings>>;
 export type Destination = RelaySettings['destinations'][number];
 
-/** Which addresses may be called: the public internet, or only this machine. */
-export type AlertScope = 'public' | 'loopback';
+/** A pager ignores the resolution of an alert that it never received, so it gets every one. */
+export const isWanted = ({ kind, minSeverity = 'info' }: Destination, alert: Alert): boolean =>
+  alert.kind === 'test' ||
+  (alert.over && (kind === 'pagerduty' || kind === 'opsgenie')) ||
+  severityRanks[getRoutingSeverity(alert)] >= severityRanks[minSeverity];
 
 export const publicHosts: Hosts = {
   pagerduty: { us: 'https://events.pagerduty.com', eu: 'https://events.eu.pagerduty.com' },
@@ -70,15 +84,23 @@ export interface BoundDestination {
   ) => DestinationRequest;
   readonly isAccepted: (reply: DestinationReply) => boolean;
   readonly getRetryAfter: (reply: DestinationReply) => number | undefined;
+  readonly getReason: (reply: DestinationReply) => string | undefined;
+  readonly findMove: (
+    reply: DestinationReply,
+  ) => { readonly bound: BoundDestination; readonly advice: string } | undefined;
+  readonly intervalMs: DurationMs | undefined;
 }
 
-const bind = <S>(
-  { buildRequest, isAccepted, getRetryAfter }: DestinationKind<S>,
-  settings: S,
-): BoundDestination => ({
-  buildRequest: (alert, context) => buildRequest(alert, settings, context),
-  isAccepted,
-  getRetryAfter: getRetryAfter ?? (() => undefined),
+const bind = <S>(kind: DestinationKind<S>, settings: S): BoundDestination => ({
+  buildRequest: (alert, context) => kind.buildRequest(alert, settings, context),
+  isAccepted: kind.isAccepted,
+  getRetryAfter: (reply) => kind.getRetryAfter?.(reply),
+  getReason: (reply) => kind.getReason?.(reply),
+  findMove: (reply) => {
+    const move = kind.findMove?.(reply, settings);
+    return move && { bound: bind(kind, move.settings), advice: move.advice };
+  },
+  intervalMs: kind.intervalMs,
 });
 
 export const bindDestination = (destination: Destination): BoundDestination => {
@@ -89,6 +111,10 @@ export const bindDestination = (destination: Destination): BoundDestination => {
       return bind(opsgenie, destination);
     case 'telegram':
       return bind(telegram, destination);
+    case 'discord':
+      return bind(discord, destination);
+    case 'slack':
+      return bind(slack, destination);
     case 'webhook':
       return bind(webhook, destination);
   }

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { truncate, type Alert, type Severity } from './alert.ts';
-import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
+import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
 
 /**
  * Opsgenie's Alert API, which Jira Service Management also offers. Each alias has one alert, which
@@ -8,10 +8,10 @@ import { destinationName, jsonBody, type DestinationKind } from './destination.t
  */
 
 export const opsgenieSettings = z.strictObject({
-  name: destinationName,
+  ...commonSettings,
   kind: z.literal('opsgenie'),
   apiKey: z.string().regex(/^[A-Za-z0-9_-]{20,200}$/),
-  /** `jsm` is Jira Service Management, the successor of Opsgenie. */
+  /** `jsm` is Jira Service Management, which replaces Opsgenie. That ends on 5 April 2027. */
   region: z.enum(['us', 'eu', 'jsm']).default('us'),
 });
 

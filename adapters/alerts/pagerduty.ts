@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { truncate, type Alert } from './alert.ts';
-import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
+import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
 
 /**
  * PagerDuty's Events API v2. Each key has one alert, which is triggered and resolved. The routing
@@ -8,7 +8,7 @@ import { destinationName, jsonBody, type DestinationKind } from './destination.t
  */
 
 export const pagerdutySettings = z.strictObject({
-  name: destinationName,
+  ...commonSettings,
   kind: z.literal('pagerduty'),
   routingKey: z.string().regex(/^[A-Za-z0-9]{32}$/),
   region: z.enum(['us', 'eu']).default('us'),

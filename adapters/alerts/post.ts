@@ -1,13 +1,13 @@
 import { lookup, type LookupAddress } from 'node:dns';
-import { request as requestByHttp } from 'node:http';
+import { request as requestByHttp, type Agent } from 'node:http';
 import { request as requestByHttps } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import type { DestinationReply, DestinationRequest } from './destination.ts';
-import type { AlertScope } from './index.ts';
 import { isPublic } from './public-address.ts';
+import type { AlertScope } from './url.ts';
 
 /**
- * One POST to a URL from an SSM parameter. The address is checked at connection time, so DNS cannot
+ * One request to a destination. The address is checked at connection time, so DNS cannot
  * redirect it afterwards. No redirect is followed, and the response is limited in size. Errors
  * never quote the URL.
  */
@@ -44,6 +44,7 @@ const publicLookup = restrictLookup(isPublic);
 
 const isAllowedUrl = (url: URL, scope: AlertScope): boolean => {
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  if (scope === 'any') return true;
   if (scope === 'loopback') return url.protocol === 'http:' && host === '127.0.0.1';
   // `publicLookup` checks host names, but an IP address bypasses it.
   return url.protocol === 'https:' && (isIP(host) === 0 || isPublic(host));
@@ -69,13 +70,20 @@ export const toNoResponseError = (error: unknown, signal: AbortSignal): NoRespon
 const parseSeconds = (header: string | undefined): number | undefined =>
   /^\d{1,6}$/.test(header ?? '') ? Number(header) : undefined;
 
+interface PostTarget {
+  readonly reach: AlertScope;
+  readonly signal: AbortSignal;
+  /** For a proxy, which resolves names itself. It is therefore used only with the scope `any`. */
+  readonly getAgent?: ((url: URL) => Agent) | undefined;
+}
+
 /**
  * @throws NoResponseError if no complete response arrived before `signal` aborted, or if the
  * address is not allowed.
  */
 export const post = async (
   request: DestinationRequest,
-  target: { readonly reach: AlertScope; readonly signal: AbortSignal },
+  target: PostTarget,
 ): Promise<PostResponse> => {
   const { reach: scope, signal } = target;
   const url = new URL(request.url);
@@ -83,13 +91,13 @@ export const post = async (
     throw new NoResponseError('it leads to an address that is not public');
   const body = Buffer.from(request.body, 'utf8');
   const headers = { ...request.headers, 'content-length': String(body.length) };
-  const send = scope === 'public' ? requestByHttps : requestByHttp;
+  const send = url.protocol === 'https:' ? requestByHttps : requestByHttp;
   try {
     return await new Promise<PostResponse>((resolve, reject) => {
       const options = {
-        method: 'POST',
+        method: request.method ?? 'POST',
         headers,
-        agent: false as const,
+        agent: (scope === 'any' && target.getAgent?.(url)) || false,
         signal,
         maxHeaderSize: maxHeaderBytes,
       };
@@ -120,7 +128,11 @@ export const post = async (
           response.once('error', reject);
         },
       );
-      call.once('error', reject);
+      call.on('error', reject);
+      // A request that still waits for a proxy's tunnel does not react to its signal.
+      signal.addEventListener('abort', () => {
+        reject(signal.reason as Error);
+      });
       call.end(body);
     });
   } catch (error) {

@@ -127,7 +127,7 @@ describe('each service', () => {
     [{ kind: 'pagerduty', routingKey: 'x'.repeat(32) }, 'refused it (status 400)'],
     [{ kind: 'opsgenie', apiKey: 'x'.repeat(36) }, 'refused it (status 401)'],
     [{ kind: 'telegram', token: `123456:${'x'.repeat(35)}` }, 'refused it (status 401)'],
-    [{ kind: 'telegram', chat: '-100' }, 'refused it (status 400)'],
+    [{ kind: 'telegram', chat: '-100' }, 'refused it (status 400): chat not found'],
     [
       { kind: 'webhook', secrets: [`whsec_${Buffer.alloc(32).toString('base64')}`] },
       'refused it (status 401)',

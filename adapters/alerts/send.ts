@@ -1,3 +1,4 @@
+import type { Agent } from 'node:http';
 import { logFailure } from '../os/failure-log.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Alert } from './alert.ts';
@@ -5,14 +6,12 @@ import { bindDestination, type Destination, type Hosts, type AlertScope } from '
 import { post, NoResponseError, type PostResponse } from './post.ts';
 
 /**
- * Sends one alert to one destination, with a few attempts per invocation. Lambda retries the whole
- * invocation after one minute, and again after two more.
+ * Sends one alert to one destination, with a few attempts. The caller retries after a minute.
  */
 
 const attemptTimeoutMs = durationMs(5_000);
 const retryDelays: readonly DurationMs[] = [durationMs(500), durationMs(2_000)];
-/** If a service requests a longer delay, the next invocation retries. */
-const maxRetryDelayMs = 5_000;
+const defaultMaxWaitMs = 5_000;
 
 export interface SendOutcome {
   readonly name: string;
@@ -20,12 +19,17 @@ export interface SendOutcome {
   readonly taken: boolean;
   /** For operators: `taken`, or the reason for the failure. It never quotes the request. */
   readonly how: string;
+  /** What the operator should change, although the alert may have arrived. */
+  readonly advice?: string;
 }
 
 export interface SendDeps {
   readonly clock: Clock;
   readonly hosts: Hosts;
   readonly reach: AlertScope;
+  readonly getAgent?: (url: URL) => Agent;
+  /** If a service requests a longer delay than this, the attempt fails. */
+  readonly maxWaitMs?: number;
 }
 
 const isRetryable = (status: number): boolean => status === 408 || status === 429 || status >= 500;
@@ -48,8 +52,9 @@ export const sendTo = async (
   signal: AbortSignal,
 ): Promise<SendOutcome> => {
   const { name, kind } = destination;
-  const { clock, hosts, reach } = deps;
-  const bound = bindDestination(destination);
+  const { clock, hosts, reach, getAgent, maxWaitMs = defaultMaxWaitMs } = deps;
+  let bound = bindDestination(destination);
+  let moved: { advice: string } | undefined;
   let reason = 'no time was left';
   for (const delay of [...retryDelays, undefined]) {
     if (signal.aborted) break;
@@ -61,10 +66,18 @@ export const sendTo = async (
       });
       response = await post(request, {
         reach,
+        getAgent,
         signal: AbortSignal.any([signal, clock.timeout(attemptTimeoutMs)]),
       });
-      if (bound.isAccepted(response)) return { name, kind, taken: true, how: 'taken' };
-      reason = describeRefusal(response.status);
+      if (bound.isAccepted(response)) return { name, kind, taken: true, how: 'taken', ...moved };
+      const detail = bound.getReason(response);
+      reason = `${describeRefusal(response.status)}${detail === undefined ? '' : `: ${detail}`}`;
+      const move = bound.findMove(response);
+      if (move) {
+        bound = move.bound;
+        moved = { advice: move.advice };
+        continue;
+      }
       if (!isRetryable(response.status)) break;
     } catch (error) {
       if (!(error instanceof NoResponseError))
@@ -72,11 +85,10 @@ export const sendTo = async (
       reason = error instanceof NoResponseError ? error.message : 'the request could not be made';
     }
     const retryAfter = response && (response.retryAfterSeconds ?? bound.getRetryAfter(response));
-    if (delay === undefined || (retryAfter !== undefined && retryAfter * 1_000 > maxRetryDelayMs))
-      break;
+    if (delay === undefined || (retryAfter !== undefined && retryAfter * 1_000 > maxWaitMs)) break;
     await clock
-      .sleep(retryAfter === undefined ? delay : durationMs(retryAfter * 1_000), signal)
+      .sleep(retryAfter === undefined ? delay : durationMs(Math.ceil(retryAfter * 1_000)), signal)
       .catch(() => undefined);
   }
-  return { name, kind, taken: false, how: reason };
+  return { name, kind, taken: false, how: reason, ...moved };
 };

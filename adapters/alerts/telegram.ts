@@ -1,7 +1,14 @@
 import * as z from 'zod';
 import { tryParseAnyJson, tryParseJson } from '../../core/parse.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { truncate } from './alert.ts';
-import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
+import {
+  commonSettings,
+  isQuiet,
+  jsonBody,
+  maxChatTextLength,
+  type DestinationKind,
+} from './destination.ts';
 
 /**
  * Telegram's Bot API, sendMessage. The token is part of the URL. Telegram does not deduplicate
@@ -9,15 +16,14 @@ import { destinationName, jsonBody, type DestinationKind } from './destination.t
  */
 
 export const telegramSettings = z.strictObject({
-  name: destinationName,
+  ...commonSettings,
   kind: z.literal('telegram'),
   token: z.string().regex(/^\d{6,20}:[A-Za-z0-9_-]{30,100}$/),
   /** A chat's id, or a public channel's @name. */
   chat: z.string().regex(/^(?:-?\d{1,20}|@[A-Za-z]\w{4,31})$/),
+  /** The `message_thread_id` of a topic in a forum group. */
+  topic: z.number().int().min(1).optional(),
 });
-
-/** Telegram allows 4096 characters without markup. This leaves room for the subject and links. */
-const maxTextLength = 3_000;
 
 const escapeHtml = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
@@ -26,31 +32,45 @@ const escapeAttribute = (text: string): string => escapeHtml(text).replaceAll('"
 const rateLimitReply = z.looseObject({
   parameters: z.looseObject({ retry_after: z.number().int().min(0) }),
 });
+const migrationReply = z.looseObject({
+  parameters: z.looseObject({ migrate_to_chat_id: z.number().int() }),
+});
+const knownReasons =
+  /chat not found|message thread not found|TOPIC_CLOSED|bot was kicked|bot was blocked|bot is not a member|not enough rights/;
 const okReply = z.looseObject({ ok: z.literal(true) });
 
 export const telegram: DestinationKind<z.output<typeof telegramSettings>> = {
-  buildRequest: (alert, { token, chat }, { hosts }) => {
+  // A group takes 20 messages a minute.
+  intervalMs: durationMs(3_100),
+  buildRequest: (alert, { token, chat, topic }, { hosts }) => {
     const links = alert.links.map(
       ({ href, text }) => `<a href="${escapeAttribute(href)}">${escapeHtml(text)}</a>`,
     );
     const text = [
       `<b>${escapeHtml(alert.subject)}</b>`,
-      escapeHtml(truncate(alert.text, maxTextLength)),
+      escapeHtml(truncate(alert.text, maxChatTextLength)),
       ...links,
     ].join('\n\n');
-    const quiet = alert.over || alert.severity === 'info';
     return {
       url: `${hosts.telegram}/bot${token}/sendMessage`,
       ...jsonBody({
         chat_id: chat,
+        message_thread_id: topic,
         text,
         parse_mode: 'HTML',
         link_preview_options: { is_disabled: true },
-        disable_notification: quiet,
+        disable_notification: isQuiet(alert),
       }),
     };
   },
   isAccepted: ({ status, body }) =>
     status === 200 && okReply.safeParse(tryParseAnyJson(body)).success,
   getRetryAfter: ({ body }) => tryParseJson(rateLimitReply, body)?.parameters.retry_after,
+  getReason: ({ body }) => knownReasons.exec(body)?.[0],
+  findMove: ({ body }, settings) => {
+    const chat = tryParseJson(migrationReply, body)?.parameters.migrate_to_chat_id;
+    if (chat === undefined) return undefined;
+    const advice = `the group is now a supergroup, so set chat to "${chat}"`;
+    return { settings: { ...settings, chat: String(chat) }, advice };
+  },
 };

@@ -1,33 +1,15 @@
 import { createHmac } from 'node:crypto';
-import { isIP } from 'node:net';
 import * as z from 'zod';
 import type { Alert } from './alert.ts';
-import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
-import { isPublic } from './public-address.ts';
+import { commonSettings, jsonBody, type DestinationKind } from './destination.ts';
 
 /** Any HTTPS receiver. Requests are signed with the Standard Webhooks scheme. */
 
-const maxUrlLength = 1_000;
 const minSecretBytes = 24;
 const maxSecretBytes = 64;
 const prefix = 'whsec_';
 
 const decodeSecret = (secret: string): Buffer => Buffer.from(secret.slice(prefix.length), 'base64');
-
-const dottedHostPattern = /^(?:[a-z0-9_-]+\.)+[a-z0-9-]+$/;
-/** Host names that are never public. The resolved address is checked when the request is made. */
-const internalHostPattern = /(?:^|\.)(?:localhost|local|internal|lan|home\.arpa)$/;
-
-const isPublicUrl = (text: string): boolean => {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '' || url.hash !== '') {
-    return false;
-  }
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
-  return isIP(host) === 0
-    ? dottedHostPattern.test(host) && !internalHostPattern.test(host)
-    : isPublic(host);
-};
 
 const isSecret = (text: string): boolean => {
   const bytes = decodeSecret(text);
@@ -44,20 +26,14 @@ export const webhookSecrets = z
   .min(1)
   .max(2);
 
-const settingsWith = (isAllowedUrl: (text: string) => boolean) =>
+export const webhookSettings = (url: z.ZodType<string>) =>
   z.strictObject({
-    name: destinationName,
+    ...commonSettings,
     kind: z.literal('webhook'),
-    url: z.string().max(maxUrlLength).refine(isAllowedUrl),
+    url,
     /** During a rotation there are two secrets, and so two signatures. */
     secrets: webhookSecrets,
   });
-
-export const webhookSettings = settingsWith(isPublicUrl);
-/** For the local cloud: allows only this machine. */
-export const loopbackWebhookSettings = settingsWith((text) =>
-  /^http:\/\/127\.0\.0\.1:\d{1,5}\//.test(text),
-);
 
 /** HMAC-SHA256 over id, timestamp and body, formatted as `v1,` and base64. */
 export const signWebhook = (
@@ -90,7 +66,7 @@ const toPayload = ({
   links,
 });
 
-export const webhook: DestinationKind<z.output<typeof webhookSettings>> = {
+export const webhook: DestinationKind<z.output<ReturnType<typeof webhookSettings>>> = {
   buildRequest: (alert, settings, { nowSeconds }) => {
     const { headers, body } = jsonBody({
       type: `baton.${alert.kind}`,

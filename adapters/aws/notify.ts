@@ -1,26 +1,19 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
 import { logFailure } from '../os/failure-log.ts';
-import type { Notice } from '../../core/approvals/notice.ts';
+import { getNoticeAttributes, type Notice } from '../../core/approvals/notice.ts';
 import { toPrintable, toOneLine } from '../../core/safety/text.ts';
 import { withSignal } from './signal.ts';
 
 const maxSubjectLength = 100;
 
-/** Subscribers route a notice by these attributes, never by parsing its text. */
-const toMessageAttributes = ({
-  kind,
-  validator,
-  execution,
-  test,
-  page,
-  over,
-}: Notice): Record<string, { DataType: 'String'; StringValue: string }> =>
+const toMessageAttributes = (
+  notice: Notice,
+): Record<string, { DataType: 'String'; StringValue: string }> =>
   Object.fromEntries(
-    Object.entries({ kind, validator, execution, test, page, over }).flatMap(([name, value]) =>
-      value === undefined
-        ? []
-        : [[name, { DataType: 'String' as const, StringValue: String(value) }]],
-    ),
+    Object.entries(getNoticeAttributes(notice)).map(([name, StringValue]) => [
+      name,
+      { DataType: 'String', StringValue },
+    ]),
   );
 
 /**

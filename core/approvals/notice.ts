@@ -29,3 +29,13 @@ export interface Notice {
   /** The id of the alert test, for kind `test`. It is not the code that operators type. */
   readonly test?: string;
 }
+
+/** Subscribers route a notice by these attributes, never by parsing its text. */
+export const getNoticeAttributes = (notice: Notice): Record<string, string> => {
+  const { kind, severity, validator, execution, test, page, over } = notice;
+  return Object.fromEntries(
+    Object.entries({ kind, severity, validator, execution, test, page, over })
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => [name, String(value)]),
+  );
+};

@@ -2,12 +2,13 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
 import { readRequestBytes, closeServer, listen } from '../../local/loopback.ts';
-import type { Hosts, RelaySettings } from '../../adapters/alerts/index.ts';
+import type { Destination, Hosts, RelaySettings } from '../../adapters/alerts/index.ts';
+import { discordMessage, RateLimits, slackMessage } from './chat-services.ts';
 
 /**
- * Fakes of PagerDuty, Opsgenie, Telegram and a webhook receiver. They validate requests, and return
- * the documented responses and errors. They were written from the services' documentation, not from
- * adapters/alerts.
+ * Fakes of PagerDuty, Opsgenie, Telegram, Discord, Slack, a webhook receiver and a heartbeat service.
+ * They validate requests, and return the documented responses and errors. They were written from the
+ * services' documentation, not from adapters/alerts.
  */
 
 export const routingKey = 'R0UT1NGKEY00000000000000000SECRE';
@@ -24,6 +25,9 @@ export const everySecret = [
   hookSecret,
   oldHookSecret,
   'hookpathSECRET',
+  'discordSECRET',
+  'slackSECRET',
+  'pingSECRET',
 ];
 
 const characters = (maxLength: number) => z.string().min(1).max(maxLength);
@@ -76,6 +80,7 @@ const html = z
   );
 const message = z.strictObject({
   chat_id: z.string(),
+  message_thread_id: z.number().int().optional(),
   text: html,
   parse_mode: z.literal('HTML'),
   link_preview_options: z.strictObject({ is_disabled: z.literal(true) }),
@@ -87,6 +92,8 @@ export const requestSchemas = {
   pagerduty: event,
   opsgenie: z.union([created, closed]),
   telegram: message,
+  discord: discordMessage,
+  slack: slackMessage,
 } as const;
 
 export interface Scripted {
@@ -137,6 +144,14 @@ export class Receivers {
   readonly pagerduty = new Map<string, { count: number; event: z.output<typeof event> }>();
   readonly opsgenie = new Map<string, { count: number; alert: z.output<typeof created> }>();
   readonly telegram: z.output<typeof message>[] = [];
+  readonly discord: z.output<typeof discordMessage>[] = [];
+  readonly slack: z.output<typeof slackMessage>[] = [];
+  readonly limits = new RateLimits();
+  /** Set it to turn the Telegram group into a supergroup with this id. */
+  supergroup: number | undefined;
+  /** The topics of the Telegram group. */
+  readonly topics = [7];
+  pings = 0;
   /** Webhook bodies, by id. */
   readonly hooks = new Map<string, string>();
   readonly received: Received[] = [];
@@ -164,7 +179,19 @@ export class Receivers {
     };
   }
 
-  /** One destination of each kind, as the SSM parameter would list them. */
+  /** The chats that take a webhook URL. */
+  chats(): Destination[] {
+    return [
+      { name: 'guild', kind: 'discord', url: `${this.url}/discord/api/webhooks/1/discordSECRET` },
+      { name: 'team', kind: 'slack', url: `${this.url}/slack/services/T1/B1/slackSECRET` },
+    ];
+  }
+
+  heartbeat(): { url: string } {
+    return { url: `${this.url}/ping/pingSECRET` };
+  }
+
+  /** One destination of each other kind, as the SSM parameter would list them. */
   settings(): RelaySettings {
     return {
       destinations: [
@@ -207,7 +234,9 @@ export class Receivers {
     }
     const isJson =
       request.method === 'POST' && request.headers['content-type'] === 'application/json';
-    const reply = scripted ?? (isJson ? this.#respond(item) : { status: 415 });
+    const isPing = request.method === 'GET' && path === '/ping/pingSECRET';
+    if (isPing && !scripted) this.pings += 1;
+    const reply = scripted ?? (isJson ? this.#respond(item) : { status: isPing ? 200 : 415 });
     response
       .writeHead(reply.status, { 'content-type': 'application/json', ...reply.headers })
       .end(reply.body ?? '');
@@ -224,6 +253,8 @@ export class Receivers {
       return this.#alert(received, rest.slice(2));
     }
     if (service === 'telegram') return this.#message(received, rest.join('/'));
+    if (service === 'discord') return this.#discord(received);
+    if (service === 'slack') return this.#slack(received);
     if (service === 'hook') return this.#hook(received);
     return { status: 404 };
   }
@@ -286,14 +317,26 @@ export class Receivers {
   }
 
   #message({ body }: Received, path: string): Scripted {
-    const refused = (status: number, description: string): Scripted =>
-      jsonResponse(status, { ok: false, error_code: status, description });
+    const refused = (status: number, description: string, parameters?: object): Scripted =>
+      jsonResponse(status, { ok: false, error_code: status, description, parameters });
     const [, token = '', method = ''] = /^bot([^/]+)\/(\w+)$/.exec(path) ?? [];
     if (token !== botToken) return refused(401, 'Unauthorized');
     if (method !== 'sendMessage') return refused(404, 'Not Found: method not found');
     const found = message.safeParse(JSON.parse(body));
     if (!found.success) return refused(400, `Bad Request: ${listIssues(found.error).join(', ')}`);
-    if (found.data.chat_id !== chat) return refused(400, 'Bad Request: chat not found');
+    const { chat_id: id, message_thread_id: topic } = found.data;
+    if (id === chat && this.supergroup !== undefined) {
+      const description = 'Bad Request: group chat was upgraded to a supergroup chat';
+      return refused(400, description, { migrate_to_chat_id: this.supergroup });
+    }
+    if (id !== String(this.supergroup ?? chat)) return refused(400, 'Bad Request: chat not found');
+    if (topic !== undefined && !this.topics.includes(topic)) {
+      return refused(400, 'Bad Request: message thread not found');
+    }
+    const seconds = Math.ceil(this.limits.admit('telegram') ?? 0);
+    if (seconds > 0) {
+      return refused(429, `Too Many Requests: retry after ${seconds}`, { retry_after: seconds });
+    }
     this.telegram.push(found.data);
     return jsonResponse(200, {
       ok: true,
@@ -304,6 +347,35 @@ export class Receivers {
         text: found.data.text,
       },
     });
+  }
+
+  #discord({ path, body }: Received): Scripted {
+    const { pathname, searchParams } = new URL(path, this.url);
+    if (pathname !== '/discord/api/webhooks/1/discordSECRET') {
+      return jsonResponse(401, { message: 'Invalid Webhook Token', code: 50_027 });
+    }
+    const found = discordMessage.safeParse(JSON.parse(body));
+    if (!found.success) return jsonResponse(400, { message: 'Invalid Form Body', code: 50_035 });
+    const seconds = this.limits.admit('discord');
+    if (seconds !== undefined) {
+      const message = 'You are being rate limited.';
+      return jsonResponse(429, { message, retry_after: seconds, global: false });
+    }
+    this.discord.push(found.data);
+    return searchParams.get('wait') === 'true' ? jsonResponse(200, { id: '1' }) : { status: 204 };
+  }
+
+  #slack({ path, body }: Received): Scripted {
+    if (path !== '/slack/services/T1/B1/slackSECRET') return { status: 403, body: 'invalid_token' };
+    const found = slackMessage.safeParse(JSON.parse(body));
+    if (!found.success) return { status: 400, body: 'invalid_blocks' };
+    const seconds = this.limits.admit('slack');
+    if (seconds !== undefined) {
+      const headers = { 'retry-after': String(Math.ceil(seconds)) };
+      return { status: 429, headers, body: 'rate_limited' };
+    }
+    this.slack.push(found.data);
+    return { status: 200, body: 'ok' };
   }
 
   #hook(received: Received): Scripted {

@@ -32,6 +32,8 @@ const destinations = relaySettings('public').parse({
     { name: 'on-call', kind: 'pagerduty', routingKey },
     { name: 'ops', kind: 'opsgenie', apiKey },
     { name: 'chat', kind: 'telegram', token: botToken, chat },
+    { name: 'guild', kind: 'discord', url: 'https://discord.com/api/webhooks/1/discordSECRET' },
+    { name: 'team', kind: 'slack', url: 'https://hooks.slack.com/services/T1/B1/slackSECRET' },
     {
       name: 'hook',
       kind: 'webhook',
@@ -170,7 +172,7 @@ const parameter = target<{ text: string }>({
     ensure(found.destinations.length >= 1 && found.destinations.length <= 10, 'too many');
     for (const destination of found.destinations) {
       ensure(/^[a-z0-9-]{1,40}$/.test(destination.name), 'a name');
-      if (destination.kind !== 'webhook') continue;
+      if (!('url' in destination)) continue;
       const { protocol, hostname, username } = new URL(destination.url);
       ensure(
         protocol === 'https:' && username === '' && hostname.includes('.'),

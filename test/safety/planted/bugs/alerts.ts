@@ -8,8 +8,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/send.ts',
-        'reason = describeRefusal(response.status);',
-        'reason = `${describeRefusal(response.status)}: ${response.body}`;',
+        'const detail = bound.getReason(response);',
+        'const detail: string | undefined = response.body;',
       ),
     ],
     catchers: [test('adapters/alerts/send.test.ts')],
@@ -115,8 +115,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/telegram.ts',
-        'escapeHtml(truncate(alert.text, maxTextLength))',
-        'truncate(alert.text, maxTextLength)',
+        'escapeHtml(truncate(alert.text, maxChatTextLength))',
+        'truncate(alert.text, maxChatTextLength)',
       ),
     ],
     catchers: [test('adapters/alerts/destinations.test.ts')],

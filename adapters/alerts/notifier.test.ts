@@ -1,0 +1,226 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { Notice } from '../../core/approvals/notice.ts';
+import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
+import { botToken, chat, everySecret, Receivers } from '../../test/support/relay.ts';
+import { parseAlertsFile } from './alerts-file.ts';
+import type { Destination } from './index.ts';
+import { Notifier } from './notifier.ts';
+
+let receivers: Receivers;
+let nowMs = 0;
+let logs: string[] = [];
+/** Real requests, and sleeps that only move the time. */
+const clock: Clock = {
+  epochMs: () => epochMs(1_764_302_400_000 + nowMs),
+  monotonicMs: () => monotonicMs(nowMs),
+  sleep: async (length) => {
+    nowMs += length;
+  },
+  timeout: (length) => AbortSignal.timeout(length),
+};
+const { signal } = new AbortController();
+
+beforeEach(async () => {
+  nowMs = 0;
+  logs = [];
+  receivers = new Receivers();
+  receivers.limits.nowMs = () => nowMs;
+  await receivers.start();
+});
+afterEach(async () => {
+  await receivers.close();
+  for (const secret of everySecret) expect(logs.join()).not.toContain(secret);
+});
+
+const find = (kind: Destination['kind'], change: object = {}): Destination =>
+  ({
+    ...[...receivers.settings().destinations, ...receivers.chats()].find((d) => d.kind === kind),
+    ...change,
+  }) as Destination;
+const create = (...destinations: Destination[]): Notifier =>
+  new Notifier({
+    settings: { destinations, heartbeat: receivers.heartbeat() },
+    clock,
+    env: {},
+    log: (message) => logs.push(message),
+    hosts: receivers.hosts(),
+  });
+const notice = (index: number, change: Partial<Notice> = {}): Notice => ({
+  kind: 'trouble',
+  severity: 'warning',
+  page: index.toString(16),
+  over: false,
+  subject: `Baton: hub-${index}: missing duties`,
+  message: `hub-${index}: ${'It missed 40 of the last 100 blocks. '.repeat(6)}`,
+  ...change,
+});
+const chats = ['telegram', 'discord', 'slack'] as const;
+const listMessages = (kind: (typeof chats)[number]): string[] =>
+  receivers[kind].map((message) => JSON.stringify(message));
+
+describe.each(chats)('%s', (kind) => {
+  test.each([1, 12])(
+    'a burst of 100 alerts of size %i loses none, critical first',
+    async (size) => {
+      const notifier = create(find(kind));
+      const notices = Array.from({ length: 100 }, (_, index) =>
+        notice(index, {
+          severity: index >= 98 ? 'critical' : 'warning',
+          message: notice(index).message.repeat(size),
+        }),
+      );
+      const sent = await Promise.all(notices.map((item) => notifier.send(item, signal)));
+      expect(sent).not.toContain(false);
+      expect(receivers.limits.refused).toBe(0);
+      const messages = listMessages(kind);
+      for (const { message } of notices) {
+        expect(messages.filter((text) => text.includes(message))).toHaveLength(1);
+      }
+      expect(messages[0]).toContain('hub-98');
+      expect(messages.slice(0, 2).join()).toContain('hub-99');
+      if (size === 1) expect(nowMs).toBeLessThan(40_000);
+    },
+  );
+
+  test('waits out a rate limit that another sender used up', async () => {
+    while (receivers.limits.admit(kind) === undefined);
+    expect(await create(find(kind)).send(notice(1), signal)).toBe(true);
+    expect(listMessages(kind)).toHaveLength(1);
+  });
+
+  test('a resolution in the same burst follows its alert', async () => {
+    const notifier = create(find(kind));
+    const first = notifier.send(notice(1), signal);
+    nowMs += 1;
+    await Promise.all([first, notifier.send(notice(1, { over: true, message: 'Over.' }), signal)]);
+    expect(listMessages(kind).join()).toMatch(/It missed.*Over\./);
+  });
+});
+
+test('text from a chain cannot mention anyone or add markup', async () => {
+  const text = '@everyone <!channel> <@U1> ``` [x](https://evil.example) *b*';
+  await create(...receivers.chats()).deliver(notice(1, { subject: text, message: text }), signal);
+  const [discord] = receivers.discord;
+  expect(discord?.allowed_mentions).toEqual({ parse: [] });
+  expect(discord?.content).toContain('\\@everyone \\<!channel\\> \\<\\@U1\\> \\`\\`\\` \\[x\\]');
+  expect(discord?.embeds[0]?.description).toMatch(/^```\n[^`]+\n```$/);
+  expect(receivers.slack[0]?.text).toContain('&lt;!channel&gt;');
+  expect(receivers.slack[0]?.blocks[0]?.elements[0]?.elements[1]).toEqual({
+    type: 'text',
+    text: `\n${text}`,
+  });
+});
+
+test.each<[Partial<Notice>, string[]]>([
+  [{ severity: 'info' }, []],
+  [{ severity: 'warning' }, ['hook']],
+  [{ severity: 'warning', over: true }, ['hook', 'on-call']],
+  [{ severity: 'critical' }, ['hook', 'guild', 'on-call']],
+  [{ kind: 'waiting', severity: undefined }, ['hook', 'guild']],
+  [{ kind: 'answered', severity: undefined, over: true }, ['hook', 'guild', 'on-call']],
+  [{ kind: 'test', severity: undefined }, ['hook', 'guild', 'on-call']],
+] as [Partial<Notice>, string[]][])(
+  'with minimum severities, %j goes to %j',
+  async (change, names) => {
+    const outcomes = await create(
+      find('webhook', { minSeverity: 'warning' }),
+      find('discord', { minSeverity: 'error' }),
+      find('pagerduty', { minSeverity: 'critical' }),
+    ).deliver(notice(1, change), signal);
+    expect(outcomes.filter(({ taken }) => taken).map(({ name }) => name)).toEqual(names);
+  },
+);
+
+test('a Telegram group that became a supergroup still gets the alert, in its topic', async () => {
+  receivers.supergroup = -1009999;
+  expect(await create(find('telegram', { topic: 7 })).send(notice(1), signal)).toBe(true);
+  expect(receivers.telegram).toMatchObject([{ chat_id: '-1009999', message_thread_id: 7 }]);
+  expect(logs).toEqual([
+    'chat (telegram): the group is now a supergroup, so set chat to "-1009999".',
+  ]);
+});
+
+test.each([
+  ['discord', 'refused it (status 401): invalid webhook token'],
+  ['slack', 'refused it (status 403): invalid_token'],
+] as const)('a revoked %s webhook is named as such', async (kind, how) => {
+  const { url } = find(kind) as { url: string };
+  expect(await create(find(kind, { url: `${url}2` })).deliver(notice(1), signal)).toMatchObject([
+    { taken: false, how },
+  ]);
+});
+
+describe('a destination that is down', () => {
+  const refuse = (): void => {
+    receivers.scripts['pagerduty'] = [{ status: 403 }];
+  };
+
+  test('is retried after a minute, without repeating the alert elsewhere', async () => {
+    const notifier = create(find('pagerduty'), find('slack'));
+    refuse();
+    expect(await notifier.send(notice(1), signal)).toBe(true);
+    await notifier.tick(signal);
+    expect(receivers.pagerduty.size).toBe(0);
+    nowMs += 60_000;
+    await notifier.tick(signal);
+    expect([receivers.pagerduty.size, receivers.slack.length]).toEqual([1, 1]);
+  });
+
+  test('does not get an alert that was resolved meanwhile', async () => {
+    const notifier = create(find('pagerduty'), find('slack'));
+    refuse();
+    await notifier.send(notice(1), signal);
+    await notifier.send(notice(1, { over: true }), signal);
+    nowMs += 60_000;
+    await notifier.tick(signal);
+    expect(receivers.pagerduty.size).toBe(0);
+  });
+
+  test('is left to the caller if it is the only one, and called once a minute', async () => {
+    const notifier = create(find('pagerduty'));
+    refuse();
+    expect(await notifier.send(notice(1), signal)).toBe(false);
+    expect(await notifier.send(notice(1), signal)).toBe(false);
+    expect(receivers.received).toHaveLength(1);
+    nowMs += 60_000;
+    expect(await notifier.send(notice(1), signal)).toBe(true);
+  });
+});
+
+test('the heartbeat is pinged once a minute, and a failure is logged', async () => {
+  const notifier = create();
+  for (; nowMs < 150_000; nowMs += 10_000) await notifier.tick(signal);
+  expect(receivers.pings).toBe(3);
+  receivers.scripts['ping'] = [{ status: 404 }];
+  expect(await notifier.ping(signal)).toBe(false);
+  expect(logs).toEqual(['The heartbeat failed: refused it (status 404).']);
+});
+
+describe('the alerts file', () => {
+  const parse = (destination: object, env = {}) =>
+    parseAlertsFile(
+      { destinations: [{ name: 'a', ...destination }] },
+      { file: 'alerts.yaml', env },
+    );
+
+  test('takes secrets from the environment, and private addresses', async () => {
+    const heartbeat = { url: { env: 'PING' } };
+    const destinations = [{ name: 'a', kind: 'telegram', token: { env: 'TOKEN' }, chat }];
+    const env = { TOKEN: `${botToken}\n`, PING: 'http://10.0.0.5/ping' };
+    expect(await parseAlertsFile({ destinations, heartbeat }, { file: 'a', env })).toEqual({
+      destinations: [{ name: 'a', kind: 'telegram', token: botToken, chat }],
+      heartbeat: { url: env.PING },
+    });
+  });
+
+  test.each([
+    [{ url: { env: 'HOOK' } }, 'destinations.0.url: the environment variable HOOK is not set'],
+    [{ url: 'hooks.slack.com/SECRET' }, 'destinations.0.url: expected an http or https URL'],
+    [{ url: 'https://a.example', 'x:SECRET': null }, 'destinations.0: has an unknown field'],
+    [{ url: 'https://a.example', minSeverity: 'high' }, 'destinations.0.minSeverity: Invalid'],
+  ])('names the field of %j, and not its value', async (fields, message) => {
+    const error = String(await parse({ kind: 'slack', ...fields }).catch((e: unknown) => e));
+    expect(error).toContain(`alerts.yaml: ${message}`);
+    expect(error).not.toContain('SECRET');
+  });
+});

@@ -1,0 +1,43 @@
+import * as z from 'zod';
+import { durationMs } from '../../core/safety/time.ts';
+import { escapeSlackText } from '../../core/slack/message.ts';
+import { truncate } from './alert.ts';
+import {
+  commonSettings,
+  jsonBody,
+  maxChatTextLength,
+  type DestinationKind,
+} from './destination.ts';
+
+/** A Slack incoming webhook, which needs no app with buttons. The token is part of the URL. */
+
+export const slackSettings = (url: z.ZodType<string>) =>
+  z.strictObject({ ...commonSettings, kind: z.literal('slack'), url });
+
+const maxPreviewLength = 300;
+
+export const slack: DestinationKind<{ readonly url: string }> = {
+  intervalMs: durationMs(1_100),
+  buildRequest: ({ subject, text, links }, { url }) => {
+    // Slack shows rich text literally, so nothing in it becomes a mention or markup.
+    const elements = [
+      { type: 'text', text: subject, style: { bold: true } },
+      { type: 'text', text: `\n${truncate(text, maxChatTextLength)}` },
+      ...links.flatMap((link) => [
+        { type: 'text', text: '\n' },
+        { type: 'link', url: link.href, text: link.text },
+      ]),
+    ];
+    return {
+      url,
+      ...jsonBody({
+        text: escapeSlackText(subject, maxPreviewLength),
+        mrkdwn: false,
+        unfurl_links: false,
+        blocks: [{ type: 'rich_text', elements: [{ type: 'rich_text_section', elements }] }],
+      }),
+    };
+  },
+  isAccepted: ({ status, body }) => status === 200 && body.trim() === 'ok',
+  getReason: ({ body }) => /^[a-z]+(_[a-z]+){1,6}$/.exec(body.trim())?.[0],
+};
