@@ -6,6 +6,7 @@ import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { regionName } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
+import { parseListenAddress, type ListenAddress } from '../core/listen-address.ts';
 import { parseWith } from '../core/parse.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
@@ -52,6 +53,8 @@ export const guardConfig = z.strictObject({
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
   /** Only for policy `ask`. */
   peers: peers.optional(),
+  /** `[HOST:]PORT` for `/holder` and `/metrics`. Without it, the guard serves neither. */
+  listen: z.union([z.string(), z.number()]).optional(),
   build: z.string().min(1).max(80),
 });
 export type GuardConfig = z.infer<typeof guardConfig>;
@@ -84,6 +87,27 @@ const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig, file:
   }
 };
 
+/** The guard's unit may not bind a lower one. */
+const minPort = 1_024;
+
+/** @throws BatonError ConfigInvalid. */
+export const getListenAddress = ({ listen, chain, peers }: GuardConfig): ListenAddress | null => {
+  if (listen === undefined) return null;
+  const address = parseListenAddress(String(listen), 'listen', 'ConfigInvalid');
+  const { port } = address;
+  const invalid = (reason: string): BatonError =>
+    new BatonError('ConfigInvalid', `listen is ${JSON.stringify(listen)}: ${reason}`, {
+      field: 'listen',
+      fix: 'Choose a free port, such as 9751.',
+    });
+  if (port < minPort) throw invalid(`expected a port from ${minPort}`);
+  // The listener starts first, and would take the port from the signer, the node or the peers.
+  if (new RegExp(`(?:Port"|[\\w\\]]):${port}\\b`).test(JSON.stringify([chain, peers?.listen]))) {
+    throw invalid(`chain or peers already uses port ${port}`);
+  }
+  return address;
+};
+
 /** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
 export const parseGuardConfig = (text: string, file: string): GuardConfig => {
   let value: unknown;
@@ -103,6 +127,7 @@ export const parseGuardConfig = (text: string, file: string): GuardConfig => {
   checkTiming(config.timing);
   checkPeers(config);
   checkCustody(config, file);
+  getListenAddress(config);
   return config;
 };
 

@@ -18,6 +18,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
 import { KeptKey } from './kept-key.ts';
+import type { GuardStatus } from './metrics.ts';
 import { describeOpenFailure } from './open-failure.ts';
 import {
   buildDeclaration,
@@ -50,6 +51,9 @@ export class Guard {
   readonly #keptKey = new KeptKey();
   #hold: HoldState;
   #isOpen = false;
+  /** The driver's own switch. It closes at once, and `#isOpen` only after a verified demotion. */
+  #gate: 'closed' | 'opening' | 'open' = 'closed';
+  #readMs: number | null = null;
   #relinquishingTerm: number = 0;
   #lastMessage = '';
   #lastReason = '';
@@ -74,6 +78,22 @@ export class Guard {
     if (this.#options.reporter.explainUnproven() !== null) return false;
     if (this.#options.reporter.isUnarmed) return this.#hold.term !== null;
     return maySign(this.#hold, this.#options.clock.monotonicMs());
+  }
+
+  get status(): GuardStatus {
+    const { health, distress } = this.#options.reporter;
+    return {
+      maySign: this.#gate === 'open' && this.#maySignNow(),
+      term: this.#pacer.lease?.term ?? null,
+      readMs: this.#readMs,
+      health,
+      isRefusing: distress !== null,
+    };
+  }
+
+  #closeGate(): void {
+    this.#gate = 'closed';
+    this.#driver.closeGate();
   }
 
   /** Also true for a holder whose gate has closed at its deadline, and that waits to reopen it. */
@@ -137,7 +157,7 @@ export class Guard {
       // If one loop throws, the deadline may no longer be enforced, so all loops stop and the gate
       // closes.
       stopLoops.abort();
-      this.#driver.closeGate();
+      this.#closeGate();
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
       this.#keptKey.wipe();
     }
@@ -177,6 +197,7 @@ export class Guard {
       const lease = isQuiet ? this.#pacer.lease : await this.#options.readLease(readSignal);
       if (signal.aborted) return;
       this.#readFailed = false;
+      this.#readMs = clock.epochMs();
       const step = onRead(this.#hold, { sentMs, lease }, config.timing);
       if (step.action !== 'ignore') {
         this.#options.reporter.lease = lease;
@@ -236,7 +257,7 @@ export class Guard {
     }
     if (step.action !== 'keep' && step.action !== 'ignore') this.#log(step.message);
     if (step.action === 'close') {
-      this.#driver.closeGate();
+      this.#closeGate();
       this.#actions.add('close', () => this.#close());
     }
     const { term } = step.state;
@@ -269,7 +290,7 @@ export class Guard {
   }
 
   async #close(): Promise<void> {
-    this.#driver.closeGate();
+    this.#closeGate();
     await this.#driver.demote(this.#stopSignal());
     this.#isOpen = false;
     this.#log('The gate is closed, verified, and the key is dropped.');
@@ -317,6 +338,7 @@ export class Guard {
         // A guard that is the signer has the key anyway, whatever its node does.
         if (reporter.isUnarmed && this.#options.unit) this.#keptKey.keep(term, key);
         const handover = lease.sealed?.handover;
+        this.#gate = 'opening';
         await this.#driver.activate(
           {
             key,
@@ -331,6 +353,7 @@ export class Guard {
         key.fill(0);
       }
       this.#isOpen = true;
+      if (this.#gate === 'opening') this.#gate = 'open';
       backoff?.onStarted();
       if (this.#hold.term !== term || !this.#maySignNow()) {
         this.#dropTerm(term);
@@ -365,7 +388,7 @@ export class Guard {
       this.#log(`${config.unit} has crashed. The guard will restart it in term ${term}.`);
     }
     this.#dropTerm(term);
-    this.#driver.closeGate();
+    this.#closeGate();
     this.#actions.add('close', () => this.#close());
   }
 

@@ -23,7 +23,7 @@ import { randomHex, systemClock } from '../adapters/os/clock.ts';
 import { connectToAws } from './aws-connection.ts';
 import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
-import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
+import { getListenAddress, isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import {
   formatFailure,
   logFailure,
@@ -31,12 +31,14 @@ import {
   throttleFailures,
 } from '../adapters/os/failure-log.ts';
 import { Guard } from './guard.ts';
+import { runListener } from './listener.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
 import { identifyBoot } from './machine-identity.ts';
 import { MemberGuard } from './member-guard.ts';
 import { createMemberKeyOpener } from './member-key.ts';
 import { MemberTable } from './member-table.ts';
+import type { GuardStatus } from './metrics.ts';
 import { loadPrivateKey } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill, requireSafeMachine } from './preflight.ts';
@@ -102,7 +104,9 @@ const openUnit = (config: GuardConfig): ValidatorUnit =>
     isSandboxed: !isDrill(config, process.env['BATON_ROOT']),
   });
 
-type Runnable = Pick<Guard, 'run'>;
+interface Runnable extends Pick<Guard, 'run'> {
+  readonly getStatus: () => GuardStatus;
+}
 
 /**
  * The dependencies that both kinds of guard share.
@@ -176,7 +180,8 @@ const createSharedParts = (
     readHighestTerm: () => readHighestTerm(stateDir),
     onTableRolledBack: restartGuard,
   });
-  const withClientWatch = (guard: Runnable): Runnable => ({
+  const withClientWatch = (guard: Pick<Guard, 'run'>, getStatus: () => GuardStatus): Runnable => ({
+    getStatus,
     run: async (signal) => {
       const check = await getChain({ id: config.validator, chain: config.chain }).clientCheck?.();
       const watch = {
@@ -276,7 +281,7 @@ const createLeaseGuard = (
       notify.send('READY=1');
     },
   });
-  return withClientWatch(guard);
+  return withClientWatch(guard, () => guard.status);
 };
 
 /**
@@ -326,7 +331,10 @@ const createMemberGuard = (
       notify.send('READY=1');
     },
   });
-  return withClientWatch(guard);
+  return withClientWatch(guard, () => {
+    const { status } = guard;
+    return { ...status, maySign: status.maySign && memberTable.isCurrent() };
+  });
 };
 
 /**
@@ -416,6 +424,11 @@ const main = async (): Promise<void> => {
   const guard = await createGuard(config, notify, () => {
     controller.abort();
   });
+  const address = getListenAddress(config);
+  if (address !== null) {
+    const listener = { config, address, clock: systemClock, getStatus: guard.getStatus, log };
+    void runListener(listener, controller.signal);
+  }
   await guard.run(controller.signal);
   notify.send('STOPPING=1');
   log('Stopped: holds nothing.');

@@ -11,6 +11,7 @@ import { amber, t, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { runDuring } from '../test/support/guard-harness.ts';
 import { MemberGuard } from './member-guard.ts';
+import type { GuardStatus } from './metrics.ts';
 import type { ReportFields } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
 
@@ -77,6 +78,7 @@ interface Harness {
   readonly logs: string[];
   readonly loops: Set<Loop>;
   maySign: () => boolean;
+  getStatus: () => GuardStatus;
   during: (ms: number) => Promise<void>;
 }
 
@@ -106,9 +108,10 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
     logs: [],
     loops: new Set(),
     maySign: () => false,
+    getStatus: () => guard.status,
     during: (ms) => clock.sleep(durationMs(ms)),
   };
-  const guard = new MemberGuard({
+  const guard: MemberGuard = new MemberGuard({
     config: { validator: v, node: amber, timing: timing.parse({}) },
     clock,
     reporter,
@@ -153,6 +156,24 @@ describe('a member', () => {
     });
     expect(signs(ended)).toBe(false);
     expect(ended.driver.log.at(-1)).toBe('demote');
+  });
+  test('shows that it may sign only with its key, its membership and a table that responds', async () => {
+    const ended = await withGuard(async (harness) => {
+      const seen = [harness.getStatus().maySign];
+      for (const change of [
+        {},
+        { reachable: false },
+        { reachable: true },
+        { member: undefined },
+        { member: buildMember(2) },
+      ]) {
+        Object.assign(harness, change);
+        await harness.during(10_000);
+        seen.push(harness.getStatus().maySign);
+      }
+      expect(seen).toEqual([false, true, false, true, false, true]);
+    });
+    expect(ended.getStatus()).toMatchObject({ maySign: false, term: null });
   });
   test('keeps its key while the table does not respond, because the arbiter decides', async () => {
     await withGuard(async (harness) => {

@@ -8,6 +8,7 @@ import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
 import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
+import type { GuardStatus } from './metrics.ts';
 import { isAcknowledged, type Reporter } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
 
@@ -55,15 +56,31 @@ export class MemberGuard {
   /** Why the last refused read yielded no membership. */
   #refusal: Distress | null = null;
   #lastMessage = '';
+  #readMs: number | null = null;
+  #readFailed = false;
 
   constructor(options: MemberGuardOptions) {
     this.#options = options;
     this.#actions = new ActionQueue(options.clock, (message) => {
       this.#log(message);
     });
-    this.#driver = options.driver(
-      () => this.#loadedVersion !== null && this.#loadedVersion === this.#memberVersion,
-    );
+    this.#driver = options.driver(() => this.#maySignNow());
+  }
+
+  #maySignNow(): boolean {
+    return this.#loadedVersion !== null && this.#loadedVersion === this.#memberVersion;
+  }
+
+  get status(): GuardStatus {
+    const { health, distress } = this.#options.reporter;
+    return {
+      // The arbiter is in the same table, so a guard that cannot read it gets no signature out.
+      maySign: this.#maySignNow() && !this.#readFailed,
+      term: null,
+      readMs: this.#readMs,
+      health,
+      isRefusing: distress !== null,
+    };
   }
 
   #log(message: string): void {
@@ -116,6 +133,7 @@ export class MemberGuard {
   }
 
   #onReadError(error: unknown): void {
+    this.#readFailed = true;
     if (!(error instanceof BatonError) || !['TableReplaced', 'GuardRefused'].includes(error.code)) {
       // Keep the key: the arbiter decides whether it signs.
       this.#log(`Its membership cannot be read (${(error as Error).name}).`);
@@ -129,7 +147,9 @@ export class MemberGuard {
   }
 
   #applyMembership(stored: Member | undefined, signal: AbortSignal): void {
-    const { reporter } = this.#options;
+    const { reporter, clock } = this.#options;
+    this.#readFailed = false;
+    this.#readMs = clock.epochMs();
     if (reporter.distress === this.#refusal) reporter.distress = null;
     const member = stored && hasSigningKey(stored) ? stored : null;
     this.#memberVersion = member?.version ?? null;

@@ -14,6 +14,7 @@ import {
 } from '../../core/safety/writer-record.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { Guard } from '../../guard/guard.ts';
+import type { GuardStatus } from '../../guard/metrics.ts';
 import type { GuardOptions } from '../../guard/options.ts';
 import { Reporter } from '../../guard/reporter.ts';
 import type { HomeTable } from '../../guard/table-file.ts';
@@ -182,6 +183,7 @@ export interface GuardHarness {
   stored: NodeReport | undefined;
   reporter: Reporter | null;
   maySign: () => boolean;
+  getStatus: () => GuardStatus;
   opens: number;
   /** Writers that marked a report as contested because they could not overwrite it. */
   rivalMarks: string[];
@@ -229,6 +231,7 @@ export const withGuard = async (
     stored: options.stored,
     reporter: null,
     maySign: () => false,
+    getStatus: () => guard.status,
     opens: 0,
     rivalMarks: [],
     rollbackExits: 0,
@@ -281,7 +284,7 @@ export const withGuard = async (
     },
   });
   harness.reporter = reporter;
-  const guard = new Guard({
+  const guard: Guard = new Guard({
     config,
     peers: options.peers,
     unit: options.unit,
