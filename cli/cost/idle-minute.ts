@@ -12,7 +12,7 @@ import { surveyMayLag } from '../../adapters/aws/items.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
 import type { Chains } from '../../chains/index.ts';
-import { defaultFilter } from '../../functions/console/fleet.ts';
+import { defaultFilter } from '../../functions/console/search-form.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { getNoteShard, type SurveyNote } from '../../core/fleet/survey-notes.ts';

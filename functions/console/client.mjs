@@ -105,7 +105,7 @@ const addLocalTimes = () => {
 const enhancePage = () => {
   addLocalTimes();
   readRows();
-  sorted = readForm()?.sort ?? '';
+  sorted = root.querySelector('form.find [name=sort] [selected]')?.value ?? '';
   // Hundreds of buttons would get in the way of keyboard navigation.
   addCopyButtons(rows.length <= 50 ? 'code.cmd' : 'code.cmd:not(.fleet code)');
 };
@@ -145,6 +145,34 @@ const restoreFocus = (name, selection) => {
   if (selection && found?.setSelectionRange) found.setSelectionRange(...selection);
 };
 
+// Changes only what differs, so that an update keeps the scroll position, the selected text and an
+// open drop-down list.
+const patchChildren = (shown, wanted) => {
+  const before = [...shown.childNodes];
+  const after = [...wanted.childNodes];
+  for (const extra of before.slice(after.length)) extra.remove();
+  for (const [index, next] of after.entries()) {
+    const node = before[index];
+    if (!node) shown.append(next);
+    else if (node.nodeName !== next.nodeName) node.replaceWith(next);
+    else if (!node.isEqualNode(next)) patchNode(node, next);
+  }
+};
+
+const patchNode = (node, next) => {
+  if (node.nodeType !== node.ELEMENT_NODE) {
+    node.data = next.data;
+    return;
+  }
+  for (const name of node.getAttributeNames()) {
+    if (!next.hasAttribute(name)) node.removeAttribute(name);
+  }
+  for (const { name, value } of next.attributes) {
+    if (node.getAttribute(name) !== value) node.setAttribute(name, value);
+  }
+  patchChildren(node, next);
+};
+
 const updatePage = (text) => {
   const before = document.getElementById('bt-headline').textContent;
   const focused = document.activeElement;
@@ -154,7 +182,7 @@ const updatePage = (text) => {
   const open = [...root.querySelectorAll('details')].map((details) => details.open);
   const criteria = readForm();
   const page = new DOMParser().parseFromString(text, 'text/html');
-  root.replaceChildren(...page.body.childNodes);
+  patchChildren(root, page.body);
   enhancePage();
   for (const [index, details] of [...root.querySelectorAll('details')].entries())
     details.open = open[index] ?? false;
@@ -180,22 +208,35 @@ const setStaleBanner = (text) => {
   announcer.textContent = text;
 };
 
+const maxSilenceMs = 30_000;
+
 enhancePage();
 if (root.dataset.live) {
   const source = new EventSource(root.dataset.live);
-  source.addEventListener('page', (event) => {
-    updatePage(JSON.parse(event.data));
+  const onSilence = () => {
+    if (root.querySelector('.stale')) return;
+    const time = root.querySelector('time').textContent;
+    setStaleBanner(`! Not updating: Baton does not respond. This page is as of ${time}.`);
+  };
+  // A frozen server or a lost network raises no error.
+  let silence = setTimeout(onSilence, maxSilenceMs);
+  const onUpdate = () => {
+    clearTimeout(silence);
+    silence = setTimeout(onSilence, maxSilenceMs);
     setStaleBanner('');
+  };
+  source.addEventListener('page', (event) => {
+    onUpdate();
+    updatePage(JSON.parse(event.data));
   });
   source.addEventListener('still', (event) => {
     root.querySelector('.at time').textContent = withLocalTimes(JSON.parse(event.data));
-    setStaleBanner('');
+    onUpdate();
   });
   source.addEventListener('end', (event) => {
     source.close();
     setStaleBanner(JSON.parse(event.data));
   });
-  source.addEventListener('error', () =>
-    setStaleBanner(`! Not updating: this page is as of ${root.querySelector('time').textContent}.`),
-  );
+  source.addEventListener('away', (event) => setStaleBanner(JSON.parse(event.data)));
+  source.addEventListener('error', onSilence);
 }

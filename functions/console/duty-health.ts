@@ -1,4 +1,5 @@
 import type { Severity, ValidatorStatus } from '../../core/health/reading.ts';
+import { isReadingOutdated } from '../../core/health/record.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import type {
   ConditionSummary,
@@ -37,8 +38,6 @@ const statusSigns: Readonly<Record<ValidatorStatus, Sign>> = {
 
 const dutiesInRow = 30;
 const dutiesOnPage = 60;
-/** A reading is due every minute. */
-const outdatedAfterMs = 5 * 60_000;
 
 export const healthLevelTag = (level: HealthLevel | Severity): Html =>
   tag(...healthLevelSigns[level], level);
@@ -53,7 +52,7 @@ const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text
 
 const renderOutdated = ({ readAtMs }: HealthSummary, nowMs: number): Html | false =>
   readAtMs !== null &&
-  nowMs - readAtMs > outdatedAfterMs &&
+  isReadingOutdated(readAtMs, nowMs) &&
   html` <b>Outdated: read ${relativeTime(readAtMs, nowMs)}.</b>`;
 
 /** What happened and what to do, for the inside of a card. */

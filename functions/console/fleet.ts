@@ -24,18 +24,16 @@ import {
   relativeTime,
 } from './parts.ts';
 import { renderFinding, renderOutage } from './card.ts';
+import { lazyRenderThreshold, matchesWords, renderSearchForm } from './search-form.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
 
 /**
  * Renders the fleet page: first the validators that need attention, then a table of all of them.
  */
 
-export const defaultFilter: FleetFilter = { find: '', show: 'all', sort: 'attention' };
 /** Any others appear at the top of the table. */
 const maxCards = 12;
 const maxFindings = 3;
-/** Above this many rows, the browser renders rows only as they scroll into view. */
-const lazyRenderThreshold = 60;
 
 const maxListed = 20;
 
@@ -71,11 +69,7 @@ const comparators: Readonly<
 };
 
 const matchesFilter = (row: ValidatorStatus, { find, show }: FleetFilter): boolean =>
-  filters[show][1](row) &&
-  find
-    .toLowerCase()
-    .split(/\s+/)
-    .every((word) => getSearchText(row).includes(word));
+  filters[show][1](row) && matchesWords(getSearchText(row), find);
 
 const renderValidatorLink = (mode: Mode, { validator }: ValidatorStatus): Html =>
   link(mode, { page: 'validator', validator }, validator);
@@ -159,58 +153,18 @@ const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boole
   </tr> `;
 };
 
-const renderOptions = (
-  selected: string,
-  choices: readonly (readonly [value: string, words: string])[],
-): Html[] =>
-  choices.map(
-    ([value, label]) =>
-      html`<option value="${value}" ${value === selected && html` selected`}>${label}</option>`,
-  );
-
-const renderSearchForm = (
-  mode: Mode,
-  rows: readonly ValidatorStatus[],
-  filter: FleetFilter,
-): Html => {
-  const counts = (Object.keys(filters) as FleetFilter['show'][]).map(
-    (show) => [show, `${filters[show][0]} (${rows.filter(filters[show][1]).length})`] as const,
-  );
-  const fields = html`<label
-      >Find
-      <input
-        type="search"
-        name="find"
-        value="${filter.find}"
-        maxlength="80"
-        autocomplete="off"
-        spellcheck="false"
-    /></label>
-    <label
-      >Show
-      <select name="show">
-        ${renderOptions(filter.show, counts)}
-      </select></label
-    >
-    <label
-      >Sort by
-      <select name="sort">
-        ${renderOptions(filter.sort, [
-          ['attention', 'need'],
-          ['name', 'name'],
-          ['last', 'last failover'],
-        ])}
-      </select></label
-    >`;
-  if (mode.kind === 'widget') {
-    return html`<form class="find">
-      ${fields} <span class="btn">${link(mode, { page: 'fleet' }, 'Show')}</span>
-    </form>`;
-  }
-  return html`<form class="find" role="search" method="get" action="/">
-    ${fields}<button type="submit">Show</button>
-  </form>`;
-};
+const renderForm = (mode: Mode, rows: readonly ValidatorStatus[], filter: FleetFilter): Html =>
+  renderSearchForm(mode, filter, {
+    show: Object.entries(filters).map(([show, [label, matches]]) => [
+      show,
+      `${label} (${rows.filter(matches).length})`,
+    ]),
+    sort: [
+      ['attention', 'need'],
+      ['name', 'name'],
+      ['last', 'last failover'],
+    ],
+  });
 
 const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => {
   const matching = view.rows
@@ -222,7 +176,7 @@ const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => 
   const shown = new Set(matching);
   return html`<section aria-labelledby="bt-all">
     <h2 id="bt-all">Validators <b class="n">${view.rows.length}</b></h2>
-    ${renderSearchForm(mode, view.rows, filter)}
+    ${renderForm(mode, view.rows, filter)}
     <p id="bt-count" class="dim" role="status">
       Showing ${matching.length} of ${view.rows.length}.
     </p>

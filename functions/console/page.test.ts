@@ -9,7 +9,7 @@ import {
 } from '../../test/support/console.ts';
 import { makeConfig, makeApproval } from '../../test/support/core.ts';
 import { buildFailoverView } from './failover-view.ts';
-import { defaultFilter } from './fleet.ts';
+import { defaultFilter } from './search-form.ts';
 import { buildFleetView } from './fleet-view.ts';
 import { renderDocument, styleSheet, renderWidget, type PageView } from './page.ts';
 import { buildValidatorView } from './validator-view.ts';

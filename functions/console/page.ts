@@ -1,10 +1,11 @@
-import { formatUtc } from '../../core/safety/time.ts';
 import type { Level } from '../../core/view/findings.ts';
 import { renderFailoverBody } from './failover.ts';
-import { defaultFilter, renderFleetBody, getWorstLevel } from './fleet.ts';
-import { html, toHtmlString, type Html } from './html.ts';
+import { renderFleetBody, getWorstLevel } from './fleet.ts';
+import { renderFrame, renderFramedDocument, type Page, type PageParts } from './frame.ts';
+import { html, toHtmlString } from './html.ts';
 import { link, type Mode } from './links.ts';
-import { command, levelSigns } from './parts.ts';
+import { command } from './parts.ts';
+import { defaultFilter } from './search-form.ts';
 import { style } from './style.ts';
 import { renderValidatorBody } from './validator.ts';
 import type {
@@ -32,14 +33,6 @@ export type PageView =
   | { readonly page: 'validator'; readonly view: ValidatorView }
   | { readonly page: 'failover'; readonly view: FailoverView }
   | { readonly page: 'trouble'; readonly view: ErrorView };
-
-interface PageParts {
-  readonly title: string;
-  readonly headline: string;
-  readonly level: Level;
-  readonly trail: Html | null;
-  readonly body: Html;
-}
 
 const getExecutionLevel = (status: string): Level => {
   if (status === 'SUCCEEDED') return 'calm';
@@ -97,64 +90,14 @@ const getPageParts = (mode: Mode, pageView: PageView): PageParts => {
   }
 };
 
-const renderContent = (
-  mode: Mode,
-  pageView: PageView,
-): { readonly title: string; readonly content: Html } => {
-  const { title, headline, level, trail, body } = getPageParts(mode, pageView);
-  const [sign, tone] = levelSigns[level];
-  const home = trail === null ? html`<b>Baton</b>` : link(mode, { page: 'fleet' }, 'Fleet');
-  const crumbs = html`<nav aria-label="Where you are">
-    ${home}${trail && html` <span aria-hidden="true">›</span> ${trail}`}
-  </nav>`;
-  const content = html`<header>
-      ${crumbs}
-      <p class="at">
-        as of
-        <time datetime="${new Date(pageView.view.atMs).toISOString()}"
-          >${formatUtc(pageView.view.atMs)}</time
-        >
-      </p>
-    </header>
-    <main id="bt-main" tabindex="-1">
-      <h1 class="${tone}">
-        <i aria-hidden="true">${sign}</i><span id="bt-headline">${headline}</span>
-      </h1>
-      ${body}
-    </main>`;
-  return { title, content };
-};
+export const toPage = (pageView: PageView, mode: Mode = { kind: 'page' }): Page => ({
+  ...getPageParts(mode, pageView),
+  atMs: pageView.view.atMs,
+});
 
-/** The part of a page that is replaced on a live update. */
-export const renderPageContent = (pageView: PageView): string =>
-  toHtmlString(renderContent({ kind: 'page' }, pageView).content);
-
-/**
- * A document that loads `/console.css` and `/console.js`, and also works without the script.
- * @param live the URL of the event stream for live updates, or null.
- */
-export const renderDocument = (pageView: PageView, live: string | null): string => {
-  const { title, content } = renderContent({ kind: 'page' }, pageView);
-  return toHtmlString(
-    html`<!doctype html>
-      <html lang="en">
-        <head>
-          <meta charset="utf-8" />
-          <meta name="viewport" content="width=device-width, initial-scale=1" />
-          <meta name="color-scheme" content="light dark" />
-          <title>${title} · Baton</title>
-          <link rel="icon" href="data:," />
-          <link rel="stylesheet" href="/console.css" />
-          <script src="/console.js" defer></script>
-        </head>
-        <body>
-          <a class="skip" href="#bt-main">Skip to content</a>
-          <div class="bt" id="bt" ${live !== null && html` data-live="${live}"`}>${content}</div>
-          <p class="sr" id="bt-news" role="status"></p>
-        </body>
-      </html>`,
-  );
-};
+/** @param live the URL of the event stream for live updates, or null. */
+export const renderDocument = (pageView: PageView, live: string | null): string =>
+  renderFramedDocument(toPage(pageView), live);
 
 /** The style sheet shared by the document and the widget. */
 export const styleSheet = (): string => toHtmlString(style);
@@ -170,6 +113,6 @@ export const renderWidget = (pageView: PageView, mode: Extract<Mode, { kind: 'wi
         ${style}
       </style>
       <div class="bt" lang="en" data-theme="${mode.theme}">
-        ${renderContent(mode, pageView).content}
+        ${renderFrame(mode, toPage(pageView, mode))}
       </div>`,
   );

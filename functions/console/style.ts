@@ -77,6 +77,7 @@ margin:0 0 12px;overflow-wrap:anywhere}
 .bt .figures dt{font-size:12px;color:var(--dim)}
 .bt .figures dd{font-size:17px;font-weight:600}
 .bt .names{display:flex;flex-wrap:wrap;gap:4px 12px}
+.bt .more{margin-top:12px}
 .bt .rest{margin:0 0 4px}
 .bt .meta{margin:-8px 0 16px;display:flex;flex-wrap:wrap;gap:8px;align-items:baseline}
 .bt .cards{list-style:none;display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,380px),1fr));gap:10px}

@@ -83,7 +83,7 @@ describe('a request from another host or origin is refused', () => {
     for (const path of ['', 'console.js', 'events?of=%2F']) {
       expect(await fetchPage(url + path, { headers })).toMatchObject({
         status: 403,
-        body: 'not for you',
+        body: 'Refused: the Host or Origin header names another site.\n',
       });
     }
   });

@@ -4,7 +4,7 @@ import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
-import { defaultFilter } from '../../../functions/console/fleet.ts';
+import { defaultFilter } from '../../../functions/console/search-form.ts';
 import { readPage, type PageRequest } from '../../../functions/operators/console-read.ts';
 import { createClients, observeServices, type OnCall } from '../../safety/sim/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';

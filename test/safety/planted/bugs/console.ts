@@ -41,9 +41,7 @@ export const consoleBugs: readonly Bug[] = [
   {
     name: 'console-accepts-any-host',
     story: 'The local console ignores the Host header, which allows DNS rebinding.',
-    edits: [
-      edit('cli/local/web/server.ts', 'return host === ownHost &&', 'return host !== undefined &&'),
-    ],
+    edits: [edit('cli/shared/page-server.ts', '!isOwnHost(host) ||', "isOwnHost('') ||")],
     catchers: [test('cli/local/web/server.slow.test.ts')],
   },
 ];
