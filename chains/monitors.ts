@@ -1,7 +1,12 @@
 import type { ChainMonitor } from './monitor.ts';
+import { nearMonitor } from './near/monitor.ts';
+import { solanaMonitor } from './solana/monitor.ts';
 
 /**
  * The chains that have duty health, keyed by kind. This is apart from the registry, so that the
  * guard and the failover's functions contain no monitor.
  */
-export const monitors: Readonly<Record<string, ChainMonitor>> = {};
+export const monitors: Readonly<Record<string, ChainMonitor>> = {
+  near: nearMonitor,
+  solana: solanaMonitor,
+};

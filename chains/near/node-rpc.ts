@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { logFailure } from '../../adapters/os/failure-log.ts';
+import { cachedRpc, type Endpoint } from '../round-cache.ts';
 import { RpcRefused, type RpcCall } from '../rpc.ts';
 
 /** Typed queries to a NEAR RPC. Each throws if the response cannot be parsed. */
 
 const height = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const count = height.prefault(0);
 
 const status = z.looseObject({
   chain_id: z.string().max(100),
@@ -24,90 +24,12 @@ export const fetchStatus = async (
   signal: AbortSignal,
 ): Promise<Status> => parseStatus(await call(url, { method: 'status', params: [] }, signal));
 
-const validator = z.looseObject({
-  account_id: z.string(),
-  is_slashed: z.boolean().prefault(false),
-  num_produced_blocks: count,
-  num_expected_blocks: count,
-  num_produced_chunks: count,
-  num_expected_chunks: count,
-  num_produced_endorsements: count,
-  num_expected_endorsements: count,
-});
-const kickout = z.looseObject({
-  account_id: z.string(),
-  reason: z.union([z.string().max(100), z.record(z.string().max(100), z.unknown())]),
-});
-const validators = z.looseObject({
-  current_validators: z.array(validator).max(10_000),
-  epoch_start_height: height,
-  prev_epoch_kickout: z.array(kickout).max(10_000).prefault([]),
-});
-
-/** Blocks, chunks and endorsements of the current epoch. */
-export interface Work {
-  readonly epochStart: number;
-  readonly produced: number;
-  readonly expected: number;
-  readonly slashed: boolean;
-}
-
-/**
- * An account that is not a current validator. `kickedOut` is nearcore's reason for removing it in
- * the last epoch, or null.
- */
-export interface Inactive {
-  readonly kickedOut: string | null;
-}
-
-const getKickoutName = (reason: string | object | undefined): string | null => {
-  if (reason === undefined) return null;
-  return typeof reason === 'string' ? reason : (Object.keys(reason)[0] ?? '');
-};
-
-/** The account's work in this epoch, or why it is not a current validator. */
-export const fetchWork = async (
-  call: RpcCall,
-  query: { url: string; account: string },
-  signal: AbortSignal,
-): Promise<Work | Inactive> => {
-  const reply = validators.parse(
-    await call(query.url, { method: 'validators', params: [null] }, signal),
-  );
-  const { current_validators: current, epoch_start_height: epochStart } = reply;
-  const matches = current.filter(({ account_id: account }) => account === query.account);
-  if (matches.length > 1) throw new Error(`${query.account} is named ${matches.length} times`);
-  const [entry] = matches;
-  if (entry === undefined) {
-    const reason = reply.prev_epoch_kickout.find(
-      ({ account_id: account }) => account === query.account,
-    )?.reason;
-    return { kickedOut: getKickoutName(reason) };
-  }
-  const produced =
-    entry.num_produced_blocks + entry.num_produced_chunks + entry.num_produced_endorsements;
-  const expected =
-    entry.num_expected_blocks + entry.num_expected_chunks + entry.num_expected_endorsements;
-  return { epochStart, produced, expected, slashed: entry.is_slashed };
-};
-
-const stakes = z.looseObject({
-  current_validators: z
-    .array(z.looseObject({ account_id: z.string(), stake: z.string().regex(/^\d{1,40}$/) }))
-    .max(10_000),
-});
-
-/** The account's share of this epoch's stake. */
-export const fetchStakeShare = async (
-  call: RpcCall,
-  query: { url: string; account: string },
-  signal: AbortSignal,
-): Promise<number> => {
-  const { current_validators: current } = stakes.parse(
-    await call(query.url, { method: 'validators', params: [null] }, signal),
-  );
-  const own = current.find(({ account_id: account }) => account === query.account)?.stake ?? 0;
-  return Number(own) / current.reduce((sum, { stake }) => sum + Number(stake), 0);
+/** @throws Error if this vantage is on another chain or is syncing. */
+export const fetchSyncedStatus = async (endpoint: Endpoint, chainId: string): Promise<Status> => {
+  const found = await fetchStatus(cachedRpc(endpoint), endpoint.url, endpoint.signal);
+  if (found.chain_id !== chainId) throw new Error(`it is on chain ${found.chain_id}`);
+  if (found.sync_info.syncing) throw new Error('it is syncing');
+  return found;
 };
 
 const block = z.looseObject({

@@ -70,7 +70,11 @@ describe('a probe', () => {
       lastSigned: top,
       sentence: `9429 of 9441 blocks, chunks and endorsements, head ${top}.`,
     });
-    expect(memory.counts).toEqual({ epochStart: 187_443_633, expected: 9_441, produced: 9_429 });
+    expect(memory.counts).toMatchObject({
+      epochStart: 187_443_633,
+      expected: 9_441,
+      produced: 9_429,
+    });
   });
   test('reports failing if work expected since the previous probe was not done, but half is enough for signing', async () => {
     const first = await probe();
@@ -95,12 +99,13 @@ describe('a probe', () => {
       lastSigned: top,
     });
   });
-  test('keeps signing if nothing was due, and does not count a failure twice', async () => {
+  test('reports that no duty was due, which is neither a signature nor a second failure', async () => {
     const first = await probe();
     step(1);
     const second = await probe(after(first));
     expect(second.result).toMatchObject({
-      observation: 'signing',
+      observation: 'unobservable',
+      noDuty: 'not-due',
       lastSigned: top,
       sentence: `Nothing was due up to ${top + 1}.`,
     });
@@ -109,7 +114,60 @@ describe('a probe', () => {
     const third = await probe(after(second));
     expect(third.result.observation).toBe('failing');
     step(1);
-    expect((await probe(after(third))).result.observation).toBe('unobservable');
+    expect((await probe(after(third))).result.noDuty).toBe('not-due');
+  });
+  const endorse = (entry: Validator, done: number, due: number): void => {
+    entry.num_produced_endorsements += done;
+    entry.num_expected_endorsements += due;
+  };
+  test('reports the endorsements since the previous probe as a duty', async () => {
+    const first = await probe();
+    step(11);
+    endorse(ownValidator(), 10, 11);
+    expect((await probe(after(first))).result.duties).toEqual([
+      { kind: 'endorsement', at: top + 8, done: 10, missed: 1 },
+    ]);
+  });
+  test('does not take an outage earlier in the epoch for a present one', async () => {
+    ownValidator().num_produced_endorsements = 100;
+    const first = await probe();
+    expect(first.result).toMatchObject({ observation: 'unobservable', noDuty: 'not-due' });
+    step(8);
+    endorse(ownValidator(), 0, 8);
+    expect((await probe(after(first))).result.observation).toBe('failing');
+  });
+  test('does not take the epoch’s earlier work for a signature after a failed request', async () => {
+    const first = await probe();
+    world.bad = (response) => response.writeHead(429).end();
+    const second = await probe(after(first));
+    world.bad = null;
+    step(16);
+    endorse(ownValidator(), 0, 16);
+    expect((await probe(after(second))).result.observation).toBe('failing');
+  });
+  test.each([
+    [2, 60, 'signing'],
+    [0, 60, 'failing'],
+    [2, 95, 'failing'],
+  ])(
+    'with %i of 8 endorsements, while the others send %i of 100: %s',
+    async (own, others, observation) => {
+      const other = { ...ownValidator(), account_id: 'other.near' };
+      replies.validators.current_validators.push(other);
+      const first = await probe();
+      step(8);
+      endorse(ownValidator(), own, 8);
+      endorse(other, others, 100);
+      expect((await probe(after(first))).result.observation).toBe(observation);
+    },
+  );
+  test('reports an account without a seat as inactive', async () => {
+    replies.validators.current_validators.pop();
+    expect((await probe()).result).toMatchObject({
+      noDuty: 'inactive',
+      head: top,
+      sentence: `${account} is no validator of this epoch.`,
+    });
   });
   test('handles counters that reset with the epoch', async () => {
     const first = await probe();
@@ -161,7 +219,7 @@ describe('a probe', () => {
     Object.assign(replies.validators, { prev_epoch_kickout: [{ account_id: account, reason }] });
     const { result } = await probe();
     expect(result).toMatchObject({
-      observation: 'unobservable',
+      noDuty: 'inactive',
       sentence: `amber.poolv1.near was kicked out in the last epoch: ${name}.`,
     });
     expect(result.slashed).toBe(slashed);
@@ -169,11 +227,6 @@ describe('a probe', () => {
   test.each<[string, () => void, string]>([
     ['on another chain', () => (replies.status.chain_id = 'mainnet'), 'it is on chain mainnet'],
     ['that syncs', () => (replies.status.sync_info.syncing = true), 'it is syncing'],
-    [
-      'without the account',
-      () => replies.validators.current_validators.pop(),
-      'is no validator of this epoch',
-    ],
     [
       'with the account twice',
       () => replies.validators.current_validators.push(ownValidator()),

@@ -4,6 +4,8 @@ import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
   attributeHalt,
+  noDutyDue,
+  notInSet,
   unchangedHead,
   unobservable,
   probeFailed,
@@ -15,22 +17,31 @@ import {
 } from '../probe.ts';
 import { findBestWindow } from '../quiet-time.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
-import type { RpcCall } from '../rpc.ts';
 import { parseConfig, type NearChain } from './config.ts';
+import { fetchAuthors, fetchSyncedStatus } from './node-rpc.ts';
 import {
-  fetchAuthors,
-  fetchStakeShare,
-  fetchStatus,
-  fetchWork,
-  type Inactive,
-  type Work,
-} from './node-rpc.ts';
+  fetchValidatorSet,
+  findKickout,
+  findMember,
+  getStakeShare,
+  sickNetworkShare,
+  sumOthers,
+  sumTallies,
+  type Member,
+  type ValidatorSet,
+} from './validators.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
 
-/** Probes NEAR: does the head advance, and does the validator do its expected work? */
+/**
+ * Probes NEAR: does the head advance, and does the validator do its expected work? All kinds of work
+ * are added up, because a node that still endorses is alive. The monitor checks each kind separately.
+ */
 
 /** Maximum number of blocks read in one probe. */
 const maxBlocks = 8;
+
+/** Vantages differ by a block or two. Rounding the head makes them report the same duty. */
+const blocksPerDuty = 8;
 
 /** The shortest block time. A caller that waits must check again afterwards. */
 const blockMs = 600;
@@ -43,80 +54,76 @@ interface ProbeConfig {
 }
 
 /** @throws Error if this vantage is unusable. */
-const readHead = async (
-  { chain }: ProbeConfig,
-  call: RpcCall,
-  url: string,
-  signal: AbortSignal,
-): Promise<number> => {
-  const { chain_id: chainId, sync_info: sync } = await fetchStatus(call, url, signal);
-  if (chainId !== chain.chainId) throw new Error(`it is on chain ${chainId}`);
-  if (sync.syncing) throw new Error('it is syncing');
-  return sync.latest_block_height;
-};
+const readHead = async ({ chain }: ProbeConfig, endpoint: Endpoint): Promise<number> =>
+  (await fetchSyncedStatus(endpoint, chain.chainId)).sync_info.latest_block_height;
 
-/** The work expected and produced since the previous probe. Counters reset with each epoch. */
-const getWorkSince = (
-  work: Work,
-  previous: PreviousProbe | null,
-): { expected: number; produced: number } => {
-  const counts = previous?.memory.counts;
-  if (counts === undefined || counts['epochStart'] !== work.epochStart) {
-    return { expected: work.expected, produced: work.produced };
-  }
+type Counts = Readonly<Record<string, number>>;
+
+const withCounts = (reading: ProbeReading, counts: Counts | undefined): ProbeReading =>
+  counts ? { ...reading, memory: { ...reading.memory, counts } } : reading;
+
+const toCounts = ({ account, work }: Member, set: ValidatorSet): Counts => {
+  const others = sumOthers(set, account, ['endorsement']);
   return {
-    expected: work.expected - (counts['expected'] ?? 0),
-    produced: work.produced - (counts['produced'] ?? 0),
+    epochStart: set.epochStart,
+    ...sumTallies(Object.values(work)),
+    endorsed: work.endorsement.produced,
+    unendorsed: work.endorsement.expected - work.endorsement.produced,
+    othersDue: others.expected,
+    othersMissed: others.expected - others.produced,
   };
 };
 
-const evaluate = (input: {
-  head: number;
-  work: Work;
-  previous: PreviousProbe | null;
-}): ProbeReading => {
-  const { head, work, previous } = input;
-  const counts = { epochStart: work.epochStart, expected: work.expected, produced: work.produced };
-  const { expected, produced } = getWorkSince(work, previous);
+const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null): ProbeReading => {
+  const before = previous?.memory.counts;
+  // Counters reset with each epoch.
+  const baseline = before?.['epochStart'] === counts['epochStart'] ? before : undefined;
+  const getAdded = (name: string): number => (counts[name] ?? 0) - (baseline?.[name] ?? 0);
+  const expected = getAdded('expected');
+  const produced = getAdded('produced');
   const missed = expected - produced;
   const last = previous?.memory.lastSigned ?? null;
-  const withCounts = (reading: ProbeReading): ProbeReading => ({
-    result: work.slashed
-      ? { ...reading.result, slashed: 'The validator is marked as slashed.' }
-      : reading.result,
-    memory: { ...reading.memory, counts },
-  });
   if (produced < 0 || missed < 0) {
     return unobservable(`It says that ${produced} of ${expected} was done.`, null);
   }
-  // Nothing was due: `signing` still holds, and a failure is not counted twice.
-  if (expected === 0 && previous?.memory.observation !== 'signing') {
-    return withCounts(unobservable(`Nothing was due up to ${head}.`, previous));
+  if (expected === 0) {
+    return withCounts(noDutyDue(head, last, `Nothing was due up to ${head}.`), counts);
   }
-  if (expected === 0)
-    return withCounts(advancedHead(head, last, true, `Nothing was due up to ${head}.`));
   const message = `${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
-  return missed > produced
-    ? withCounts(advancedHead(head, last, false, message))
-    : withCounts(advancedHead(head, head, true, message));
+  if (missed > produced && before === undefined) {
+    // These are the whole epoch's misses, and the outage may have ended hours ago.
+    return withCounts(noDutyDue(head, last, `In this epoch so far: ${message}`), counts);
+  }
+  // Nobody can endorse a chunk that is missing, and a move does not help with that.
+  const chainWide = getAdded('othersMissed') > getAdded('othersDue') * sickNetworkShare;
+  const signed = missed <= produced || (chainWide && produced > 0);
+  const { result, memory } = advancedHead(head, signed ? head : last, signed, message);
+  const duty = {
+    kind: 'endorsement',
+    at: head - (head % blocksPerDuty),
+    done: getAdded('endorsed'),
+    missed: getAdded('unendorsed'),
+    ...(chainWide && signed && { chainWide }),
+  } as const;
+  const isRecent = baseline?.['endorsed'] !== undefined && duty.done >= 0 && duty.missed >= 0;
+  return withCounts({ result: { ...result, ...(isRecent && { duties: [duty] }) }, memory }, counts);
 };
 
-const observeInactive = (
-  account: string,
-  { kickedOut }: Inactive,
-  previous: PreviousProbe | null,
-): ProbeReading => {
-  if (kickedOut === null)
-    return unobservable(`${account} is no validator of this epoch.`, previous);
-  const { result, memory } = unobservable(
-    `${account} was kicked out in the last epoch: ${kickedOut}.`,
-    previous,
-  );
+const withSlashing = ({ result, memory }: ProbeReading, slashed: string): ProbeReading => ({
+  result: { ...result, slashed },
+  memory,
+});
+
+const observeInactive = (account: string, set: ValidatorSet, head: number): ProbeReading => {
+  const reason = findKickout(set, account)?.reason;
+  if (reason === undefined)
+    return notInSet(head, null, `${account} is no validator of this epoch.`);
+  const reading = notInSet(head, null, `${account} was kicked out in the last epoch: ${reason}.`);
   // nearcore calls the reason `_UnusedSlashed` while slashing is off, and may keep that name once
   // it is on.
-  return /^(_Unused)?Slashed$/.test(kickedOut)
-    ? { result: { ...result, slashed: `Kicked out: ${kickedOut}.` }, memory }
-    : { result, memory };
+  return /^(_Unused)?Slashed$/.test(reason)
+    ? withSlashing(reading, `Kicked out: ${reason}.`)
+    : reading;
 };
 
 const probe = {
@@ -125,22 +132,26 @@ const probe = {
     endpoint: Endpoint,
     previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
-    const { url, signal } = endpoint;
+    const { accountId } = config.chain;
     try {
-      const call = cachedRpc(endpoint);
-      const head = await readHead(config, call, url, signal);
+      const head = await readHead(config, endpoint);
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
         return await attributeHalt(
           unchangedHead(previous, previousHead, config.policy.haltAfterMs),
-          () => fetchStakeShare(call, { url, account: config.chain.accountId }, signal),
+          async () => getStakeShare(await fetchValidatorSet(endpoint), accountId),
         );
       }
-      const work = await fetchWork(call, { url, account: config.chain.accountId }, signal);
-      if ('kickedOut' in work) return observeInactive(config.chain.accountId, work, previous);
-      return evaluate({ head, work, previous });
+      const set = await fetchValidatorSet(endpoint);
+      const member = findMember(set, accountId);
+      if (!member) return observeInactive(accountId, set, head);
+      const reading = evaluate(head, toCounts(member, set), previous);
+      return member.slashed
+        ? withSlashing(reading, 'The validator is marked as slashed.')
+        : reading;
     } catch (error) {
-      return probeFailed(error, previous);
+      // Without the counters, the next probe would take the epoch's earlier work for a signature.
+      return withCounts(probeFailed(error, previous), previous?.memory.counts);
     }
   },
   /** Blocks and chunks name their author, but endorsements do not. */
@@ -151,7 +162,7 @@ const probe = {
   ): Promise<SignatureSearch> => {
     const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, cachedRpc(endpoint), url, signal);
+      const head = await readHead(config, endpoint);
       let isComplete = head <= above + maxBlocks;
       for (let height = head; height > Math.max(above, head - maxBlocks); height -= 1) {
         const authored = await fetchAuthors(cachedRpc(endpoint), { url, height }, signal);
@@ -167,9 +178,7 @@ const probe = {
     }
   },
   getHead: (config: ProbeConfig, endpoint: Endpoint): Promise<number | null> =>
-    readHead(config, cachedRpc(endpoint), endpoint.url, endpoint.signal).catch(
-      logAndReturn('Reading the head', null),
-    ),
+    readHead(config, endpoint).catch(logAndReturn('Reading the head', null)),
   /** Windows consider only blocks and chunks, not endorsements. */
   getQuietDelay: async (
     config: ProbeConfig,
@@ -178,7 +187,7 @@ const probe = {
   ): Promise<number | null> => {
     const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, cachedRpc(endpoint), url, signal);
+      const head = await readHead(config, endpoint);
       const windows = await fetchMaintenanceWindows(
         { url, account: config.chain.accountId, ask: cachedRpc(endpoint) },
         signal,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { cachedRpc, type Endpoint } from '../round-cache.ts';
 import { RpcRefused, type RpcCall } from '../rpc.ts';
 import type { SolanaConsensus } from './saved-votes.ts';
 
@@ -71,19 +72,43 @@ export const fetchGenesisHash = async (
   signal: AbortSignal,
 ): Promise<string> => z.string().parse(await call(url, { method: 'getGenesisHash' }, signal));
 
-const epoch = z.looseObject({ absoluteSlot: slot, slotIndex: slot, slotsInEpoch: slot });
+/** @throws Error if this vantage is on another cluster, or behind. */
+export const requireCluster = async (endpoint: Endpoint, genesisHash: string): Promise<void> => {
+  const { url, signal } = endpoint;
+  const genesis = await fetchGenesisHash(cachedRpc(endpoint), url, signal);
+  if (genesis !== genesisHash) throw new Error(`it is on the cluster ${genesis.slice(0, 44)}`);
+  await requireHealthy(cachedRpc(endpoint), url, signal);
+};
 
-/** The head, and the first slots of the current and the next epoch. */
+const epoch = z.looseObject({
+  epoch: slot,
+  absoluteSlot: slot,
+  blockHeight: slot,
+  slotIndex: slot,
+  slotsInEpoch: slot,
+});
+
+export interface Epoch {
+  readonly number: number;
+  readonly head: number;
+  /** The number of blocks up to the head. A skipped slot has none. */
+  readonly blockHeight: number;
+  /** The first slots of this epoch and of the next. */
+  readonly start: number;
+  readonly end: number;
+}
+
 export const fetchEpoch = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
-): Promise<{ head: number; start: number; end: number }> => {
+): Promise<Epoch> => {
   const info = epoch.parse(
     await call(url, { method: 'getEpochInfo', params: [{ commitment: 'confirmed' }] }, signal),
   );
   const start = info.absoluteSlot - info.slotIndex;
-  return { head: info.absoluteSlot, start, end: start + info.slotsInEpoch };
+  const { epoch: number, absoluteSlot: head, blockHeight } = info;
+  return { number, head, blockHeight, start, end: start + info.slotsInEpoch };
 };
 
 const schedule = z.record(z.string(), z.array(slot).max(500_000)).nullable();
@@ -122,73 +147,6 @@ export const fetchBalance = async (
       signal,
     ),
   ).value;
-
-/** Stake can exceed JavaScript's safe integers, so it is never compared exactly. */
-const account = z.looseObject({
-  votePubkey: z.string(),
-  nodePubkey: z.string(),
-  activatedStake: z.number().min(0),
-  epochVoteAccount: z.boolean().prefault(true),
-  lastVote: slot,
-  /** An entry of 2^64 - 1 marks the migration to Alpenglow. */
-  epochCredits: z.array(z.array(z.number().min(0)).length(3)).max(100),
-});
-const accounts = z.looseObject({
-  current: z.array(account).max(10_000),
-  delinquent: z.array(account).max(10_000),
-});
-
-export interface VoteAccount {
-  readonly lastVote: number;
-  readonly node: string;
-  readonly staked: boolean;
-  /** True if it is one of this epoch's vote accounts. */
-  readonly admitted: boolean;
-  readonly delinquent: boolean;
-  /** The total credits that it has ever earned. */
-  readonly credits: number;
-}
-
-/** Returns null if the cluster has no such vote account. */
-export const fetchVoteAccount = async (
-  call: RpcCall,
-  query: { url: string; vote: string },
-  signal: AbortSignal,
-): Promise<VoteAccount | null> => {
-  const params = [
-    { commitment: 'confirmed', votePubkey: query.vote, keepUnstakedDelinquents: true },
-  ];
-  const { current, delinquent } = accounts.parse(
-    await call(query.url, { method: 'getVoteAccounts', params }, signal),
-  );
-  const matches = [...current, ...delinquent].filter(({ votePubkey }) => votePubkey === query.vote);
-  if (matches.length > 1) throw new Error(`${query.vote} is named ${matches.length} times`);
-  const [entry] = matches;
-  if (entry === undefined) return null;
-  return {
-    lastVote: entry.lastVote,
-    node: entry.nodePubkey,
-    staked: entry.activatedStake > 0,
-    admitted: entry.epochVoteAccount,
-    delinquent: current.every(({ votePubkey }) => votePubkey !== query.vote),
-    credits: entry.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
-  };
-};
-
-/** The vote account's share of all active stake. The response lists the whole cluster. */
-export const fetchStakeShare = async (
-  call: RpcCall,
-  query: { url: string; vote: string },
-  signal: AbortSignal,
-): Promise<number> => {
-  const params = [{ commitment: 'confirmed' }];
-  const { current, delinquent } = accounts.parse(
-    await call(query.url, { method: 'getVoteAccounts', params }, signal),
-  );
-  const all = [...current, ...delinquent];
-  const own = all.find(({ votePubkey }) => votePubkey === query.vote)?.activatedStake ?? 0;
-  return own / all.reduce((sum, { activatedStake }) => sum + activatedStake, 0);
-};
 
 const address = z.string().max(44);
 const voteState = z.object({

@@ -70,6 +70,7 @@ describe('a probe', () => {
       head: 148,
       lastSigned: 147,
       sentence: 'Voted on 147, head 148, 192 credits.',
+      duties: [{ kind: 'vote', at: 144, done: 1, missed: 0 }],
     });
     expect(memory.counts).toEqual({ credits: 192 });
     expect(world.asked).toContainEqual({
@@ -90,6 +91,7 @@ describe('a probe', () => {
     const second = await probe(after(first));
     expect(second.result).toMatchObject({
       observation: 'unobservable',
+      noDuty: 'not-due',
       sentence: 'Only 7 slots since 148.',
     });
     replies.getSlot = 156;
@@ -98,6 +100,7 @@ describe('a probe', () => {
       observation: 'failing',
       lastSigned: 147,
       sentence: 'No vote since 147, head 156 (current).',
+      duties: [{ kind: 'vote', at: 144, done: 0, missed: 1 }],
     });
     Object.assign(account(), { lastVote: 170 });
     replies.getSlot = 171;
@@ -125,6 +128,7 @@ describe('a probe', () => {
     replies.getBalance.value = 4_999;
     expect((await probe()).result).toMatchObject({
       observation: 'unobservable',
+      noDuty: 'inactive',
       sentence: `LowBalance: ${identity} has 4999 lamports left to pay for votes; send it some, a failover cures nothing.`,
     });
     expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
@@ -159,6 +163,13 @@ describe('a probe', () => {
       `votes by ${vote}, not ${identity}`,
     ],
     ['with an account without stake', () => (account().activatedStake = 0), 'has no stake'],
+  ])('a cluster %s is a known state, and no loss of sight', async (_, change, message) => {
+    change();
+    const { result } = await probe();
+    expect(result).toMatchObject({ observation: 'unobservable', noDuty: 'inactive', head: 148 });
+    expect(result.sentence).toContain(message);
+  });
+  test.each<[string, () => void, string]>([
     [
       'with the account twice',
       () => replies.getVoteAccounts.delinquent.push(account()),
@@ -296,31 +307,24 @@ describe('after the migration to Alpenglow', () => {
     Object.assign(replies, { getAgGenesisCert: { block: {} } });
     expect((await reading()).observation).toBe('failing');
   });
-  test('a vote account that may not afford its next ticket gets a warning, and is still signing', async () => {
-    replies.getBalance.value = 1_627_074_399;
-    expect((await reading()).sentence).not.toContain('LowTicket');
-    Object.assign(replies, { getAgGenesisCert: { block: {} } });
-    expect(await reading()).toMatchObject({
-      observation: 'signing',
-      sentence: expect.stringContaining('LowTicket: the vote account has 1627074399') as unknown,
-    });
-    expect(world.asked.at(-1)?.params).toEqual([vote, { commitment: 'confirmed' }]);
-    replies.getBalance.value += 1;
-    expect((await reading()).sentence).not.toContain('LowTicket');
-    Object.assign(replies, { getBalance: rpcError(-32603, 'Internal error') });
-    expect((await reading()).observation).toBe('signing');
-  });
   test('a vote account that is not admitted in this epoch does not count as failing', async () => {
     replies.getSlot += 100;
     Object.assign(account(), { epochVoteAccount: false });
     expect(await reading()).toMatchObject({
       observation: 'unobservable',
+      noDuty: 'inactive',
       sentence: expect.stringMatching(/^NotAdmitted/) as unknown,
     });
   });
   test('a leader slot in 400 slots of 200 ms is too near for a planned move', async () => {
     Object.assign(replies, {
-      getEpochInfo: { absoluteSlot: 1_000, slotIndex: 1_000, slotsInEpoch: 432_000 },
+      getEpochInfo: {
+        epoch: 0,
+        blockHeight: 900,
+        absoluteSlot: 1_000,
+        slotIndex: 1_000,
+        slotsInEpoch: 432_000,
+      },
       getLeaderSchedule: { [identity]: [1_400] },
       getRecentPerformanceSamples: [{ numSlots: 300, samplePeriodSecs: 60 }],
     });

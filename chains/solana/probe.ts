@@ -4,6 +4,7 @@ import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
   attributeHalt,
+  notInSet,
   unchangedHead,
   unobservable,
   probeFailed,
@@ -15,21 +16,22 @@ import {
 } from '../probe.ts';
 import { findBestWindow, findGaps } from '../quiet-time.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
-import type { RpcCall } from '../rpc.ts';
 import { parseConfig, type SolanaChain } from './config.ts';
 import {
   fetchBalance,
   fetchConsensus,
   fetchEpoch,
-  fetchGenesisHash,
-  requireHealthy,
   fetchLeaderSlots,
   fetchSlot,
   fetchSlotMs,
+  requireCluster,
+} from './node-rpc.ts';
+import {
   fetchStakeShare,
   fetchVoteAccount,
+  queueVoteAccount,
   type VoteAccount,
-} from './node-rpc.ts';
+} from './vote-accounts.ts';
 
 /** Probes Solana: does the head advance, and do the vote account's votes land and earn credits? */
 
@@ -48,11 +50,8 @@ const maxSlotMs = 400;
 /** Two minutes, as in `--min-idle-time 2` from the operators' guide. */
 const quietMs = 120_000;
 
-/**
- * Under Alpenglow, each epoch charges the vote account an admission ticket: 1.6 SOL with slots of
- * 400 ms, and less with shorter ones. The rent for its 3,762 bytes must remain.
- */
-const ticketLamports = 1_600_000_000 + 27_074_400;
+/** Vantages differ by a few slots. Rounding the head makes them report the same duty. */
+const slotsPerDuty = 16;
 
 interface ProbeConfig {
   readonly chain: SolanaChain;
@@ -60,18 +59,9 @@ interface ProbeConfig {
 }
 
 /** @throws Error if this vantage is unusable. */
-const readHead = async (
-  { chain }: ProbeConfig,
-  call: RpcCall,
-  url: string,
-  signal: AbortSignal,
-): Promise<number> => {
-  const genesis = await fetchGenesisHash(call, url, signal);
-  if (genesis !== chain.genesisHash) {
-    throw new Error(`it is on the cluster ${genesis.slice(0, 44)}`);
-  }
-  await requireHealthy(call, url, signal);
-  return fetchSlot(call, url, signal);
+const readHead = async ({ chain }: ProbeConfig, endpoint: Endpoint): Promise<number> => {
+  await requireCluster(endpoint, chain.genesisHash);
+  return fetchSlot(cachedRpc(endpoint), endpoint.url, endpoint.signal);
 };
 
 const isVoting = (account: VoteAccount, head: number, previous: PreviousProbe | null): boolean => {
@@ -86,22 +76,10 @@ const isVoting = (account: VoteAccount, head: number, previous: PreviousProbe | 
   );
 };
 
-/** A warning to append to the message, or an empty string. It never changes the observation. */
-const getTicketWarning = async (
-  { voteAccount }: SolanaChain,
-  endpoint: Endpoint,
-): Promise<string> => {
-  const { url, signal } = endpoint;
-  try {
-    if ((await fetchConsensus(cachedRpc(endpoint), url, signal)) === 'tower') return '';
-    const lamports = await fetchBalance(cachedRpc(endpoint), { url, account: voteAccount }, signal);
-    return lamports >= ticketLamports
-      ? ''
-      : ` LowTicket: the vote account has ${lamports} lamports, and the next epoch's admission needs up to ${ticketLamports}; send it some.`;
-  } catch (error) {
-    logFailure('Checking the admission ticket', error);
-    return '';
-  }
+const withVoteDuty = ({ result, memory }: ProbeReading, head: number): ProbeReading => {
+  const done = Number(result.observation === 'signing');
+  const at = head - (head % slotsPerDuty);
+  return { result: { ...result, duties: [{ kind: 'vote', at, done, missed: 1 - done }] }, memory };
 };
 
 const admissionHint = 'It needs active stake, a BLS key and the money for its admission ticket.';
@@ -120,32 +98,22 @@ const evaluate = async (
     memory: { ...reading.memory, counts },
   });
   if (isVoting(account, head, previous)) {
-    const warning = await getTicketWarning(chain, endpoint);
-    return withCounts(
-      advancedHead(
-        head,
-        account.lastVote,
-        true,
-        `Voted on ${account.lastVote}, head ${head}, ${account.credits} credits.${warning}`,
-      ),
-    );
+    const message = `Voted on ${account.lastVote}, head ${head}, ${account.credits} credits.`;
+    return withCounts(withVoteDuty(advancedHead(head, account.lastVote, true, message), head));
   }
   if (!account.admitted) {
-    return withCounts(
-      unobservable(
-        `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admissionHint}`,
-        previous,
-      ),
-    );
+    const message = `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admissionHint}`;
+    return withCounts(notInSet(head, account.lastVote, message));
   }
   const previousHead = previous?.memory.head ?? null;
   if (previousHead !== null && head - previousHead < minConclusiveSlots) {
-    // Including the head marks this reading as too early, not as a vantage that is down.
+    // The memory keeps the earlier head, so that the slots add up.
     const { result, memory } = unobservable(
       `Only ${head - previousHead} slots since ${previousHead}.`,
       previous,
     );
-    return withCounts({ result: { ...result, head }, memory });
+    const noDuty = previous?.memory.noDuty ?? 'not-due';
+    return withCounts({ result: { ...result, head, noDuty }, memory: { ...memory, noDuty } });
   }
   const lamports = await fetchBalance(
     cachedRpc(endpoint),
@@ -159,22 +127,12 @@ const evaluate = async (
       logAndReturn('Reading the consensus kind', 'tower'),
     )) === 'tower'
   ) {
-    return withCounts(
-      unobservable(
-        `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes; send it some, a failover cures nothing.`,
-        previous,
-      ),
-    );
+    const message = `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes; send it some, a failover cures nothing.`;
+    return withCounts(notInSet(head, account.lastVote, message));
   }
   const state = account.delinquent ? 'delinquent' : 'current';
-  return withCounts(
-    advancedHead(
-      head,
-      account.lastVote,
-      false,
-      `No vote since ${account.lastVote}, head ${head} (${state}).`,
-    ),
-  );
+  const message = `No vote since ${account.lastVote}, head ${head} (${state}).`;
+  return withCounts(withVoteDuty(advancedHead(head, account.lastVote, false, message), head));
 };
 
 const probe = {
@@ -183,36 +141,27 @@ const probe = {
     endpoint: Endpoint,
     previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
-    const { url, signal } = endpoint;
+    const { voteAccount, identity } = config.chain;
     try {
-      const head = await readHead(config, cachedRpc(endpoint), url, signal);
+      const loadAccount = await queueVoteAccount(endpoint, voteAccount);
+      const head = await readHead(config, endpoint);
       const previousHead = previous?.memory.head ?? null;
       if (previous !== null && previousHead !== null && head <= previousHead) {
-        const query = { url, vote: config.chain.voteAccount };
         return await attributeHalt(
           unchangedHead(previous, previousHead, config.policy.haltAfterMs),
-          () => fetchStakeShare(cachedRpc(endpoint), query, signal),
+          () => fetchStakeShare(endpoint, voteAccount),
         );
       }
-      const account = await fetchVoteAccount(
-        cachedRpc(endpoint),
-        { url, vote: config.chain.voteAccount },
-        signal,
-      );
+      const account = await loadAccount();
       if (account === null) {
-        return unobservable(
-          `${config.chain.voteAccount} is no vote account of this cluster.`,
-          previous,
-        );
+        return notInSet(head, null, `${voteAccount} is no vote account of this cluster.`);
       }
-      if (account.node !== config.chain.identity) {
-        return unobservable(
-          `${config.chain.voteAccount} votes by ${account.node}, not ${config.chain.identity}.`,
-          previous,
-        );
+      if (account.node !== identity) {
+        const node = account.node.slice(0, 44);
+        return notInSet(head, null, `${voteAccount} votes by ${node}, not ${identity}.`);
       }
-      if (!account.staked) {
-        return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, previous);
+      if (account.stake === 0) {
+        return notInSet(head, null, `${voteAccount} has no stake in this epoch.`);
       }
       return await evaluate(config, { head, account, previous }, endpoint);
     } catch (error) {
@@ -224,14 +173,9 @@ const probe = {
     endpoint: Endpoint,
     above: number,
   ): Promise<SignatureSearch> => {
-    const { url, signal } = endpoint;
     try {
-      const head = await readHead(config, cachedRpc(endpoint), url, signal);
-      const account = await fetchVoteAccount(
-        cachedRpc(endpoint),
-        { url, vote: config.chain.voteAccount },
-        signal,
-      );
+      const head = await readHead(config, endpoint);
+      const account = await fetchVoteAccount(endpoint, config.chain.voteAccount);
       if (account === null) throw new Error('no such vote account');
       return { signed: account.lastVote > above, head, whole: true };
     } catch (error) {
@@ -240,9 +184,7 @@ const probe = {
     }
   },
   getHead: (config: ProbeConfig, endpoint: Endpoint): Promise<number | null> =>
-    readHead(config, cachedRpc(endpoint), endpoint.url, endpoint.signal).catch(
-      logAndReturn('Reading the head', null),
-    ),
+    readHead(config, endpoint).catch(logAndReturn('Reading the head', null)),
   /** Votes are always due, so this looks for a window without leader slots. */
   getQuietDelay: async (
     config: ProbeConfig,
@@ -251,7 +193,7 @@ const probe = {
   ): Promise<number | null> => {
     const { url, signal } = endpoint;
     try {
-      await readHead(config, cachedRpc(endpoint), url, signal);
+      await readHead(config, endpoint);
       const { head, start, end } = await fetchEpoch(cachedRpc(endpoint), url, signal);
       const query = { url, identity: config.chain.identity };
       const slotMs = Math.min(

@@ -35,6 +35,10 @@ export const formatDuration = (ms: number): string => {
   return significant.map((part) => part.join(' ')).join(' ') || '0 s';
 };
 
+/** @param share from 0 to 1. Rounded down, so that only a whole shows as 100 %. */
+export const formatPercent = (share: number, digits = 0): string =>
+  `${Math.floor(share * 10 ** (2 + digits) + 1e-9) / 10 ** digits} %`;
+
 export const endWithPeriod = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
 
 export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>

@@ -41,7 +41,7 @@ const checkReaders = async (identity: string, voteAccount: string): Promise<Sola
     version: { 'solana-core': agave.version },
     identity,
     consensus,
-    account: { node: identity, staked: true, admitted: true, delinquent: false },
+    account: { node: identity, admitted: true, delinquent: false },
     strangersAccount: null,
     leadsLater: null,
   });

@@ -1,3 +1,4 @@
+import { noCache, type Endpoint } from '../../../chains/round-cache.ts';
 import { RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import {
   fetchBalance,
@@ -9,8 +10,8 @@ import {
   fetchLeaderSlots,
   fetchSlot,
   fetchSlotMs,
-  fetchVoteAccount,
 } from '../../../chains/solana/node-rpc.ts';
+import { fetchVoteAccount } from '../../../chains/solana/vote-accounts.ts';
 
 /**
  * Every query that Baton sends to a Solana node. They run against the real node, its recording, and
@@ -37,6 +38,24 @@ export interface SolanaRecording {
 /** Neither a validator nor a vote account. */
 const stranger = 'B97CCUW3AEZFGy6uUg6zUdnNYvnVq5VG8PUtb2HayTDD';
 
+/** A vantage whose requests go to `call`. */
+export const toEndpoint = (call: RpcCall, url: string, signal: AbortSignal): Endpoint => ({
+  url,
+  signal,
+  cache: noCache,
+  request: async (_url, { body }) => {
+    const { jsonrpc, id, ...query } = body as { jsonrpc: string; id: string; method: string };
+    const reply = await call(url, query, signal).then(
+      (result) => ({ result }),
+      (error: unknown) => {
+        if (!(error instanceof RpcRefused)) throw error;
+        return { error: { code: error.code, message: error.message } };
+      },
+    );
+    return { status: 200, text: JSON.stringify({ jsonrpc, id, ...reply }) };
+  },
+});
+
 export const runQueries = async (
   call: RpcCall,
   { url, identity, voteAccount }: { url: string; identity: string; voteAccount: string },
@@ -45,6 +64,7 @@ export const runQueries = async (
   await requireHealthy(call, url, signal);
   const epoch = await fetchEpoch(call, url, signal);
   const { start, end } = epoch;
+  const endpoint = toEndpoint(call, url, signal);
   return {
     epoch,
     version: await call(url, { method: 'getVersion' }, signal),
@@ -55,8 +75,8 @@ export const runQueries = async (
     confirmed: await fetchSlot(call, url, signal),
     slotMs: await fetchSlotMs(call, url, signal),
     lamports: await fetchBalance(call, { url, account: voteAccount }, signal),
-    account: await fetchVoteAccount(call, { url, vote: voteAccount }, signal),
-    strangersAccount: await fetchVoteAccount(call, { url, vote: stranger }, signal),
+    account: await fetchVoteAccount(endpoint, voteAccount),
+    strangersAccount: await fetchVoteAccount(endpoint, stranger),
     leads: await fetchLeaderSlots(call, { url, identity, start }, signal),
     strangerLeads: await fetchLeaderSlots(call, { url, identity: stranger, start }, signal),
     leadsLater: await fetchLeaderSlots(call, { url, identity, start: end * 10 }, signal),

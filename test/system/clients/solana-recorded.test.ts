@@ -44,12 +44,16 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
   const { identity, exchanges } = recording;
 
   test('the readers send the recorded requests, and parse the replies', async () => {
-    const read = await runQueries(replaying(exchanges), { ...recording, url: '' }, signal);
+    const read = await runQueries(
+      replaying(exchanges),
+      { ...recording, url: 'http://recorded.invalid' },
+      signal,
+    );
     expect(read).toMatchObject({
       version: { 'solana-core': agave.version },
       identity,
       consensus,
-      account: { node: identity, staked: true, admitted: true, delinquent: false },
+      account: { node: identity, admitted: true, delinquent: false },
       strangersAccount: null,
       strangerLeads: [],
       leadsLater: null,

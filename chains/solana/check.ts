@@ -1,0 +1,23 @@
+import type { ConditionType } from '../../core/config/health.ts';
+import type { Conditions, DutyResult, HealthMemory } from '../../core/health/reading.ts';
+import type { SolanaChain } from './config.ts';
+import type { Epoch } from './node-rpc.ts';
+import type { VoteAccount } from './vote-accounts.ts';
+
+/** What each of Solana's health checks receives and returns. */
+
+export interface CheckInput {
+  readonly chain: SolanaChain;
+  readonly account: VoteAccount;
+  readonly epoch: Epoch;
+  readonly slotMs: number;
+  readonly memory: HealthMemory;
+  readonly open: ReadonlySet<ConditionType>;
+}
+
+export interface CheckResult {
+  readonly conditions?: Conditions;
+  /** Changes to the memory. Undefined removes an entry. */
+  readonly memory?: Readonly<Record<string, number | string | undefined>>;
+  readonly duties?: readonly DutyResult[];
+}

@@ -1,0 +1,41 @@
+import { readNumbers } from '../health-memory.ts';
+import { cachedRpc, type Endpoint } from '../round-cache.ts';
+import { takeTurn } from './batch.ts';
+import type { CheckInput, CheckResult } from './check.ts';
+import { fetchLeaderSlots } from './node-rpc.ts';
+
+/**
+ * Remembers a validator's next turns as leader, so that its schedule is read only when they have
+ * passed. The memory holds the slot at which to read again, and how far before it each turn begins.
+ */
+
+const maxTurns = 6;
+/** The others get their turn in the next minutes. */
+const maxSchedulesPerRound = 10;
+
+export const findNextLeaderSlot = (
+  memory: CheckInput['memory'],
+  head: number,
+): number | undefined => {
+  const [until = 0, ...offsets] = readNumbers(memory, 'leads');
+  return offsets.map((offset) => until - offset).find((slot) => slot > head);
+};
+
+export const readLeaderTurns = async (
+  endpoint: Endpoint,
+  { chain, epoch, memory }: CheckInput,
+): Promise<CheckResult> => {
+  const { url, signal } = endpoint;
+  const [knownUntil = 0] = readNumbers(memory, 'leads');
+  if (knownUntil > epoch.head) return {};
+  if (!(await takeTurn(endpoint, 'leader schedules', maxSchedulesPerRound))) return {};
+  const fetchTurns = async (start: number): Promise<number[]> => {
+    const query = { url, identity: chain.identity, start };
+    const slots = (await fetchLeaderSlots(cachedRpc(endpoint), query, signal)) ?? [];
+    return slots.filter((slot) => slot > epoch.head && (slot - start) % 4 === 0).slice(0, maxTurns);
+  };
+  const current = await fetchTurns(epoch.start);
+  const turns = current.length > 0 ? current : await fetchTurns(epoch.end);
+  const until = turns.at(-1) ?? epoch.end;
+  return { memory: { leads: [until, ...turns.map((slot) => until - slot)].join() } };
+};
