@@ -1,5 +1,6 @@
 import type { ChainMonitor } from './monitor.ts';
 import { nearMonitor } from './near/monitor.ts';
+import { polkadotMonitor } from './polkadot/monitor.ts';
 import { solanaMonitor } from './solana/monitor.ts';
 
 /**
@@ -8,5 +9,6 @@ import { solanaMonitor } from './solana/monitor.ts';
  */
 export const monitors: Readonly<Record<string, ChainMonitor>> = {
   near: nearMonitor,
+  polkadot: polkadotMonitor,
   solana: solanaMonitor,
 };

@@ -29,7 +29,7 @@ export const createEndpoint = (url: string, signal: AbortSignal): Endpoint => ({
   request,
 });
 
-class SharedCache implements VantageCache {
+export class SharedCache implements VantageCache {
   readonly #requests = new Map<string, Promise<unknown>>();
 
   once<T>(key: string, load: () => Promise<T>): Promise<T> {

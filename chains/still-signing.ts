@@ -28,9 +28,10 @@ const latestDutyProbes: Readonly<
 
 /**
  * Slots without a vote before a key that is new to Baton counts as silent. A Solana validator on a
- * minority fork lands no votes for a while; after 128 slots the cluster calls it delinquent.
+ * minority fork lands no votes for a while; after 128 slots the cluster calls it delinquent. A
+ * Polkadot validator misses a few bitfields while it restarts.
  */
-export const dutyPeriods: Readonly<Record<string, number>> = { solana: 128 };
+export const dutyPeriods: Readonly<Record<string, number>> = { solana: 128, polkadot: 10 };
 
 type DutyOutcome = 'signed' | 'missed' | 'none';
 
@@ -64,6 +65,10 @@ const refine = (
   previous: PreviousProbe | null,
 ): ProbeReading => {
   const { result, memory } = reading;
+  if (kind === 'polkadot' && result.noDuty && !memory.counts?.['missed']) {
+    // It owes no bitfields, or the chain includes few. Its next block may be hours away.
+    return { result: { ...result, head: null }, memory };
+  }
   const compare = comparators[kind];
   if (!compare || previous === null || result.observation !== 'failing') return reading;
   const observation = observations[compare(memory, previous.memory)];

@@ -3,7 +3,8 @@ import type { ChainConfig } from '../../core/config/config.ts';
 
 /** Polkadot, Kusama and other Substrate chains with BABE and session keys. */
 
-const hash = z.string().regex(/^0x[0-9a-f]{64}$/, 'expected 0x and 64 hexadecimal digits');
+const hashPattern = /^0x[0-9a-f]{64}$/;
+const hash = z.string().regex(hashPattern, 'expected 0x and 64 hexadecimal digits');
 const keysText = z
   .string()
   .regex(/^0x([0-9a-f]{2}){64,400}$/, 'expected the keys that author_rotateKeysWithOwner printed');
@@ -17,11 +18,19 @@ const mode = z.enum(['distinct-keys', 'insert-key']).prefault('distinct-keys');
 export const config = z.strictObject({
   kind: z.literal('polkadot'),
   genesisHash: hash.describe('Genesis hash of the chain (chain_getBlockHash 0)'),
-  stash: hash.describe('Public key of the stash account, in hexadecimal'),
+  stash: z
+    .string()
+    .regex(
+      hashPattern,
+      'expected an SS58 address with a valid checksum, or 0x and 64 hexadecimal digits',
+    )
+    .describe(
+      'Public key of the stash account, in hexadecimal. Baton also accepts its SS58 address.',
+    ),
   mode,
   /**
-   * On average, a validator authors one block in N, where N is the size of the active set. It is
-   * failing after `patience` times N blocks without one.
+   * For a validator that owes no bitfields. On average it authors one block in N, where N is the
+   * size of the active set. It is failing after `patience` times N blocks without one.
    */
   patience: z.number().int().min(3).max(100).prefault(8),
 });

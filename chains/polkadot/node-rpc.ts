@@ -1,12 +1,6 @@
 import * as z from 'zod';
 import type { RpcCall } from '../rpc.ts';
-import {
-  decodeAccounts,
-  findAuthorIndex,
-  disabledValidators,
-  sessionValidators,
-  findSeverity,
-} from './storage.ts';
+import { disabledValidators, findSeverity } from './storage.ts';
 
 /** Typed queries to a Substrate RPC. Each throws if the response cannot be parsed. */
 
@@ -38,7 +32,8 @@ const health = z.looseObject({
 const roles = z.array(z.string().max(50)).max(20);
 const stored = z
   .string()
-  .regex(/^0x([0-9a-f]{2})*$/)
+  .regex(/^0x[0-9a-f]*$/)
+  .refine((hex) => hex.length % 2 === 0)
   .nullable();
 
 export const fetchHealth = async (
@@ -81,19 +76,19 @@ export const fetchHeader = async (
     ),
   );
 
+export const fetchFinalizedHash = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<string> =>
+  hash.parse(await call(url, { method: 'chain_getFinalizedHead', params: [] }, signal));
+
 export const fetchFinalizedHeader = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<Header> =>
-  fetchHeader(
-    call,
-    {
-      url,
-      hash: hash.parse(await call(url, { method: 'chain_getFinalizedHead', params: [] }, signal)),
-    },
-    signal,
-  );
+  fetchHeader(call, { url, hash: await fetchFinalizedHash(call, url, signal) }, signal);
 
 /** Returns null if the key has no value. */
 export const fetchStorage = async (
@@ -111,28 +106,6 @@ export const fetchStorage = async (
       signal,
     ),
   );
-
-export interface Authorship {
-  /** The public key of the author's stash; null if the block names no author. */
-  readonly author: string | null;
-  readonly validators: readonly string[];
-}
-
-/** Finds a block's author, using the validator set of its parent. */
-export const fetchAuthorship = async (
-  call: RpcCall,
-  query: { url: string; header: Header },
-  signal: AbortSignal,
-): Promise<Authorship> => {
-  const value = await fetchStorage(
-    call,
-    { url: query.url, key: sessionValidators, hash: query.header.parentHash },
-    signal,
-  );
-  const validators = decodeAccounts(value ?? '');
-  const index = findAuthorIndex(query.header.digest.logs);
-  return { validators, author: index === null ? null : (validators[index] ?? null) };
-};
 
 /**
  * The severity of the offence for which this validator is disabled in this block's era, or null.

@@ -1,199 +1,256 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
 import {
   advancedHead,
   attributeHalt,
-  unchangedHead,
-  unobservable,
+  noDutyDue,
+  notInSet,
   probeFailed,
-  type PreviousProbe,
+  unchangedHead,
   type ChainProbe,
+  type PreviousProbe,
   type ProbeReading,
+  type ProbeResult,
+  type SignatureSearch,
 } from '../probe.ts';
-import { cachedRpc, type Endpoint } from '../round-cache.ts';
-import type { RpcCall } from '../rpc.ts';
+import { ChainReader, type Block, type BlockDuties } from './chain-reader.ts';
 import { parseConfig } from './config.ts';
-import {
-  fetchAuthorship,
-  fetchFinalizedHeader,
-  fetchBlockHash,
-  fetchHeader,
-  fetchHealth,
-  fetchOffenceSeverity,
-  type Header,
-} from './node-rpc.ts';
 
 /**
- * Probes Polkadot: does finality advance, and does the validator author blocks? With hundreds of
- * validators, each authors about one block in half an hour, and nothing else that it signs names it
- * on chain. So silence means nothing until a block is long overdue.
+ * Probes Polkadot: does finality advance, and do the finalized blocks contain the validator's
+ * signature? A parachain validator signs an availability bitfield for every block. Any other is
+ * named only by the blocks that it authors, which is one an hour in a set of 600.
  */
 
-/** Maximum number of blocks read in one probe. */
-const maxBlocks = 8;
+/** Maximum number of blocks read in one probe or search. */
+const maxBlocks = 12;
+/** A bitfield is gossiped once and has seconds to arrive, so a few missing ones mean nothing. */
+const minMissesInARow = 6;
 
-/** The last finalized block. @throws Error if this vantage is unusable. */
-const readHead = async (
-  config: MonitoredConfig,
-  call: RpcCall,
-  url: string,
-  signal: AbortSignal,
-): Promise<Header> => {
-  const { genesisHash } = parseConfig(config.chain);
-  const genesis = await fetchBlockHash(call, { url, height: 0 }, signal);
-  if (genesis !== genesisHash) throw new Error(`it is on the chain ${genesis}`);
-  const { isSyncing, peers, shouldHavePeers } = await fetchHealth(call, url, signal);
-  if (isSyncing) throw new Error('it is syncing');
-  if (shouldHavePeers && peers === 0) throw new Error('it has no peers');
-  return fetchFinalizedHeader(call, url, signal);
+/** The height of the validator's newest duty in a block. A bitfield is signed for the parent. */
+const getSignedHeight = ({ height, authored, bitfield }: BlockDuties): number | null => {
+  if (authored) return height;
+  return bitfield === 'signed' ? height - 1 : null;
 };
 
-interface Scan {
-  readonly last: number | null;
-  /** The stash's index in the latest block's validator set, or -1. */
-  readonly index: number;
-  readonly size: number;
+const isSigned = (block: BlockDuties): boolean => getSignedHeight(block) !== null;
+
+const countMisses = (blocks: readonly BlockDuties[]): number =>
+  blocks.filter(({ bitfield }) => bitfield === 'missed').length;
+
+const isConclusive = (blocks: readonly BlockDuties[]): boolean =>
+  blocks.some(isSigned) || countMisses(blocks) >= minMissesInARow;
+
+/** Reads from the head down to `from`, or until it has enough. Newest first. */
+const scanBlocks = async (
+  reader: ChainReader,
+  { head, from, stash }: { readonly head: Block; readonly from: number; readonly stash: string },
+  isEnough: (blocks: readonly BlockDuties[]) => boolean,
+): Promise<BlockDuties[]> => {
+  const blocks: BlockDuties[] = [];
+  try {
+    for await (const block of reader.walk(head, from, stash)) {
+      blocks.push(block);
+      if (isEnough(blocks)) break;
+    }
+  } catch (error) {
+    // An older block that cannot be read takes nothing from a signature in a newer one.
+    if (!blocks.some(isSigned)) throw error;
+    logFailure('Reading an older block', error);
+  }
+  return blocks;
+};
+
+/** What the blocks since the validator's last signature show. */
+interface Silence {
+  /** Every block from this height on was read, and none has its signature. */
+  readonly since: number;
+  /** Bitfields that it missed in a row. Excused ones neither count nor end the run. */
+  readonly missed: number;
 }
 
-/** Searches from the head down to `from` for a block that the stash authored. */
-const scanBlocks = async (
-  options: { call: RpcCall; url: string; stash: string; head: Header; from: number },
-  signal: AbortSignal,
-): Promise<Scan> => {
-  let header = options.head;
-  let result: Scan | null = null;
-  for (;;) {
-    const { author, validators } = await fetchAuthorship(
-      options.call,
-      { url: options.url, header },
-      signal,
-    );
-    result ??= { last: null, index: validators.indexOf(options.stash), size: validators.length };
-    if (author === options.stash) return { ...result, last: header.number };
-    if (header.number <= options.from) return result;
-    const parent = await fetchHeader(
-      options.call,
-      { url: options.url, hash: header.parentHash },
-      signal,
-    );
-    if (parent.number !== header.number - 1) {
-      throw new Error(`the parent of ${header.number} is ${parent.number}`);
-    }
-    header = parent;
+const extendSilence = (silence: Silence, block: BlockDuties): Silence => {
+  if (isSigned(block)) return { since: block.height, missed: 0 };
+  const missed = block.bitfield === null ? 0 : silence.missed + countMisses([block]);
+  return { since: silence.since, missed };
+};
+
+/** Null after a gap, because an unread block may have had its signature. */
+const recallSilence = (previous: PreviousProbe | null, head: number): Silence | null => {
+  const { since, missed } = previous?.memory.counts ?? {};
+  const isNear = head - (previous?.memory.head ?? -Infinity) <= maxBlocks;
+  return isNear && since !== undefined && missed !== undefined ? { since, missed } : null;
+};
+
+const toDuties = ({ height: at, authored, bitfield }: BlockDuties): DutyResult[] => {
+  const duties: DutyResult[] = authored ? [{ kind: 'block', at, done: 1, missed: 0 }] : [];
+  if (bitfield === null) return duties;
+  const done = Number(bitfield === 'signed');
+  const cause = bitfield === 'excused' && { chainWide: true };
+  return [...duties, { kind: 'bitfield', at, done, missed: 1 - done, ...cause }];
+};
+
+interface Evidence extends Silence {
+  readonly head: number;
+  readonly lastSigned: number | null;
+  /** The blocks that the previous probe had not seen, newest first. */
+  readonly fresh: readonly BlockDuties[];
+  /** How many blocks a validator that owes no bitfields may go without authoring one. */
+  readonly maxGap: number;
+}
+
+const evaluate = ({ head, lastSigned, fresh, since, missed, maxGap }: Evidence): ProbeReading => {
+  const signed = fresh.find(isSigned);
+  if (missed >= minMissesInARow && countMisses(fresh) > 0) {
+    const message = `It missed its last ${missed} bitfields, up to ${head}, while most others signed.`;
+    return advancedHead(head, lastSigned, false, message);
   }
+  if (signed) {
+    const duty = signed.authored ? 'Authored' : 'Its bitfield is in';
+    return advancedHead(head, lastSigned, true, `${duty} ${signed.height}, final head ${head}.`);
+  }
+  const bitfield = fresh[0]?.bitfield;
+  if (bitfield === 'missed') {
+    const message = `Missed bitfields in a row: ${missed}. It is failing at ${minMissesInARow}.`;
+    return noDutyDue(head, lastSigned, message);
+  }
+  if (bitfield === 'excused') {
+    return noDutyDue(head, lastSigned, `Block ${head} lacks the bitfields of many validators.`);
+  }
+  const message = `It owes no bitfields, and has authored no block since ${since}`;
+  return head - since >= maxGap
+    ? advancedHead(head, lastSigned, false, `${message}; ${maxGap} are more than chance.`)
+    : noDutyDue(head, lastSigned, `${message}. It is failing at ${since + maxGap}.`);
 };
 
 /**
- * The chain indexes offences by time, but their consequence by validator: it is disabled until the
- * era ends. The index refers to the parent's validator set.
+ * The chain disables an offender until the era ends, and keeps only its highest severity. So those
+ * two name the offence. Some offences are not slashed.
  */
-const describeSlashing = async (
-  options: { call: RpcCall; url: string; hash: string; index: number },
-  signal: AbortSignal,
-): Promise<string | undefined> => {
-  const severity = await fetchOffenceSeverity(options.call, options, signal);
-  if (severity === null) return undefined;
-  return `Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity ${+(severity * 100).toFixed(6)} %.`;
+const readSlashing = async (
+  reader: ChainReader,
+  head: Block,
+  stash: string,
+): Promise<Pick<ProbeResult, 'slashed' | 'offences'>> => {
+  const severity = await reader.readOffence(head, stash);
+  if (severity === null || severity === 0) return {};
+  return {
+    slashed: `Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity ${+(severity * 100).toFixed(6)} %.`,
+    offences: [`${await reader.readEraName(head)} severity ${severity}`],
+  };
+};
+
+const observeNewBlocks = async (
+  config: MonitoredConfig,
+  reader: ChainReader,
+  { head, previous }: { readonly head: Block; readonly previous: PreviousProbe | null },
+): Promise<ProbeReading> => {
+  const { stash, patience } = parseConfig(config.chain);
+  const seen = previous?.memory.head ?? 0;
+  const signedBefore = previous?.memory.lastSigned ?? null;
+  const { validators } = await reader.readSession(head.hash);
+  if (!validators.includes(stash)) {
+    return notInSet(head.number, signedBefore, `${stash} is not in the active set.`);
+  }
+  // With memory, every new block is read. Without, as few as show a signature or a run of misses.
+  const recalled = recallSilence(previous, head.number);
+  const from = recalled ? seen + 1 : head.number - maxBlocks + 1;
+  const [blocks, slashing] = await Promise.all([
+    scanBlocks(reader, { head, from, stash }, (read) => !recalled && isConclusive(read)),
+    readSlashing(reader, head, stash),
+  ]);
+  const start = recalled ?? { since: blocks.at(-1)?.height ?? head.number, missed: 0 };
+  const silence = blocks.reduceRight(extendSilence, start);
+  const signed = blocks.find(isSigned);
+  const fresh = blocks.filter(({ height }) => height > seen);
+  const { result, memory } = evaluate({
+    ...silence,
+    head: head.number,
+    lastSigned: signed ? getSignedHeight(signed) : signedBefore,
+    fresh,
+    maxGap: patience * validators.length,
+  });
+  const duties = fresh.toReversed().flatMap(toDuties);
+  return {
+    result: { ...result, duties, ...slashing },
+    memory: { ...memory, counts: { ...silence } },
+  };
 };
 
 const observe = async (
   config: MonitoredConfig,
-  endpoint: Endpoint,
+  reader: ChainReader,
   previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
-  const { url, signal } = endpoint;
-  const call = cachedRpc(endpoint);
-  const { stash, patience } = parseConfig(config.chain);
-  const head = await readHead(config, call, url, signal);
+  const { stash, genesisHash } = parseConfig(config.chain);
+  const head = await reader.readHead(genesisHash);
   const previousHead = previous?.memory.head ?? null;
-  if (previous !== null && previousHead !== null && head.number <= previousHead) {
-    const unchanged = unchangedHead(previous, previousHead, config.policy.haltAfterMs);
-    // Every validator has the same weight in finality.
-    return attributeHalt(unchanged, async () => {
-      const { validators } = await fetchAuthorship(call, { url, header: head }, signal);
+  if (previous === null || previousHead === null || head.number > previousHead) {
+    return observeNewBlocks(config, reader, { head, previous });
+  }
+  // Every validator has the same weight in finality.
+  return attributeHalt(
+    unchangedHead(previous, previousHead, config.policy.haltAfterMs),
+    async () => {
+      const { validators } = await reader.readSession(head.hash);
       return validators.includes(stash) ? 1 / validators.length : 0;
-    });
-  }
-  const from = Math.max(1, head.number - maxBlocks + 1, (previousHead ?? 0) + 1);
-  const { last, index, size } = await scanBlocks({ call, url, stash, head, from }, signal);
-  // Every block from `since` on was read, and the validator authored none. A gap resets the count,
-  // because it may have authored an unread block.
-  const isContiguous = previousHead !== null && from === previousHead + 1;
-  const since = last ?? (isContiguous ? (previous?.memory.counts?.['since'] ?? from) : from);
-  const lastSigned = last ?? previous?.memory.lastSigned ?? null;
-  const slashed =
-    index === -1
-      ? undefined
-      : await describeSlashing({ call, url, hash: head.parentHash, index }, signal);
-  const withScan = ({ result, memory }: ProbeReading): ProbeReading => ({
-    result: slashed === undefined ? result : { ...result, slashed },
-    memory: { ...memory, head: head.number, lastSigned, counts: { since } },
-  });
-  if (last !== null) {
-    return withScan(
-      advancedHead(head.number, last, true, `Authored ${last}, final head ${head.number}.`),
-    );
-  }
-  if (index === -1) return withScan(unobservable(`${stash} is not in the active set.`, previous));
-  const maxGap = patience * size;
-  if (head.number - since >= maxGap) {
-    return withScan(
-      advancedHead(
-        head.number,
-        lastSigned,
-        false,
-        `No block of its own from ${since} to ${head.number}; ${maxGap} are more than chance.`,
-      ),
-    );
-  }
-  return withScan(
-    unobservable(
-      `No block of its own since ${since}: nothing can be told before ${since + maxGap}.`,
-      previous,
-    ),
+    },
   );
 };
 
 /** Guards report their newest block, which can be far ahead of the finalized head. */
-const withTip = async (reading: ProbeReading, endpoint: Endpoint): Promise<ProbeReading> => {
-  const { url, signal } = endpoint;
+const withTip = async (reading: ProbeReading, reader: ChainReader): Promise<ProbeReading> => {
   const { result, memory } = reading;
   if (result.observation !== 'failing' && result.observation !== 'halted') return reading;
-  const { number } = await fetchHeader(cachedRpc(endpoint), { url }, signal);
-  return { result: { ...result, tip: number }, memory };
+  const tip = await reader.readTip();
+  const note =
+    result.observation === 'halted' ? ` That is finality; the newest block is ${tip}.` : '';
+  return { result: { ...result, tip, sentence: `${result.sentence}${note}` }, memory };
+};
+
+/**
+ * The block after `above` holds the bitfields for `above` itself, which the previous holder may have
+ * signed. Absence is evidence only where bitfields were owed and the network delivered them: a
+ * validator that authors nothing still votes for finality, and no block shows that.
+ */
+const searchAbove = async (
+  config: MonitoredConfig,
+  reader: ChainReader,
+  above: number,
+): Promise<SignatureSearch> => {
+  const { stash, genesisHash } = parseConfig(config.chain);
+  const head = await reader.readHead(genesisHash);
+  if (head.number <= above) return { signed: false, head: head.number, whole: true };
+  const isInReach = head.number - above <= maxBlocks;
+  const from = Math.max(above + 1, head.number - maxBlocks + 1);
+  const blocks = await scanBlocks(reader, { head, from, stash }, (read) =>
+    isInReach ? read.some(isSigned) : isConclusive(read),
+  );
+  const signed = blocks.some((block) => (getSignedHeight(block) ?? -1) > above);
+  const later = blocks.filter(({ height }) => height - 1 > above);
+  const isAbsent = isInReach && countMisses(later) * 2 > later.length;
+  return { signed, head: head.number, whole: signed || isAbsent };
 };
 
 export const polkadotProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
+    const reader = new ChainReader(endpoint);
     try {
-      return await withTip(await observe(config, endpoint, previous), endpoint);
+      return await withTip(await observe(config, reader, previous), reader);
     } catch (error) {
-      return probeFailed(error, previous);
+      // The head stays as it was, so the next probe continues the run of misses.
+      const { result, memory } = probeFailed(error, previous);
+      const counts = previous?.memory.counts;
+      return { result, memory: { ...memory, ...(counts && { counts }) } };
     }
   },
-  findSignature: async (config, endpoint, above) => {
-    const { url, signal } = endpoint;
-    try {
-      const head = await readHead(config, cachedRpc(endpoint), url, signal);
-      if (head.number <= above) return { signed: false, head: head.number, whole: true };
-      const from = Math.max(above + 1, head.number - maxBlocks + 1);
-      const { last } = await scanBlocks(
-        { call: cachedRpc(endpoint), url, stash: parseConfig(config.chain).stash, head, from },
-        signal,
-      );
-      return {
-        signed: last !== null,
-        head: head.number,
-        whole: last !== null || from === above + 1,
-      };
-    } catch (error) {
-      logFailure('Searching for a signature', error);
-      return { signed: false, head: null, whole: false };
-    }
-  },
-  getHead: (config, endpoint) =>
-    readHead(config, cachedRpc(endpoint), endpoint.url, endpoint.signal).then(
-      ({ number }) => number,
-      logAndReturn('Reading the head', null),
+  findSignature: (config, endpoint, above) =>
+    searchAbove(config, new ChainReader(endpoint), above).catch(
+      logAndReturn('Searching for a signature', { signed: false, head: null, whole: false }),
     ),
+  getHead: async (config, endpoint) =>
+    new ChainReader(endpoint)
+      .readHead(parseConfig(config.chain).genesisHash)
+      .then(({ number }) => number, logAndReturn('Reading the head', null)),
 };

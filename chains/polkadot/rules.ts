@@ -1,9 +1,11 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
+import { parseAccount } from './address.ts';
 import { config, parseConfig } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'polkadot',
   config,
+  pasted: { stash: (value) => (typeof value === 'string' && parseAccount(value)) || value },
   listKeys: (chain) => {
     const { genesisHash, stash } = parseConfig(chain);
     return [`${genesisHash} ${stash}`];

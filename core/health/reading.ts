@@ -66,6 +66,7 @@ export const gaugeDescriptions = {
   blockRatio: 'Share of its expected blocks that the validator produced in this epoch.',
   chunkRatio: 'Share of its expected chunks that the validator produced in this epoch.',
   endorsementRatio: 'Share of its expected endorsements that the validator sent in this epoch.',
+  bitfieldRatio: 'Share of the recently sampled availability bitfields that the validator signed.',
   eraPoints: 'Reward points in the current era or session.',
   inNextSet: '1 if the validator is in the set of the next epoch or session.',
 } as const;

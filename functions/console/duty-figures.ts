@@ -40,6 +40,7 @@ const figures: Readonly<Record<GaugeName, readonly [label: string, format: Forma
   blockRatio: ['Blocks produced', percent],
   chunkRatio: ['Chunks produced', percent],
   endorsementRatio: ['Endorsements sent', percent],
+  bitfieldRatio: ['Bitfields signed', percent],
   eraPoints: ['Era points', formatCount],
   upgradeHeight: ['Upgrade at height', formatCount],
   upgradeTimestampSeconds: ['Upgrade expected', moment],

@@ -4,7 +4,8 @@ import { createOutput } from '../../../cli/shared/output.ts';
 import { requireSilence } from '../../../cli/shared/admission/silence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
-import { FakePolkadot, createSessionKeys } from '../../system/chains/fakes/polkadot/server.ts';
+import { genesisHash } from '../../system/chains/fakes/polkadot/relay-rpc.ts';
+import { getStash, ScriptedRelay } from '../../system/chains/fakes/polkadot/scripted-relay.ts';
 import { serveRpc, type RpcMethod } from '../../system/chains/fakes/rpc-server.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
 import {
@@ -172,18 +173,41 @@ test.each<[string, string, (second: number) => [expected: number, produced: numb
   expect((await check(chain, urls, () => void (second += 1))).result).toBe(expected);
 });
 
-test.each([
-  ['no block of its own among the newest', 'unconfirmed', false],
-  ['one block of its own, and then no duty', 'HolderSigns', true],
-])('Polkadot, %s: %s', async (_, expected, hasAuthored) => {
-  const network = new FakePolkadot(createSessionKeys('own'));
-  while (network.height < 30) network.tick();
-  if (hasAuthored) network.blocks[27] = 0;
-  const urls = await serve((method, params) =>
-    method === 'system_health'
-      ? { peers: 12, isSyncing: false, shouldHavePeers: true }
-      : network.answer(method, params as unknown[], network.height),
-  );
-  const chain = { kind: 'polkadot', genesisHash: network.genesisHash, stash: network.stash };
-  expect((await check(chain, urls, () => network.tick())).result).toBe(expected);
+describe('Polkadot', () => {
+  const stash = getStash(7);
+  const head = 24_100;
+  const signUntil = (last: number) => (relay: ScriptedRelay) => {
+    relay.hasBitfield = (height, signer) => signer !== stash || height <= last;
+  };
+  const withoutParachains = (authored: number) => (relay: ScriptedRelay) => {
+    relay.listParaIndices = () => null;
+    relay.getAuthor = (height) => (height === authored ? stash : getStash(0));
+  };
+
+  test.each<[string, string, (relay: ScriptedRelay) => unknown]>([
+    ['a bitfield in every block', 'HolderSigns', signUntil(Infinity)],
+    ['bitfields that ended a few blocks ago', 'HolderSigns', signUntil(head - 3)],
+    ['bitfields that ended a minute ago', 'silent', signUntil(head - 10)],
+    ['no bitfields from anyone', 'unconfirmed', (relay) => (relay.hasBitfield = () => false)],
+    [
+      'a stash outside the set',
+      'unconfirmed',
+      (relay) => (relay.listValidators = () => [getStash(599)]),
+    ],
+    ['no parachains, and no block of its own', 'unconfirmed', withoutParachains(0)],
+    ['no parachains, and one block of its own', 'HolderSigns', withoutParachains(head - 9)],
+  ])('%s: %s', async (_, expected, change) => {
+    const relay = new ScriptedRelay();
+    relay.finalized = head;
+    change(relay);
+    const urls = await serve((method, params) => relay.answer(method, params));
+    let seconds = 0;
+    const advance = (): void => {
+      seconds += 1;
+      relay.finalized = head + Math.floor(seconds / 6);
+    };
+    expect((await check({ kind: 'polkadot', genesisHash, stash }, urls, advance)).result).toBe(
+      expected,
+    );
+  });
 });

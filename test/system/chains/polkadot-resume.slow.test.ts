@@ -123,7 +123,7 @@ describe('a node that voted in this term before a power cut', () => {
     const head = harness.chain.height;
     await harness.activate(after.driver, { floor, isResumed: true });
     await harness.more('amber', 1);
-    expect(harness.chain.authored.at(0)?.height).toBeGreaterThan(head + 10);
+    expect(harness.chain.bitfields.at(0)?.height).toBeGreaterThan(head + 10);
   });
   test('with insert-key, continues immediately if only its guard restarted', async () => {
     const { driver, stand, units } = boot('insert-key');
@@ -278,7 +278,7 @@ describe('a node that is down when its guard starts, and was never activated', (
     const life = boot('distinct-keys');
     await life.driver.demote(harness.never);
     await runFor(life, 2_500);
-    expect([life.stand.up, life.units.starts, harness.chain.authored]).toEqual([false, 0, []]);
+    expect([life.stand.up, life.units.starts, harness.chain.bitfields]).toEqual([false, 0, []]);
     expect((await life.driver.health(false, harness.never)).distress?.code).toBe('NodeKeptDown');
   });
   test('stays down if its keystore is not in memory', async () => {

@@ -29,7 +29,7 @@ test(
   async () => {
     const facts = await polkadotFacts();
     expectSafeSwitches(facts);
-    expect(facts.planned.gap).toBe(3);
+    expect(facts.planned.gap).toBe(0);
   },
 );
 
@@ -150,7 +150,7 @@ describe('insert-key', () => {
     const floor = harness.floor(20);
     await harness.activate(driver, { floor });
     await harness.more('amber', 1);
-    expect(harness.chain.authored.at(0)?.height).toBeGreaterThan(floor.slot);
+    expect(harness.chain.bitfields.at(0)?.height).toBeGreaterThan(floor.slot);
     expect(readdirSync(keyDir)).toHaveLength(2);
     expect(await driver.health(true, harness.never)).toMatchObject({
       synced: true,

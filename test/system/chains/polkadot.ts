@@ -89,7 +89,7 @@ export class PolkadotHarness extends ChainHarness {
   }
 
   protected done(): readonly Done[] {
-    return this.chain.authored.map(({ node, height }) => ({ node, at: height }));
+    return this.chain.bitfields.map(({ node, height }) => ({ node, at: height }));
   }
 
   conflicts(): number {

@@ -1,4 +1,7 @@
 import type { SimulatedNetwork } from './network.ts';
+import { createPolkadotNetwork } from './polkadot-network.ts';
 
 /** Every simulated network, by name. */
-export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {};
+export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {
+  polkadot: createPolkadotNetwork,
+};

@@ -1,4 +1,5 @@
 import type { PreviousProbe } from '../../../../chains/index.ts';
+import { paraValidatorIndices, sessionValidators } from '../../../../chains/polkadot/storage.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { makeConfig } from '../../../support/core.ts';
@@ -13,7 +14,7 @@ import { ensure, target } from '../target.ts';
 
 interface Input {
   readonly kind: 'solana' | 'near' | 'polkadot';
-  /** Results by method, as text. */
+  /** Results by method or storage key, as text. */
   readonly replies: Readonly<Record<string, string>>;
   readonly before: PreviousProbe | null;
 }
@@ -77,7 +78,7 @@ const near = (head: number, produced: number): Record<string, unknown> => ({
   block: { author: account, header: { height: head }, chunks: [] },
 });
 
-/** Every block is the same. Ours is the second of two validators. */
+/** Every block is the same. Ours is the second of two validators, and the first in bitfields. */
 const polkadot = (head: number): Record<string, unknown> => ({
   chain_getBlockHash: hash,
   system_health: { peers: 5, isSyncing: false, shouldHavePeers: true },
@@ -85,9 +86,11 @@ const polkadot = (head: number): Record<string, unknown> => ({
   chain_getHeader: {
     number: `0x${head.toString(16)}`,
     parentHash: hash,
-    digest: { logs: ['0x06424142453402010000000100000000000000'] },
+    digest: { logs: [`0x064241424534020${head % 2}0000000100000000000000`] },
   },
-  state_getStorage: `0x08${'22'.repeat(32)}${'11'.repeat(32)}`,
+  chain_getBlock: { block: { extrinsics: [`0xb90205360004080100000000${'5a'.repeat(164)}`] } },
+  [sessionValidators]: `0x08${'22'.repeat(32)}${'11'.repeat(32)}`,
+  [paraValidatorIndices]: '0x080100000000000000',
 });
 
 /** Every whole number in the text under this key. */
@@ -101,8 +104,9 @@ const mayBeSigning = ({ kind, replies }: Input): boolean => {
   if (kind === 'near') return (replies['validators'] ?? '').includes(account);
   if (kind === 'polkadot') {
     return (
-      (replies['state_getStorage'] ?? '').includes('11'.repeat(32)) &&
-      (replies['chain_getHeader'] ?? '').includes('42414245')
+      (replies[sessionValidators] ?? '').includes('11'.repeat(32)) &&
+      ((replies['chain_getHeader'] ?? '').includes('42414245') ||
+        /0x[0-9a-f]{144}/i.test(replies['chain_getBlock'] ?? ''))
     );
   }
   return (
@@ -142,10 +146,15 @@ export const rpcProbes = target<Input>({
   },
   run: async (input) => {
     stubFetch((_, body) => {
-      const { id, method } = JSON.parse(body) as { id: string; method: string };
+      const { id, method, params } = JSON.parse(body) as {
+        id: string;
+        method: string;
+        params: unknown[];
+      };
+      const name = method === 'state_getStorage' ? String(params[0]) : method;
       return {
         status: 200,
-        body: `{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":${input.replies[method] ?? 'null'}}`,
+        body: `{"jsonrpc":"2.0","id":${JSON.stringify(id)},"result":${input.replies[name] ?? 'null'}}`,
       };
     });
     const config = configs[input.kind];

@@ -1,21 +1,22 @@
-import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  babeAuthorities,
-  babeKeyOwner,
-  nextKeys,
-  queuedKeys,
-  sessionValidators,
-} from '../../../../../chains/polkadot/storage.ts';
+import { babeAuthorities, babeKeyOwner, nextKeys } from '../../../../../chains/polkadot/storage.ts';
 import { durationMs, type Clock } from '../../../../../core/safety/time.ts';
 import { NodeHead, countRepeats } from '../node-head.ts';
 import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
+import {
+  digest as hex,
+  encodeList,
+  genesisHash,
+  RelayRpc,
+  shuffle,
+  type RelaySession,
+} from './relay-rpc.ts';
 
 /**
  * A fake relay chain that follows the protocol wherever a driver can observe it: finalized blocks
- * with BABE digests, sessions, `setKeys` that takes effect in the session after next, keystores,
- * and the RPC of polkadot-sdk (`sc-rpc-api` author, chain, state, system). It records who authored
+ * with BABE digests and bitfields, sessions, `setKeys` that takes effect in the session after next, keystores,
+ * and the RPC of polkadot-sdk (`sc-rpc-api` author, chain, state, system). It records who signed
  * with which key.
  */
 
@@ -24,19 +25,20 @@ import { RpcError, serveRpc, type Endpoint } from '../rpc-server.ts';
  */
 export const fakedClient = { client: 'polkadot', version: '1.25.1' } as const;
 
-const hex = (text: string): string => createHash('sha256').update(text).digest('hex');
 const stash = `0x${hex('stash')}`;
 const sessionBlocks = 20;
-/** Its own stash and three others. */
-const authorities = 4;
+/** As on Polkadot. */
+const authorities = 600;
+/** Each block lacks the bitfields of one in this many of the other validators. */
+const absentOneIn = 50;
 
-export interface AuthoredBlock {
+export interface SignedDuty {
   readonly height: number;
   readonly node: string;
   readonly key: string;
 }
 
-/** Two keys: GRANDPA and BABE. */
+/** Two keys: GRANDPA, and BABE, which here also stands for the key that signs bitfields. */
 export interface SessionKeys {
   readonly all: string;
   readonly grandpa: string;
@@ -143,19 +145,36 @@ export class FakePolkadotNode {
   }
 }
 
+const others = Array.from({ length: authorities - 1 }, (_, index) => ({
+  stash: `0x${hex(`other ${index}`)}`,
+  keys: createSessionKeys(`other ${index}`),
+}));
+const validators = [stash, ...others.map((other) => other.stash)];
+
 export class FakePolkadot {
-  readonly genesisHash = '0x91b171bb158e2d3848fa23a9f1c25182fb8e20313b2c1eb49219da7a70ce90c3';
+  readonly genesisHash = genesisHash;
   readonly stash = stash;
-  readonly others = Array.from({ length: authorities - 1 }, (_, index) => ({
-    stash: `0x${hex(`other ${index}`)}`,
-    keys: createSessionKeys(`other ${index}`),
-  }));
+  readonly others = others;
   readonly nodes: FakePolkadotNode[] = [];
-  readonly authored: AuthoredBlock[] = [];
+  readonly authored: SignedDuty[] = [];
+  /** Availability bitfields, by the height that they were signed for. */
+  readonly bitfields: SignedDuty[] = [];
   /** GRANDPA votes, one per block. */
-  readonly voted: AuthoredBlock[] = [];
-  /** The index of each block's author, by height from 0. */
-  readonly blocks: number[] = [0];
+  readonly voted: SignedDuty[] = [];
+  /** Each block by height from 0: its author's index, and whether it has the stash's bitfield. */
+  readonly #blocks = [{ author: 0, hasBitfield: false }];
+  readonly #sessions: RelaySession[] = [];
+  /** The stash's queued keys in each session. */
+  readonly #queuedKeys: string[] = [];
+  readonly #rpc = new RelayRpc({
+    getSession: (height) => this.#getSession(Math.floor(height / sessionBlocks)),
+    getAuthor: (height) => validators[this.#blocks[height]?.author ?? 0] ?? stash,
+    hasBitfield: (height, account) =>
+      account === stash
+        ? this.#blocks[height]?.hasBitfield === true
+        : (Number(account.slice(0, 6)) + height) % absentOneIn !== 0,
+    getStorage: (key) => this.#getStorage(key),
+  });
   next: string | null;
   queued: string;
   current: string;
@@ -164,6 +183,7 @@ export class FakePolkadot {
 
   constructor(keys: SessionKeys) {
     this.next = this.queued = this.current = keys.all;
+    this.#queuedKeys.push(keys.all);
   }
 
   node(options: { name: string; keystore: string }): FakePolkadotNode {
@@ -189,27 +209,36 @@ export class FakePolkadot {
   }
 
   get height(): number {
-    return this.blocks.length - 1;
+    return this.#blocks.length - 1;
   }
 
   tick(): void {
-    const height = this.blocks.length;
+    const height = this.#blocks.length;
+    // Bitfields are signed for the parent, with the keys of its session.
+    const bitfields = this.#sign(height - 1);
+    this.bitfields.push(...bitfields);
     if (height % sessionBlocks === 0) {
       this.current = this.queued;
       this.queued = this.next ?? this.queued;
+      this.#queuedKeys.push(this.queued);
     }
     this.#vote(height);
-    const babe = this.current.slice(66);
-    const mine = height % authorities === 0;
-    const able = mine
-      ? this.nodes.filter(
-          ({ up, syncing, authority, keys, head }) =>
-            up && !syncing && authority && keys.has(babe) && head.at(height) === height,
-        )
-      : [];
-    for (const { name } of able) this.authored.push({ height, node: name, key: babe });
+    const blocks = height % authorities === 0 ? this.#sign(height) : [];
+    this.authored.push(...blocks);
     // If the stash has no author, another validator takes the slot as a secondary.
-    this.blocks.push(able.length > 0 ? 0 : 1 + (height % (authorities - 1)));
+    const author = blocks.length > 0 ? 0 : 1 + (height % (authorities - 1));
+    this.#blocks.push({ author, hasBitfield: bitfields.length > 0 });
+  }
+
+  /** One signature from each node that follows the chain with the stash's current keys. */
+  #sign(height: number): SignedDuty[] {
+    const key = this.current.slice(66);
+    return this.nodes
+      .filter(
+        ({ up, syncing, authority, keys, head }) =>
+          up && !syncing && authority && keys.has(key) && head.at(height) === height,
+      )
+      .map(({ name }) => ({ height, node: name, key }));
   }
 
   #vote(newest: number): void {
@@ -233,64 +262,35 @@ export class FakePolkadot {
 
   /** @param head the head of the queried node. */
   answer(method: string, params: readonly unknown[], head: number): unknown {
-    const [first] = params;
-    if (method === 'chain_getBlockHash') {
-      return first === 0 ? this.genesisHash : this.#hash(Number(first));
-    }
-    if (method === 'chain_getFinalizedHead') return this.#hash(Math.max(0, head - 1));
-    if (method === 'chain_getHeader') {
-      return this.#header(first === undefined ? head : this.#getHeight(first));
-    }
-    if (method === 'state_getStorage') return this.#stored(first);
-    throw new RpcError(-32601, 'Method not found');
+    return this.#rpc.answer(method, params, { best: head, finalized: Math.max(0, head - 1) });
   }
 
-  #hash(height: number): string {
-    return height === 0 ? this.genesisHash : `0x${height.toString(16).padStart(64, '0')}`;
-  }
-
-  #getHeight(hash: unknown): number {
-    return hash === this.genesisHash ? 0 : Number.parseInt(String(hash).slice(2), 16);
-  }
-
-  #header(height: number): unknown {
-    const index = this.blocks[height];
-    if (index === undefined) return null;
-    const data = Buffer.alloc(13);
-    data.writeUInt8(2, 0);
-    data.writeUInt32LE(index, 1);
-    data.writeBigUInt64LE(BigInt(height), 5);
-    const log = `0x06${Buffer.from('BABE').toString('hex')}34${data.toString('hex')}`;
-    return {
-      number: `0x${height.toString(16)}`,
-      parentHash: this.#hash(Math.max(0, height - 1)),
-      digest: { logs: [log] },
-      stateRoot: '0x00',
-      extrinsicsRoot: '0x00',
+  #getSession(index: number): RelaySession {
+    this.#sessions[index] ??= {
+      index,
+      validators,
+      paraIndices: shuffle(authorities, index),
+      queued: this.#listKeys(this.#queuedKeys[index] ?? this.queued),
     };
+    return this.#sessions[index];
   }
 
-  #stored(key: unknown): unknown {
-    const count = (authorities * 4).toString(16).padStart(2, '0');
-    const all = [
-      { stash: this.stash, keys: this.current },
-      ...this.others.map(({ stash, keys }) => ({ stash, keys: keys.all })),
+  #listKeys(own: string): { stash: string; keys: string }[] {
+    return [
+      { stash, keys: own },
+      ...others.map((other) => ({ stash: other.stash, keys: other.keys.all })),
     ];
-    if (key === sessionValidators) {
-      return `0x${count}${all.map(({ stash }) => stash.slice(2)).join('')}`;
-    }
-    if (key === queuedKeys) {
-      return `0x${count}${[{ stash: this.stash, keys: this.queued }, ...all.slice(1)].map(({ stash, keys }) => stash.slice(2) + keys.slice(2)).join('')}`;
-    }
+  }
+
+  #getStorage(key: string): string | null {
     if (key === babeAuthorities) {
-      return `0x${count}${all.map(({ keys }) => `${keys.slice(66)}0100000000000000`).join('')}`;
+      const weight = '0100000000000000';
+      return `0x${encodeList(this.#listKeys(this.current).map(({ keys }) => `${keys.slice(66)}${weight}`))}`;
     }
     if (key === nextKeys(this.stash)) return this.next;
-    const registered = [{ stash: this.stash, keys: this.next }, ...all.slice(1)];
-    const owner = registered.find(
-      ({ keys }) => keys !== null && key === babeKeyOwner(`0x${keys.slice(66)}`),
-    );
-    return owner?.stash ?? null;
+    const registered = this.next === null ? this.#listKeys('').slice(1) : this.#listKeys(this.next);
+    const owner = registered.find(({ keys }) => key.endsWith(keys.slice(66)));
+    return owner && key === babeKeyOwner(`0x${owner.keys.slice(66)}`) ? owner.stash : null;
   }
 
   async close(): Promise<void> {
