@@ -1,6 +1,7 @@
 import type { ChainConfig, MonitoredConfig } from '../core/config/config.ts';
 import type { ConditionType } from '../core/config/health.ts';
 import type { DutyKind, HealthMemory, HealthReading } from '../core/health/reading.ts';
+import type { HealthRecord } from '../core/health/record.ts';
 import type { Endpoint } from './round-cache.ts';
 
 export interface HealthQuery {
@@ -11,6 +12,8 @@ export interface HealthQuery {
   readonly memory: HealthMemory;
   /** The conditions that hold now, so that a threshold can have hysteresis. */
   readonly open: ReadonlySet<ConditionType>;
+  /** The duties that have been counted so far, including those that the probes saw. */
+  readonly duties?: HealthRecord['duties'];
   readonly nowMs: number;
 }
 

@@ -1,3 +1,4 @@
+import { cometbftMonitor } from './cometbft/monitor.ts';
 import type { ChainMonitor } from './monitor.ts';
 import { nearMonitor } from './near/monitor.ts';
 import { polkadotMonitor } from './polkadot/monitor.ts';
@@ -8,6 +9,7 @@ import { solanaMonitor } from './solana/monitor.ts';
  * guard and the failover's functions contain no monitor.
  */
 export const monitors: Readonly<Record<string, ChainMonitor>> = {
+  cometbft: cometbftMonitor,
   near: nearMonitor,
   polkadot: polkadotMonitor,
   solana: solanaMonitor,

@@ -145,10 +145,12 @@ describe('cometbft', () => {
       lastSigned: 12,
     });
   });
-  test('a validator outside the set is unobservable', async () => {
+  test('a validator outside the set has no duty', async () => {
     Object.assign(world, { signed: new Set(), inSet: false });
     expect((await probe(config)).result).toMatchObject({
       observation: 'unobservable',
+      noDuty: 'inactive',
+      head: 10,
       sentence: `${ownAddress} is not in the validator set.`,
     });
   });
@@ -174,13 +176,13 @@ describe('cometbft', () => {
     ];
     expect((await probe(config)).result).toMatchObject({ slashed });
   });
-  test('evidence against others is ignored, and unreadable evidence is reported', async () => {
+  test('evidence against others is ignored, and so is unreadable evidence', async () => {
     world.evidence = voted('OTHER');
     expect((await probe(config)).result).not.toHaveProperty('slashed');
     world.evidence = 'nonsense';
-    expect((await probe(config)).result).toMatchObject({
-      slashed: 'Block 9 holds evidence of a double signature, and whose could not be read.',
-    });
+    const { result } = await probe(config);
+    expect(result).not.toHaveProperty('slashed');
+    expect(result.sentence).toContain('The evidence in block 9 has not been read yet.');
   });
   test('a stalled head is a halt only after the timeout', async () => {
     const first = await probe(config);

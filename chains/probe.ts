@@ -39,6 +39,8 @@ export interface ProbeResult {
   readonly waitsFor?: NonNullable<WaitsFor>;
   /** The head is an upgrade height. */
   readonly upgrade?: boolean;
+  /** The name of that upgrade's plan. */
+  readonly upgradeName?: string;
   /** This validator's vote would complete the round in progress. */
   readonly decisive?: boolean;
   /** The newest block, on chains where `head` is the last finalized one. */

@@ -1,10 +1,10 @@
-import { createHash } from 'node:crypto';
-import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
-import { parseJsonResponse, joinUrl } from '../http.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
 import {
   advancedHead,
+  noDutyDue,
+  notInSet,
   unchangedHead,
   unobservable,
   probeFailed,
@@ -12,10 +12,11 @@ import {
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import type { Endpoint } from '../round-cache.ts';
-import { parseCommit, type Commit } from './commit.ts';
-import { parseConfig } from './config.ts';
-import { digits, rpcReply, syncInfo } from './reply.ts';
+import { noCache, type Endpoint } from '../round-cache.ts';
+import { isWidelyMissed, type Commit } from './commit.ts';
+import { checkEvidence } from './evidence.ts';
+import { getIdentity } from './identity.ts';
+import { checkMembership } from './membership.ts';
 import {
   lacksVoteFrom,
   parseAwaitedRound,
@@ -23,173 +24,35 @@ import {
   type AwaitedRound,
   type Position,
 } from './round.ts';
-import { getPlanPath, parsePlanHeight } from './upgrade-plan.ts';
+import { readPlan, type UpgradePlan } from './sdk/upgrade.ts';
+import {
+  fetchCached,
+  findSetMember,
+  readCommit,
+  readCommits,
+  readStatus,
+  type Status,
+} from './vantage-rpc.ts';
+
+export { toAddress } from './identity.ts';
 
 /**
  * Probes CometBFT: does the head advance, and do the validator's signatures appear in the commits?
  */
 
-const status = rpcReply({ sync_info: syncInfo, node_info: z.object({ network: z.string() }) });
-const address = z.string().max(100);
-const culprits = z.array(z.looseObject({ address })).max(10_000).nullish();
-const evidenceItem = z.looseObject({
-  value: z.looseObject({
-    vote_a: z.looseObject({ validator_address: address }).optional(),
-    byzantine_validators: culprits,
-    /** The field's name before 1.0. */
-    ByzantineValidators: culprits,
-  }),
-});
-const block = rpcReply({
-  block: z.object({ evidence: z.object({ evidence: z.array(evidenceItem).max(1_000).nullish() }) }),
-});
-const validators = rpcReply({
-  validators: z
-    .array(z.object({ address: z.string(), voting_power: z.coerce.number().optional() }))
-    .max(100),
-  total: digits,
-});
-
 /** Maximum number of commits read in one probe. */
 const maxCommits = 5;
-const maxValidatorPages = 10;
+/** After this many blocks without a signature, a struggling network is no excuse. */
+const maxExcusedBlocks = 10;
 
-/** Upper-case hex of the first 20 bytes of the key's SHA-256. */
-export const toAddress = (publicKey: string): string =>
-  createHash('sha256')
-    .update(Buffer.from(publicKey, 'base64'))
-    .digest('hex')
-    .slice(0, 40)
-    .toUpperCase();
+const readHead = async (config: MonitoredConfig, endpoint: Endpoint): Promise<number> =>
+  (await readStatus(endpoint, getIdentity(config).chainId)).head;
 
-const getIdentity = (config: MonitoredConfig): { chainId: string; address: string } => {
-  const { chainId, publicKey } = parseConfig(config.chain);
-  return { chainId, address: toAddress(publicKey) };
-};
-
-/** Behind a load balancer, a request may reach a node that lacks the height and returns 500. */
-const maxAttempts = 5;
-
-const fetchWithRetry = async (
-  { url, signal, request }: Endpoint,
-  path: string,
-): Promise<unknown> => {
-  for (let attempt = 1; ; attempt += 1) {
-    const reply = await request(joinUrl(url, path), {}, signal);
-    if (reply.status !== 500 || !path.includes('height=') || attempt === maxAttempts) {
-      return parseJsonResponse(reply);
-    }
-  }
-};
-
-/**
- * Fetches and parses once per vantage and round, because all validators of a chain read the same
- * blocks.
- */
-const fetchCached = <T>(
-  endpoint: Endpoint,
-  path: string,
-  read: (value: unknown) => T,
-): Promise<T> => endpoint.cache.once(path, async () => read(await fetchWithRetry(endpoint, path)));
-
-const readHead = async (config: MonitoredConfig, endpoint: Endpoint): Promise<number> => {
-  const { sync_info: sync, node_info: node } = await fetchCached(endpoint, '/status', (value) =>
-    status.parse(value),
-  );
-  if (node.network !== getIdentity(config).chainId)
-    throw new Error(`it is on chain ${node.network}`);
-  if (sync.catching_up) throw new Error('it is catching up');
-  return sync.latest_block_height;
-};
-
-const readCommit = (endpoint: Endpoint, height: number): Promise<Commit> =>
-  fetchCached(endpoint, `/commit?height=${height}`, (value) => parseCommit(value, height));
-
-/** The validators that the block's evidence names. */
-const parseOffenders = (value: unknown): ReadonlySet<string> => {
-  const { evidence } = block.parse(value).block.evidence;
-  const offenders = (evidence ?? []).flatMap(
-    ({ value: { vote_a: vote, byzantine_validators: byzantine, ByzantineValidators } }) => [
-      ...(vote === undefined ? [] : [vote.validator_address]),
-      ...(byzantine ?? ByzantineValidators ?? []).map((validator) => validator.address),
-    ],
-  );
-  return new Set(offenders);
-};
-
-/**
- * Describes the block's evidence of a double signature by this validator. Unreadable evidence is
- * assumed to be against it.
- */
-const findSlashing = async (
-  endpoint: Endpoint,
-  height: number,
-  ownAddress: string,
-): Promise<string | undefined> => {
-  try {
-    const offenders = await fetchCached(endpoint, `/block?height=${height}`, parseOffenders);
-    return offenders.has(ownAddress)
-      ? `Block ${height} holds evidence that ${ownAddress} signed twice.`
-      : undefined;
-  } catch (error) {
-    logFailure('Reading the evidence in a block', error);
-    return `Block ${height} holds evidence of a double signature, and whose could not be read.`;
-  }
-};
-
-const scanCommits = async (
-  endpoint: Endpoint,
-  { from, final, address: ownAddress }: { from: number; final: number; address: string },
-): Promise<{ lastSigned: number | null; slashed: string | undefined }> => {
-  let lastSigned: number | null = null;
-  let slashed: string | undefined;
-  for (let height = from; height <= final; height += 1) {
-    const { signers, evidence } = await readCommit(endpoint, height);
-    if (evidence) slashed ??= await findSlashing(endpoint, height, ownAddress);
-    if (signers.has(ownAddress)) lastSigned = height;
-  }
-  return { lastSigned, slashed };
-};
-
-/** The validator's voting power at this height, or null if it is not in the set. */
-const readPower = async (
-  endpoint: Endpoint,
-  height: number,
-  address: string,
-): Promise<number | null> => {
-  for (let page = 1, listed = 0; page <= maxValidatorPages; page += 1) {
-    const { powers, count, total } = await fetchCached(
-      endpoint,
-      `/validators?height=${height}&page=${page}&per_page=100`,
-      (value) => {
-        const result = validators.parse(value);
-        return {
-          powers: new Map(
-            result.validators.map((entry) => [entry.address, entry.voting_power ?? 0]),
-          ),
-          count: result.validators.length,
-          total: result.total,
-        };
-      },
-    );
-    const power = powers.get(address);
-    if (power !== undefined) return power;
-    listed += count;
-    if (listed >= total || count === 0) return null;
-  }
-  return null;
-};
-
-const isInValidatorSet = async (
-  endpoint: Endpoint,
-  height: number,
-  address: string,
-): Promise<boolean> => (await readPower(endpoint, height, address)) !== null;
-
-const isPlannedUpgrade = (endpoint: Endpoint, height: number): Promise<boolean> =>
-  fetchCached(endpoint, getPlanPath(height), parsePlanHeight).then(
-    (planned) => planned === height,
-    logAndReturn('Reading the upgrade plan', false),
+/** Applying an upgrade deletes its plan, so this queries the state before the block. */
+const findPlanAt = (endpoint: Endpoint, height: number): Promise<UpgradePlan | null> =>
+  readPlan(endpoint, { at: height - 1 }).then(
+    (plan) => (plan?.height === height ? plan : null),
+    logAndReturn('Reading the upgrade plan', null),
   );
 
 const readRound = (
@@ -201,7 +64,15 @@ const readRound = (
   }));
 
 /** A healthy round ends sooner than this, even as seen from a slow vantage. */
-const stuckMs = 5_000;
+const minStuckMs = 5_000;
+const maxStuckMs = 30_000;
+
+/** On a slow chain, an ordinary pause between blocks is not worth two more requests. */
+const getStuckCount = ({ headTimeMs }: Status, final: Commit): Record<string, number> => {
+  const intervalMs = headTimeMs === null || final.timeMs === null ? 0 : headTimeMs - final.timeMs;
+  const stuckMs = Math.min(maxStuckMs, Math.round(intervalMs * 1.25));
+  return stuckMs > minStuckMs ? { stuckMs } : {};
+};
 
 /**
  * If the round has other votes and lacks this validator's, the validator is failing. If the round
@@ -220,7 +91,8 @@ const observeRound = async (
     const message = `${since}; the round in progress has this validator's vote and waits for others.`;
     return { result: { ...result, waitsFor: 'others', sentence: message }, memory };
   }
-  const power = await readPower(endpoint, head, address).catch(
+  const power = await findSetMember(endpoint, head, address).then(
+    (member) => member && (member.voting_power ?? 0),
     logAndReturn('Reading the validator set', null),
   );
   const decisive = power !== null && power > round.missingPower;
@@ -233,6 +105,12 @@ const observeRound = async (
   };
 };
 
+/** A failed probe must not lose the evidence that is still to be read. */
+const keepCounts = (reading: ProbeReading, previous: PreviousProbe | null): ProbeReading => {
+  const counts = previous?.memory.counts;
+  return counts ? { result: reading.result, memory: { ...reading.memory, counts } } : reading;
+};
+
 /** The head is not advancing. After a while, finds out why. */
 const observeStalledHead = async (
   config: MonitoredConfig,
@@ -242,62 +120,101 @@ const observeStalledHead = async (
 ): Promise<ProbeReading> => {
   const unchanged = unchangedHead(previous, head, config.policy.haltAfterMs);
   const { result, memory } = unchanged;
+  // A probe outside the fleet's rounds has little time, and no request budget.
+  const stuckMs = (endpoint.cache !== noCache && memory.counts?.['stuckMs']) || minStuckMs;
   if (memory.stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return unchanged;
-  const [round, isPlanned] = await Promise.all([
+  const [round, plan] = await Promise.all([
     readRound(endpoint).catch(logAndReturn('Reading the consensus round', null)),
-    isPlannedUpgrade(endpoint, head),
+    findPlanAt(endpoint, head),
   ]);
   const height = round?.position.height ?? 0;
   if (result.observation === 'halted' && height > head + 1) {
     const message = `Its /status is stale: it shows ${head}, while its consensus is at ${height}.`;
     const stale = unobservable(message, previous);
-    return { result: stale.result, memory: { ...stale.memory, stillMs: memory.stillMs } };
+    return {
+      result: stale.result,
+      memory: { ...keepCounts(stale, previous).memory, stillMs: memory.stillMs },
+    };
   }
   // A vantage with the old binary has stored the upgrade's block, and never gets past committing it.
   const isRefused = height === head && round?.position.isCommitting === true;
   const stalled =
-    isPlanned || isRefused ? { result: { ...result, upgrade: true }, memory } : unchanged;
-  return round?.awaited?.duty.height === head + 1
-    ? observeRound(config, endpoint, stalled, round.awaited)
+    round?.awaited?.duty.height === head + 1
+      ? await observeRound(config, endpoint, unchanged, round.awaited)
+      : unchanged;
+  const named = plan && {
+    upgradeName: plan.name,
+    sentence: `${stalled.result.sentence} That is the height of the upgrade "${plan.name}".`,
+  };
+  return plan || isRefused
+    ? { ...stalled, result: { ...stalled.result, upgrade: true, ...named } }
     : stalled;
+};
+
+/** A commit without an absentee was owed by nobody else, nor were those before it joined the set. */
+const listDuties = (commits: readonly Commit[], address: string, isNew: boolean): DutyResult[] => {
+  const first = isNew ? commits.findIndex(({ signers }) => signers.has(address)) : 0;
+  return commits.slice(first).flatMap((commit): DutyResult[] => {
+    const at = commit.height;
+    if (commit.signers.has(address)) return [{ kind: 'vote', at, done: 1, missed: 0 }];
+    if (commit.absent === 0) return [];
+    return [{ kind: 'vote', at, done: 0, missed: 1, chainWide: isWidelyMissed(commit) }];
+  });
+};
+
+const evaluateCommits = (
+  commits: readonly Commit[],
+  { head, lastSigned, hasSigned }: { head: number; lastSigned: number | null; hasSigned: boolean },
+): ProbeReading => {
+  if (hasSigned) return advancedHead(head, lastSigned, true, `Signed ${lastSigned}, head ${head}.`);
+  const message = `No signature in commits ${head - commits.length} to ${head - 1}.`;
+  const isRecent = lastSigned !== null && head - 1 - lastSigned < maxExcusedBlocks;
+  return isRecent && commits.every(isWidelyMissed)
+    ? noDutyDue(head, lastSigned, `${message} Over a third of the validators missed them too.`)
+    : advancedHead(head, lastSigned, false, message);
+};
+
+const observeNewBlocks = async (
+  config: MonitoredConfig,
+  endpoint: Endpoint,
+  previous: PreviousProbe | null,
+  status: Status,
+): Promise<ProbeReading> => {
+  const { address } = getIdentity(config);
+  const { head } = status;
+  // The head's own commit holds only what this node has seen. The one below it is final.
+  const from = Math.max(1, head - maxCommits, previous?.memory.head ?? head - 2);
+  const commits = await readCommits(endpoint, from, head - 1);
+  const final = commits.at(-1);
+  if (!final) return unobservable('The chain has just begun.', previous);
+  const signed = commits.findLast(({ signers }) => signers.has(address))?.height;
+  const memory = previous?.memory;
+  const lastSigned = signed ?? memory?.lastSigned ?? null;
+  const hasSigned = signed !== undefined;
+  const set = await checkMembership(config, endpoint, { final, memory, hasSigned });
+  const evidence = await checkEvidence(config, endpoint, { commits, memory, inSet: set.inSet });
+  const reading = set.inSet
+    ? evaluateCommits(commits, { head, lastSigned, hasSigned })
+    : notInSet(head, lastSigned, `${address} is not in the validator set.`);
+  const duties = set.inSet ? listDuties(commits, address, memory?.counts?.['inSet'] === 0) : [];
+  const counts = { ...getStuckCount(status, final), ...set.counts, ...evidence.counts };
+  const sentence = reading.result.sentence + evidence.note;
+  return {
+    result: { ...reading.result, sentence, duties, ...evidence.found },
+    memory: Object.keys(counts).length > 0 ? { ...reading.memory, counts } : reading.memory,
+  };
 };
 
 export const cometbftProbe: ChainProbe = {
   observe: async (config, endpoint, previous) => {
     try {
-      const { address } = getIdentity(config);
-      const head = await readHead(config, endpoint);
-      // The head's own commit holds only what this node has seen. The one below it is final.
-      const final = head - 1;
+      const status = await readStatus(endpoint, getIdentity(config).chainId);
       const previousHead = previous?.memory.head ?? null;
-      if (previous !== null && previousHead !== null && head <= previousHead) {
-        return await observeStalledHead(config, endpoint, previous, previousHead);
-      }
-      const from = Math.max(
-        1,
-        final - maxCommits + 1,
-        previousHead === null ? final - 1 : previousHead,
-      );
-      const scan = await scanCommits(endpoint, { from, final, address });
-      const lastSigned = scan.lastSigned ?? previous?.memory.lastSigned ?? null;
-      const withSlashing = (reading: ProbeReading): ProbeReading =>
-        scan.slashed === undefined
-          ? reading
-          : { ...reading, result: { ...reading.result, slashed: scan.slashed } };
-      if (scan.lastSigned !== null) {
-        return withSlashing(
-          advancedHead(head, lastSigned, true, `Signed ${scan.lastSigned}, head ${head}.`),
-        );
-      }
-      if (from > final) return unobservable('The chain has just begun.', previous);
-      if (!(await isInValidatorSet(endpoint, final, address))) {
-        return withSlashing(unobservable(`${address} is not in the validator set.`, previous));
-      }
-      return withSlashing(
-        advancedHead(head, lastSigned, false, `No signature in commits ${from} to ${final}.`),
-      );
+      return previous !== null && previousHead !== null && status.head <= previousHead
+        ? await observeStalledHead(config, endpoint, previous, previousHead)
+        : await observeNewBlocks(config, endpoint, previous, status);
     } catch (error) {
-      return probeFailed(error, previous);
+      return keepCounts(probeFailed(error, previous), previous);
     }
   },
   findSignature: async (config, endpoint, above) => {
@@ -326,14 +243,14 @@ export const cometbftProbe: ChainProbe = {
       const owesVote =
         lacksVote &&
         round.duty.height === head + 1 &&
-        (await isInValidatorSet(endpoint, head, getIdentity(config).address));
+        (await findSetMember(endpoint, head, getIdentity(config).address)) !== null;
       return owesVote ? round.duty : null;
     } catch (error) {
       logFailure('Reading the awaited duty', error);
       return null;
     }
   },
-  isUpgradeHeight: isPlannedUpgrade,
+  isUpgradeHeight: async (endpoint, height) => (await findPlanAt(endpoint, height)) !== null,
   getHead: (config, endpoint) =>
     readHead(config, endpoint).catch(logAndReturn('Reading the head', null)),
 };

@@ -16,3 +16,12 @@ export const rpcReply = <Shape extends z.ZodRawShape>(shape: Shape) =>
   );
 
 export const syncInfo = z.object({ latest_block_height: digits, catching_up: z.boolean() });
+
+/** An RFC 3339 time in epoch milliseconds, or null. No verdict depends on it. */
+export const timeMs = z
+  .string()
+  .max(40)
+  .transform(Date.parse)
+  .pipe(z.number())
+  .nullable()
+  .catch(null);

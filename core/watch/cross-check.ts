@@ -24,6 +24,8 @@ export interface VantageView {
   readonly waitsFor?: WaitsFor;
   /** The head is an upgrade height. */
   readonly upgrade?: boolean;
+  /** The name of that upgrade's plan. */
+  readonly upgradeName?: string;
   /** This validator's vote would complete the round in progress. */
   readonly decisive?: boolean;
 }
@@ -146,12 +148,13 @@ const excuseAtUpgrade = (
     view.decisive === true
       ? "It waits for this validator's vote, but no standby is known to have upgraded."
       : 'Nothing shows that it waits for this validator.';
+  const plan = view.upgradeName ? `, for the plan "${view.upgradeName}"` : '';
   const waiting = view.stillMs >= haltAfterMs ? 'halted' : 'unobservable';
   return {
     ...view,
     observation: view.observation === 'failing' ? waiting : view.observation,
     waitsFor: 'network',
-    sentence: `The chain stands at the upgrade height ${height}. ${reason}`,
+    sentence: `The chain stands at the upgrade height ${height}${plan}. ${reason}`,
   };
 };
 

@@ -1,7 +1,10 @@
+import { createCosmosNetwork, createFastCosmosNetwork } from './cosmos-network.ts';
 import type { SimulatedNetwork } from './network.ts';
 import { createPolkadotNetwork } from './polkadot-network.ts';
 
 /** Every simulated network, by name. */
 export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {
+  cosmos: createCosmosNetwork,
+  'cosmos-fast': createFastCosmosNetwork,
   polkadot: createPolkadotNetwork,
 };

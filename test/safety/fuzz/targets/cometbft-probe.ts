@@ -131,7 +131,8 @@ const expected = (input: Input): { observation: Observation; head: number | null
     seen.push(signed);
   }
   if (seen.includes(true)) return { observation: 'signing', head };
-  return seen.length > 0 && isInSet(input) === true ? { observation: 'failing', head } : blind;
+  const inSet = seen.length > 0 ? isInSet(input) : null;
+  return inSet === null ? blind : { observation: inSet ? 'failing' : 'unobservable', head };
 };
 
 const never = new AbortController().signal;

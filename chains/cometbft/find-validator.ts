@@ -1,0 +1,160 @@
+import { BatonError } from '../../core/errors.ts';
+import { toOneLine } from '../../core/safety/text.ts';
+import { joinUrl } from '../http.ts';
+import type { FoundValidator } from '../monitor.ts';
+import type { Endpoint } from '../round-cache.ts';
+import { normalizePastedKey, publicKey as publicKeySchema } from './config.ts';
+import { toAddress } from './identity.ts';
+import { nullIfUnsupported } from './sdk/abci.ts';
+import { decodeAddress } from './sdk/address.ts';
+import { isConsumerChain, readStakingSet, type StakingValidator } from './sdk/staking.ts';
+import { findSetMember, listLargestMembers, parseStatus, type Status } from './vantage-rpc.ts';
+
+/** Finds a validator's consensus key from whatever its operator knows it by. */
+
+const maxCandidates = 5;
+const byKey =
+  'Pass the key that "tendermint show-validator" or "cometbft show-validator" prints on its node.';
+
+/** Null if the endpoint serves something else. */
+const detectChain = async ({ url, request, signal }: Endpoint): Promise<Status | null> => {
+  const { status, text } = await request(joinUrl(url, '/status'), {}, signal);
+  if ([401, 403, 429].includes(status) || status >= 500) throw new Error(`HTTP ${status}`);
+  // NEAR has a `/status` with a `sync_info` too, but no `node_info`.
+  if (status !== 200 || !text.includes('"node_info"')) return null;
+  return parseStatus(JSON.parse(text));
+};
+
+const refuse = (message: string, fix: string): BatonError =>
+  new BatonError('InputInvalid', message, { fix });
+
+const quote = (text: string): string => `"${toOneLine(text).slice(0, 100)}"`;
+
+const listCandidates = (validators: readonly StakingValidator[]): string => {
+  const shown = validators
+    .slice(0, maxCandidates)
+    .map(({ moniker, operator }) => `${quote(moniker)} (${toOneLine(operator).slice(0, 100)})`);
+  const more = validators.length - shown.length;
+  return shown.join(', ') + (more > 0 ? ` and ${more} more` : '');
+};
+
+const normalize = (text: string): string =>
+  text.normalize('NFKC').toLowerCase().replaceAll(/\s+/g, ' ').trim();
+
+const listPairs = (text: string): Set<string> =>
+  new Set(Array.from({ length: text.length - 1 }, (_, index) => text.slice(index, index + 2)));
+
+/** By the share of letter pairs that two names have in common. */
+const findSimilar = (
+  validators: readonly StakingValidator[],
+  query: string,
+): StakingValidator[] => {
+  const wanted = listPairs(normalize(query));
+  const score = (text: string): number => {
+    const pairs = listPairs(normalize(text));
+    return [...pairs].filter((pair) => wanted.has(pair)).length / (pairs.size + wanted.size || 1);
+  };
+  return validators
+    .map((entry) => ({ entry, score: Math.max(score(entry.moniker), score(entry.operator)) }))
+    .sort((a, b) => b.score - a.score)
+    .slice(0, 3)
+    .map(({ entry }) => entry);
+};
+
+/** Amino's type prefix and length, which precede the key in a `valconspub` address. */
+const aminoEd25519 = '1624DE6420';
+
+/** The bytes that the query names, as a consensus or operator address in hex. */
+const parseAddress = (query: string): string | null => {
+  const key = publicKeySchema.safeParse(normalizePastedKey(query)).data;
+  if (key !== undefined) return toAddress(key);
+  if (/^(0x)?[\da-f]{40}$/i.test(query)) return query.slice(-40).toUpperCase();
+  const hex = decodeAddress(query)?.hex ?? null;
+  return hex?.length === 74 && hex.startsWith(aminoEd25519)
+    ? toAddress(Buffer.from(hex.slice(aminoEd25519.length), 'hex').toString('base64'))
+    : hex;
+};
+
+/** Anyone can take any moniker, so even an exact match must be the only one. */
+const matchMoniker = (
+  validators: readonly StakingValidator[],
+  query: string,
+): StakingValidator[] => {
+  const name = normalize(query);
+  const exact = validators.filter(({ moniker }) => normalize(moniker) === name);
+  return exact.length > 0
+    ? exact
+    : validators.filter(({ moniker }) => normalize(moniker).includes(name));
+};
+
+const toFound = (
+  chainId: string,
+  { publicKey, keyType, moniker }: Pick<StakingValidator, 'publicKey' | 'keyType' | 'moniker'>,
+): FoundValidator => {
+  if (!/ed25519/i.test(keyType)) {
+    throw refuse(
+      `the validator's consensus key has the type ${quote(keyType)}`,
+      'Baton supports only Ed25519 consensus keys.',
+    );
+  }
+  const name = toOneLine(moniker).trim();
+  return { chain: { kind: 'cometbft', chainId, publicKey }, ...(name !== '' && { name }) };
+};
+
+const refuseWithoutStaking = async (
+  endpoint: Endpoint,
+  { status, query, isConsumer }: { status: Status; query: string; isConsumer: boolean },
+): Promise<BatonError> => {
+  const missing = `${quote(query)} is not in the validator set of ${quote(status.chainId)}`;
+  if (isConsumer) {
+    return refuse(
+      `${missing}. It is a consumer chain, which knows validators only by the key that they use on it`,
+      `${byKey} If it has left the set, check it on the provider chain.`,
+    );
+  }
+  const members = await listLargestMembers(endpoint, status.head);
+  const largest = members.slice(0, maxCandidates).map(({ address }) => quote(address));
+  return refuse(
+    `${missing}, and this endpoint has no staking module to look up names. The largest validators are ${largest.join(', ')}`,
+    `Pass its address in hex. Or: ${byKey}`,
+  );
+};
+
+export const findValidator = async (
+  endpoint: Endpoint,
+  pasted: string,
+): Promise<FoundValidator | null> => {
+  const status = await detectChain(endpoint);
+  if (!status) return null;
+  const { chainId, head } = status;
+  const query = pasted.trim();
+  const address = parseAddress(query);
+  const [isConsumer, staking] = await Promise.all([
+    isConsumerChain(endpoint),
+    readStakingSet(endpoint).catch(nullIfUnsupported),
+  ]);
+  const all = isConsumer ? [] : [...(staking?.validators.values() ?? [])];
+  // An account address has the operator address's bytes.
+  const matches =
+    address === null
+      ? matchMoniker(all, query)
+      : all.filter(
+          ({ publicKey, operator }) =>
+            toAddress(publicKey) === address || decodeAddress(operator)?.hex === address,
+        );
+  const [match] = matches;
+  if (match && matches.length === 1) return toFound(chainId, match);
+  if (match) {
+    throw refuse(
+      `${quote(query)} matches ${matches.length} validators of ${quote(chainId)}: ${listCandidates(matches)}`,
+      'Pass the operator address of yours.',
+    );
+  }
+  const key = address === null ? null : (await findSetMember(endpoint, head, address))?.pub_key;
+  if (key) return toFound(chainId, { publicKey: key.value, keyType: key.type, moniker: '' });
+  if (all.length === 0) throw await refuseWithoutStaking(endpoint, { status, query, isConsumer });
+  throw refuse(
+    `no validator of ${quote(chainId)} matches ${quote(query)}. The closest are ${listCandidates(findSimilar(all, query))}`,
+    'Pass its moniker, its operator, account or consensus address, or its consensus key.',
+  );
+};

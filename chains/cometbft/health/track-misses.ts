@@ -1,0 +1,148 @@
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
+import type { HealthMemory } from '../../../core/health/reading.ts';
+import type { HealthQuery } from '../../monitor.ts';
+import type { Commit } from '../commit.ts';
+import { getIdentity } from '../identity.ts';
+import type { SigningInfo } from '../sdk/slashing.ts';
+import { readCommits } from '../vantage-rpc.ts';
+import type { ChainFacts } from './chain-facts.ts';
+import {
+  appendSpan,
+  decodeHistory,
+  encodeHistory,
+  fillWindow,
+  joinSpans,
+  keepNewest,
+  type MissHistory,
+  type WindowState,
+} from './miss-history.ts';
+
+/**
+ * Counts the misses since the previous reading. The chain's counter is exact, but nets new misses
+ * against those that leave the window. The probes see new misses, but not in every block.
+ */
+
+/** How far back the history goes on a chain without a slashing window. */
+const plainWindowBlocks = 1_000;
+/** The commits that a first reading samples, so that a single run can report a rate. */
+const sampleBlocks = 20;
+
+export interface TrackedMisses {
+  readonly history: MissHistory;
+  /** No earlier reading has contributed. */
+  readonly isFirst: boolean;
+  readonly memory: HealthMemory;
+}
+
+interface MissQuery {
+  readonly facts: ChainFacts;
+  readonly final: Commit;
+  /** The height that `info` describes. */
+  readonly height: number;
+  readonly info: SigningInfo | undefined;
+}
+
+/** What the counters showed at a reading. */
+interface Counters {
+  readonly height: number;
+  readonly startHeight: number;
+  readonly counter: number;
+  readonly probedDone: number;
+  readonly probedMissed: number;
+}
+
+const decodeCounters = (text: HealthMemory[string] | undefined): Counters | null => {
+  const numbers = String(text).split(' ').map(Number);
+  const [height = 0, startHeight = 0, counter = 0, probedDone = 0, probedMissed = 0] = numbers;
+  return height > 0 ? { height, startHeight, counter, probedDone, probedMissed } : null;
+};
+
+const encodeCounters = (at: Counters): string =>
+  [at.height, at.startHeight, at.counter, at.probedDone, at.probedMissed].join(' ');
+
+/** Some forks of the SDK leave `index_offset` at 0. */
+export const getWindowState = (window: number, info: SigningInfo, height: number): WindowState => ({
+  window,
+  filled: Math.min(window, Math.max(info.missed, info.counted || height - info.startHeight)),
+  missed: info.missed,
+});
+
+/** Null if nothing is known about these blocks. */
+const countNewMisses = (
+  history: MissHistory,
+  before: Counters,
+  now: Counters,
+  state: WindowState | undefined,
+): number | null => {
+  const blocks = now.height - before.height;
+  const probedMissed = now.probedMissed - before.probedMissed;
+  const probed = now.probedDone - before.probedDone + probedMissed;
+  const sampled =
+    probed * 4 >= blocks && probedMissed >= 0 ? (blocks * probedMissed) / probed : null;
+  if (!state) return sampled;
+  const isFull = state.filled === state.window;
+  const net = now.counter - before.counter;
+  if (!isFull) return net;
+  const kept = state.window - blocks;
+  const earlier = fillWindow(history, { ...state, missed: before.counter });
+  const estimate = sampled ?? now.counter - joinSpans(keepNewest(earlier, kept)).missed;
+  // The probes trail the counter by a few blocks, and must not count a known miss again.
+  const unexplained = now.counter - joinSpans(keepNewest(history, kept)).missed;
+  return Math.max(net, Math.min(estimate, unexplained, net + before.counter));
+};
+
+const sampleCommits = async (
+  { config, endpoint }: HealthQuery,
+  { facts, final, info }: MissQuery,
+): Promise<MissHistory> => {
+  const { address } = getIdentity(config);
+  const isSuspect = !final.signers.has(address) || (info?.missed ?? 0) * 20 > facts.allowed;
+  // Without a slashing module, only a counter of zero would show that all is well.
+  if (info && !isSuspect) return [];
+  const from = Math.max(1, final.height - sampleBlocks + 1);
+  const commits = await readCommits(endpoint, from, final.height).catch(
+    logAndReturn('Sampling the latest commits', []),
+  );
+  // Two blocks pass before a new member votes.
+  const owed = commits.filter(({ height }) => height > (info?.startHeight ?? 0) + 1);
+  const missed = owed.filter(({ signers, absent }) => absent > 0 && !signers.has(address)).length;
+  const span = { blocks: owed.length, missed: Math.min(missed, info?.missed ?? missed) };
+  return owed.length > 0 ? [span] : [];
+};
+
+/** For a validator in the active set. */
+export const trackMisses = async (
+  query: HealthQuery,
+  misses: MissQuery,
+): Promise<TrackedMisses> => {
+  const { facts, height, info } = misses;
+  const window = facts.window || plainWindowBlocks;
+  const now = {
+    height,
+    startHeight: info?.startHeight ?? 0,
+    counter: info?.missed ?? 0,
+    probedDone: query.duties?.vote?.done ?? 0,
+    probedMissed: query.duties?.vote?.missed ?? 0,
+  };
+  const remember = (history: MissHistory, counters: Counters, isFirst = false): TrackedMisses => ({
+    history,
+    isFirst,
+    memory: { counters: encodeCounters(counters), misses: encodeHistory(history) },
+  });
+  const before = decodeCounters(query.memory['counters']);
+  const blocks = height - (before?.height ?? 0);
+  if (before?.startHeight !== now.startHeight || Math.abs(blocks) >= window) {
+    return remember(await sampleCommits(query, misses), now, query.memory['chain'] === undefined);
+  }
+  const history = decodeHistory(String(query.memory['misses']));
+  if (blocks <= 0) return remember(history, before);
+  const counted = countNewMisses(
+    history,
+    before,
+    now,
+    info && getWindowState(window, info, height),
+  );
+  if (counted === null) return remember(await sampleCommits(query, misses), now);
+  const missed = Math.min(blocks, Math.max(0, Math.round(counted)));
+  return remember(appendSpan(history, { blocks, missed }, window), now);
+};

@@ -1,0 +1,10 @@
+import { bech32 } from '@scure/base';
+
+/** The bytes of a bech32 address in upper-case hex, whatever its prefix. Null if it is not one. */
+export const decodeAddress = (text: string): { prefix: string; hex: string } | null => {
+  const decoded = bech32.decodeUnsafe(text, 200);
+  const bytes = decoded && bech32.fromWordsUnsafe(decoded.words);
+  return decoded && bytes
+    ? { prefix: decoded.prefix, hex: Buffer.from(bytes).toString('hex').toUpperCase() }
+    : null;
+};

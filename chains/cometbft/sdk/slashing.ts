@@ -1,0 +1,77 @@
+import type { Endpoint } from '../../round-cache.ts';
+import { bytesField, int64Field, readFields, stringField } from '../protobuf.ts';
+import { queryList, queryParams } from './abci.ts';
+import { decodeAddress } from './address.ts';
+
+/** The slashing module, which counts each validator's misses in a sliding window. */
+
+export interface SlashingWindow {
+  readonly blocks: number;
+  /** One more miss than this means jail. */
+  readonly allowed: number;
+}
+
+const decimalOne = 10n ** 18n;
+
+/** The SDK's decimals are integers scaled by 10^18, and round half to even. */
+const multiplyRounded = (count: bigint, decimal: string): number => {
+  if (!/^\d{1,19}$/.test(decimal)) throw new Error('min_signed_per_window is not a decimal');
+  const product = count * BigInt(decimal);
+  const whole = product / decimalOne;
+  const twiceRest = 2n * (product % decimalOne);
+  const roundsUp = twiceRest > decimalOne || (twiceRest === decimalOne && whole % 2n === 1n);
+  return Number(whole) + Number(roundsUp);
+};
+
+export const readSlashingWindow = (endpoint: Endpoint): Promise<SlashingWindow | null> =>
+  queryParams(endpoint, '/cosmos.slashing.v1beta1.Query/Params', (params) => {
+    let blocks = 0n;
+    let minSigned = '0';
+    readFields(params, {
+      1: int64Field((value) => (blocks = value)),
+      2: stringField((value) => (minSigned = value)),
+    });
+    return { blocks: Number(blocks), allowed: Number(blocks) - multiplyRounded(blocks, minSigned) };
+  });
+
+export interface SigningInfo {
+  /** When it last entered the set. It cannot be jailed within a window of that. */
+  startHeight: number;
+  /** The blocks counted since it was last jailed. */
+  counted: number;
+  /** Stays after an unjail. 0 if it has never been jailed for downtime. */
+  jailedUntilMs: number;
+  isTombstoned: boolean;
+  missed: number;
+}
+
+/** The last second of the year 9999, as for a tombstone. */
+const maxSeconds = 253_402_300_799;
+
+const decodeInfo = (bytes: Uint8Array): [address: string, info: SigningInfo] => {
+  let address = '';
+  const info = { startHeight: 0, counted: 0, jailedUntilMs: 0, isTombstoned: false, missed: 0 };
+  const seconds = int64Field((value) => {
+    info.jailedUntilMs = Math.min(maxSeconds, Math.max(0, Number(value))) * 1_000;
+  });
+  readFields(bytes, {
+    1: stringField((text) => (address = decodeAddress(text)?.hex ?? '')),
+    2: int64Field((value) => (info.startHeight = Number(value))),
+    3: int64Field((value) => (info.counted = Number(value))),
+    4: bytesField((time) => readFields(time, { 1: seconds })),
+    5: int64Field((value) => (info.isTombstoned = value !== 0n)),
+    6: int64Field((value) => (info.missed = Math.max(0, Number(value)))),
+  });
+  return [address, info];
+};
+
+const list = { method: '/cosmos.slashing.v1beta1.Query/SigningInfos', pageField: 1 };
+
+/** Every validator's signing info, by consensus address in hex. */
+export const readSigningInfos = (
+  endpoint: Endpoint,
+): Promise<{ height: number; infos: ReadonlyMap<string, Readonly<SigningInfo>> }> =>
+  endpoint.cache.once(list.method, async () => {
+    const { height, items } = await queryList(endpoint, list, decodeInfo);
+    return { height, infos: new Map(items) };
+  });
