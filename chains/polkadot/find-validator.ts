@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { truncate } from '../../core/parse.ts';
-import type { HttpRequest } from '../http.ts';
+import { detectChain } from '../lookup.ts';
 import type { FoundValidator } from '../monitor.ts';
 import { cachedRpc, type Endpoint } from '../round-cache.ts';
 import { createRpc } from '../rpc.ts';
@@ -23,23 +23,6 @@ const minSimilarity = 4;
 /** Enough to recognize, and too little to disclose a seed that was pasted by mistake. */
 const shownLength = 12;
 
-/** Null if the endpoint responds, but is no Substrate node. */
-const findGenesisHash = async ({ url, request, signal }: Endpoint): Promise<string | null> => {
-  const statuses: number[] = [];
-  const send: HttpRequest = async (...args) => {
-    const response = await request(...args);
-    statuses.push(response.status);
-    return response;
-  };
-  try {
-    return await fetchBlockHash(createRpc(send), { url, height: 0 }, signal);
-  } catch (error) {
-    const [status] = statuses;
-    if (status === undefined || [401, 403, 429].includes(status) || status >= 500) throw error;
-    return null;
-  }
-};
-
 /** How many characters two addresses have in common at their start and end. */
 const measureSimilarity = (left: string, right: string): number => {
   const length = Math.min(left.length, right.length);
@@ -50,7 +33,8 @@ const measureSimilarity = (left: string, right: string): number => {
   return start + end;
 };
 
-const listClosest = async (
+/** Explorers shorten an address to its start and end, and a typo leaves both. */
+const listClosestAddresses = async (
   endpoint: Endpoint,
   text: string,
   stashes: ReadonlySet<string>,
@@ -84,7 +68,9 @@ export const findValidator = async (
   endpoint: Endpoint,
   query: string,
 ): Promise<FoundValidator | null> => {
-  const genesisHash = await findGenesisHash(endpoint);
+  const genesisHash = await detectChain(endpoint, ({ url, request, signal }) =>
+    fetchBlockHash(createRpc(request), { url, height: 0 }, signal),
+  );
   if (genesisHash === null) return null;
   const reader = new ChainReader(endpoint);
   const { hash } = await reader.readHead(genesisHash);
@@ -113,7 +99,11 @@ export const findValidator = async (
   const next = await readNextSession(reader, hash);
   const stash = account !== null && next.has(account) ? account : findKeyOwner(next, text);
   if (stash !== undefined) return found(stash);
-  const closest = await listClosest(endpoint, text, new Set([...validators, ...next.keys()]));
+  const closest = await listClosestAddresses(
+    endpoint,
+    text,
+    new Set([...validators, ...next.keys()]),
+  );
   const cause =
     account === null
       ? "is neither a valid address nor an elected validator's session keys"

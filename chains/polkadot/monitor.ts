@@ -1,5 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { HealthMemory, HealthReading, ValidatorStatus } from '../../core/health/reading.ts';
+import { readNumber } from '../health-memory.ts';
 import type { ChainMonitor, HealthQuery } from '../monitor.ts';
 import { ChainReader, type Block, type BlockDuties, type Session } from './chain-reader.ts';
 import {
@@ -38,11 +39,6 @@ type Part = Pick<HealthReading, 'conditions' | 'gauges' | 'memory'> & { readonly
 
 const emptyPart: Part = { conditions: {}, gauges: {}, memory: {} };
 
-const recall = (memory: HealthMemory, name: string): number | undefined => {
-  const value = memory[name];
-  return typeof value === 'number' ? value : undefined;
-};
-
 /** Oldest first. */
 const sampleBlocks = async (
   { reader, head, stash }: Subject,
@@ -56,7 +52,7 @@ const sampleBlocks = async (
 
 const readBitfields = async (subject: Subject, { memory, open }: HealthQuery): Promise<Part> => {
   const { reader, head, session, stash } = subject;
-  const seen = recall(memory, 'height') ?? 0;
+  const seen = readNumber(memory, 'height') ?? 0;
   const [blocks, tip] = await Promise.all([sampleBlocks(subject, seen), reader.readTip()]);
   const chain = checkChain({ lag: tip - head.number, blocks }, open);
   if (!session.paraValidators.includes(stash)) {
@@ -94,9 +90,9 @@ const readIsNext = async (
 };
 
 const describePoints = (memory: HealthMemory): Part => {
-  const points = recall(memory, 'points');
-  const average = recall(memory, 'average');
-  const interval = recall(memory, 'interval');
+  const points = readNumber(memory, 'points');
+  const average = readNumber(memory, 'average');
+  const interval = readNumber(memory, 'interval');
   if (interval === undefined) return emptyPart;
   if (points === undefined || average === undefined) return { ...emptyPart, memory: { interval } };
   return {

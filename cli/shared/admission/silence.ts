@@ -45,7 +45,7 @@ const probeSignatures = async (
   // A signature in the newest block may be the last one before the chain halted.
   if (first.signs.state !== 'signs' || first.alive) return first.signs;
   const { signs } = await probe(haltMs(config), first.compared);
-  // Only missed duties or a halt outweigh that signature. On Polkadot the next duty is far away.
+  // Only missed duties or a halt outweigh that signature. The next duty may be far away.
   return signs.state === 'unseen' ? first.signs : signs;
 };
 

@@ -257,6 +257,20 @@ export const watermarkBugs: readonly Bug[] = [
     catchers: [test('chains/polkadot/driver.test.ts')],
   },
   {
+    name: 'bitfield-counts-for-the-block-that-holds-it',
+    story: "A bitfield signed for the starting watermark counts as the new holder's signature.",
+    edits: [
+      edit('chains/polkadot/probe.ts', "'signed' ? height - 1 : null", "'signed' ? height : null"),
+    ],
+    catchers: [test('chains/polkadot/probe.test.ts')],
+  },
+  {
+    name: 'lost-bitfields-prove-silence',
+    story: 'A key counts as silent in blocks that lack the bitfields of most validators.',
+    edits: [edit('chains/polkadot/probe.ts', ' && countMisses(later) * 2 > later.length', '')],
+    catchers: [test('chains/polkadot/probe.test.ts')],
+  },
+  {
     name: 'record-below-the-head-is-the-watermark',
     story:
       'The next holder starts right after the recorded vote, however far the chain has moved on.',
