@@ -3025,6 +3025,42 @@ Resources:
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: ignore
 
+  DutyHealthCritical:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-DutyHealthCritical
+      AlarmDescription: 'baton status - A validator is jailed, is heading for a penalty, or has another critical duty health condition. Baton has sent an alert that names it, so this alarm notifies nobody. Risk of two signers: no. Runbook: docs/runbooks/DutyHealthCritical.md'
+      Namespace: Baton
+      MetricName: DutyHealthCritical
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 2
+      DatapointsToAlarm: 2
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  DutyHealthSilent:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-DutyHealthSilent
+      AlarmDescription: "baton status - The watch runs, but has stopped saving a validator's duty health, or cannot publish a critical alert about it. You would not hear of a coming penalty. Risk of two signers: no. Runbook: docs/runbooks/DutyHealthSilent.md"
+      Namespace: Baton
+      MetricName: DutyHealthSilent
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 5
+      DatapointsToAlarm: 5
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
+
   FleetPaused:
     Type: AWS::CloudWatch::Alarm
     Condition: Home
@@ -5803,6 +5839,8 @@ Resources:
                 "${FunctionFailing.Arn}",
                 "${ValidatorFailing.Arn}",
                 "${ChainUnobservable.Arn}",
+                "${DutyHealthCritical.Arn}",
+                "${DutyHealthSilent.Arn}",
                 "${TableUnsafe.Arn}",
                 "${GuardUnarmed.Arn}",
                 "${StandbyNotReady.Arn}",
@@ -5813,16 +5851,16 @@ Resources:
             }
           },
           {
-            "type": "metric", "x": 0, "y": 21, "width": 12, "height": 6,
+            "type": "metric", "x": 0, "y": 21, "width": 8, "height": 6,
             "properties": {
-              "title": "Verdict of each validator: 0 healthy, 1 suspect, 2 failing, 3 halted, 4 unobservable", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0, "max": 4 } },
+              "title": "Verdict of each validator: 0 healthy, 1 suspect, 2 failing, 3 halted, 4 unobservable, 5 inactive", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0, "max": 5 } },
               "metrics": [
                 [{ "expression": "SEARCH('{Baton,service,Validator} MetricName=\"Verdict\" service=\"${AWS::StackName}\"', 'Maximum', 60)", "id": "e1", "label": "" }]
               ]
             }
           },
           {
-            "type": "metric", "x": 12, "y": 21, "width": 12, "height": 6,
+            "type": "metric", "x": 8, "y": 21, "width": 8, "height": 6,
             "properties": {
               "title": "Fleet by verdict", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
               "metrics": [
@@ -5831,6 +5869,18 @@ Resources:
                 ["Baton", "FleetFailing", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "FleetHalted", "service", "${AWS::StackName}", { "stat": "Maximum" }],
                 ["Baton", "FleetUnobservable", "service", "${AWS::StackName}", { "stat": "Maximum" }]
+              ]
+            }
+          },
+          {
+            "type": "metric", "x": 16, "y": 21, "width": 8, "height": 6,
+            "properties": {
+              "title": "Validators by duty health", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
+              "metrics": [
+                ["Baton", "DutyHealthCritical", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+                ["Baton", "DutyHealthWarning", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+                ["Baton", "DutyHealthSilent", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+                ["Baton", "ValidatorsInactive", "service", "${AWS::StackName}", { "stat": "Maximum" }]
               ]
             }
           },

@@ -1,6 +1,7 @@
+import { hasNodes } from '../core/config/config.ts';
 import { parseDuration, type Pause } from '../core/failover/pause.ts';
 import { formatUtc } from '../core/safety/time.ts';
-import { requireConfig } from '../functions/queries/validator.ts';
+import { requireAnyConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 
@@ -22,7 +23,7 @@ export const pause = async (
   name: string,
   options: PauseOptions,
 ): Promise<CommandResult<'pause'>> => {
-  const { config } = await requireConfig(context, parseValidator(name));
+  const config = await requireAnyConfig(context, parseValidator(name));
   const reason = parseFreeText(options.reason, '--reason');
   const lengthMs = options.for === undefined ? undefined : parseDuration(options.for, '--for');
   const by = await context.whoAmI();
@@ -34,9 +35,12 @@ export const pause = async (
     ...(lengthMs === undefined ? {} : { untilMs: atMs + lengthMs }),
   };
   await context.records.pause(config.id, record);
+  const effect = hasNodes(config)
+    ? 'no failover will start. Its guards keep running.'
+    : 'missed duties send no alert. A coming penalty still does.';
   return {
     lines: [
-      `${config.id} is paused ${formatPauseEnd(record)}: no failover will start. Its guards keep running.`,
+      `${config.id} is paused ${formatPauseEnd(record)}: ${effect}`,
       `  next: baton resume ${config.id}`,
     ],
     json: { validator: config.id, paused: true, by, reason, untilMs: record.untilMs ?? null },
@@ -44,10 +48,14 @@ export const pause = async (
 };
 
 export const resume = async (context: Context, name: string): Promise<CommandResult<'resume'>> => {
-  const { config } = await requireConfig(context, parseValidator(name));
+  const config = await requireAnyConfig(context, parseValidator(name));
   await context.records.resume(config.id);
   return {
-    lines: [`${config.id} is watched and may be failed over again.`],
+    lines: [
+      hasNodes(config)
+        ? `${config.id} is watched and may be failed over again.`
+        : `${config.id} sends all of its alerts again.`,
+    ],
     json: { validator: config.id, paused: false },
   };
 };

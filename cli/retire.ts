@@ -2,6 +2,7 @@ import type { Retirement } from '../adapters/aws/past-configs.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { isPlaceholder, minStatementLength } from '../core/approvals/statement.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { readLastLane } from './shared/arbiter-lanes.ts';
 import { type Context, parseValidator, parseFreeText, requireYes } from './shared/context.ts';
@@ -59,6 +60,23 @@ const writeRetirement = async (
   );
 };
 
+const retireMonitored = async (
+  context: Context,
+  validator: ValidatorId,
+  yes: boolean | undefined,
+): Promise<CommandResult<'retire'>> => {
+  const question = `Baton will no longer monitor ${validator}. Type ${validator} to retire it:`;
+  await requireYes(context, yes, question, validator);
+  await context.records.monitored.remove(validator);
+  return {
+    lines: [
+      `${validator} is no longer monitored. Its open alerts resolve within two minutes.`,
+      '  Take it out of validators.yaml, or the next apply adds it again.',
+    ],
+    json: { validator, retired: true },
+  };
+};
+
 /**
  * `baton retire`: takes a validator out of the fleet. Its lease and sealed key stay, so that no
  * term is reused and no key is lost.
@@ -70,6 +88,10 @@ export const retire = async (
 ): Promise<CommandResult<'retire'>> => {
   const validator = parseValidator(name);
   const statement = parseStatement(options);
+  const isMonitored = (await context.records.monitored.read(validator)) !== undefined;
+  if (isMonitored && !options.stop && !(await context.records.readConfig(validator))) {
+    return retireMonitored(context, validator, options.yes);
+  }
   const confirm = (): Promise<void> =>
     requireYes(
       context,

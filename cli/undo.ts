@@ -93,9 +93,18 @@ export const undo = async (
   { yes = false }: { readonly yes?: boolean },
 ): Promise<CommandResult<'undo'>> => {
   const validator = parseValidator(name);
-  const { past } = context.records;
+  const { past, monitored } = context.records;
   const retired = await past.retirement(validator);
   if (retired) return restoreRetired(context, retired, yes);
+  if (!(await context.records.readConfig(validator)) && (await monitored.readLast(validator))) {
+    throw new BatonError(
+      'NothingToUndo',
+      `${validator} has no nodes, so Baton keeps no history of it`,
+      {
+        fix: 'Edit the file, then: baton apply validators.yaml',
+      },
+    );
+  }
   const { hash } = await requireConfig(context, validator);
   const before = await past.readPrevious(validator, hash);
   if (!before) {

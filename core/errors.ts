@@ -142,6 +142,8 @@ export type ErrorCode = (typeof errorCodes)[number];
 
 /** Codes are frozen, and some cover several situations. A reason distinguishes them. */
 export const errorReasons = [
+  /** The validator is monitored without nodes, so it has no key and no lease. */
+  'NoNodes',
   /** The table responded, but other writers won the race on every try. Retry. */
   'WriteContention',
   /** Someone else changed the item after this command read it. */

@@ -41,14 +41,21 @@ const shardFields = z.object({
 
 const fleetItem = z.strictObject({ validators: z.array(validatorId).max(10_000) });
 
-/** New validators are appended, so the length and the last id reveal a concurrent write. */
-const updateFleet = async (
+export const readIdList = async (
   table: Table,
+  pk: string,
+  signal?: AbortSignal,
+): Promise<ValidatorId[]> => (await readParsed(table, pk, fleetItem, signal))?.validators ?? [];
+
+/** New validators are appended, so the length and the last id reveal a concurrent write. */
+export const updateIdList = async (
+  table: Table,
+  pk: string,
   update: (current: readonly ValidatorId[]) => ValidatorId[],
   signal?: AbortSignal,
 ): Promise<void> => {
   const prepare = async (): Promise<ConditionalPut | null> => {
-    const stored = await readParsed(table, itemKeys.fleet(), fleetItem, signal);
+    const stored = await readParsed(table, pk, fleetItem, signal);
     const current = stored?.validators ?? [];
     const validators = update(current);
     if (validators.length === current.length) return null;
@@ -61,7 +68,7 @@ const updateFleet = async (
           };
     return { item: { ...stored, validators }, condition };
   };
-  await readModifyWrite(table, itemKeys.fleet(), prepare, {
+  await readModifyWrite(table, pk, prepare, {
     signal,
     formatContention: (tries) => `the fleet was changed ${tries} times in between`,
   });
@@ -119,17 +126,24 @@ export const configRecords = (table: Table) => {
       return putIf(table, itemKeys.config(config.id), item, over === undefined ? null : unchanged);
     },
 
-    async readFleet(signal?: AbortSignal): Promise<ValidatorId[]> {
-      return (await readParsed(table, itemKeys.fleet(), fleetItem, signal))?.validators ?? [];
+    readFleet(signal?: AbortSignal): Promise<ValidatorId[]> {
+      return readIdList(table, itemKeys.fleet(), signal);
     },
 
     /** Adds validators and removes none. */
     writeFleet(validators: readonly ValidatorId[], signal?: AbortSignal): Promise<void> {
-      return updateFleet(table, (current) => [...new Set([...current, ...validators])], signal);
+      return updateIdList(
+        table,
+        itemKeys.fleet(),
+        (current) => [...new Set([...current, ...validators])],
+        signal,
+      );
     },
 
     dropFromFleet(validator: ValidatorId): Promise<void> {
-      return updateFleet(table, (current) => current.filter((id) => id !== validator));
+      return updateIdList(table, itemKeys.fleet(), (current) =>
+        current.filter((id) => id !== validator),
+      );
     },
   };
 };

@@ -48,6 +48,9 @@ export const itemKeys = {
   /** No validator has the empty id, and custodians of every release may write under `config#`. */
   keyClaim: (hash: string) => `config##key#${hash}`,
   fleet: () => 'fleet',
+  /** A validator without nodes, and the list of them. */
+  monitored: (validator: string) => `config#${validator}#monitored`,
+  monitoredList: () => 'config##monitored',
   /** The operators' adoption of a restored table. */
   table: () => 'table',
   quarantine: (validator: string, node: string) => `quarantine#${validator}#${node}`,
@@ -69,6 +72,10 @@ export const itemKeys = {
   attempts: (validator: string) => `history#${validator}#attempts`,
   outage: (validator: string, vantage: string) => `watch#${validator}#outage#${vantage}`,
   silence: (validator: string, vantage: string) => `watch#${validator}#silent#${vantage}`,
+  /** Duty health. Only the home vantage's watcher may write keys of this form. */
+  health: (validator: string) => `watch#${validator}#health#home`,
+  healthRoster: () => 'watch##roster#home',
+  healthAlert: (page: string) => `watch##alert#${page}#home`,
   /** The wake-up signal from guards to Watch, shared by all guards. */
   bell: () => 'bell',
   survey: (shard: string) => `survey#${shard}`,

@@ -2,9 +2,11 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { configRecords } from './config-records.ts';
 import { controlRecords } from './control-records.ts';
 import { failoverRecords } from './failover-records.ts';
+import { HealthRecords } from './health-records.ts';
 import type { Table } from './items.ts';
 import { Journal } from './journal.ts';
 import { MachineRecords } from './machine-records.ts';
+import { MonitoredRecords } from './monitored-records.ts';
 import { nodeRecords } from './node-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Vaults, type Vault } from './vault.ts';
@@ -20,6 +22,8 @@ export const createRecords = (table: Table) => {
     ...controlRecords(table),
     ...failoverRecords(table),
     ...watchRecords(table),
+    health: new HealthRecords(table),
+    monitored: new MonitoredRecords(table),
     journal: new Journal(table),
     machines: new MachineRecords(table),
     votes: new VoteLog(table),

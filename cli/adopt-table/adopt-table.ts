@@ -67,7 +67,7 @@ interface ConfigsToAdopt {
  * @throws BatonError TableReplaced or InputInvalid.
  */
 const loadMatchingConfigs = async (context: Context, file: string): Promise<ConfigsToAdopt> => {
-  const { changes, kept } = await diffFile(context, file);
+  const { changes, monitored, kept } = await diffFile(context, file);
   const changed = changes.find(({ kind }) => kind === 'change');
   if (changed) {
     throw new BatonError(
@@ -83,6 +83,13 @@ const loadMatchingConfigs = async (context: Context, file: string): Promise<Conf
       ...notInTable.map(
         (id) =>
           `${id}: not in this table. Stop its guards, then enrol it again: baton apply ${file}`,
+      ),
+      ...monitored.flatMap(({ validator, kind }) =>
+        kind === 'add' || kind === 'change'
+          ? [
+              `${validator}: has no nodes, and needs no adoption. Store it again: baton apply ${file}`,
+            ]
+          : [],
       ),
       ...kept.map(
         (id) =>

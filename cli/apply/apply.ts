@@ -15,6 +15,7 @@ import {
   type Change,
   type Changes,
 } from '../plan/changes.ts';
+import { findStackWarning, formatMonitoredChange, isPending } from '../plan/monitored-changes.ts';
 import {
   findFarWatermark,
   requireAccepted,
@@ -27,6 +28,7 @@ import {
   writeEnrolment,
   type StartingWatermark,
 } from './write.ts';
+import { writeMonitored } from './write-monitored.ts';
 
 const minStatementLength = 20;
 const maxConcurrentReads = 20;
@@ -97,7 +99,11 @@ const confirmChanges = async (
   changes: Changes,
   options: ApplyOptions,
 ): Promise<boolean> => {
-  for (const line of [...changes.changes.flatMap(formatChange), ...formatKept(changes.kept)]) {
+  for (const line of [
+    ...changes.changes.flatMap(formatChange),
+    ...changes.monitored.flatMap(formatMonitoredChange),
+    ...formatKept(changes.kept),
+  ]) {
     context.output.progress(line);
   }
   return options.yes || (await context.confirm('Write this?'));
@@ -173,7 +179,7 @@ export const apply = async (
   options: ApplyOptions,
 ): Promise<CommandResult<'apply'>> => {
   const stored = await diffFile(context, file);
-  const { id } = stored;
+  const { id, monitored } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
   const enrolling = stored.changes
     .filter(({ kind }) => kind === 'enrol')
@@ -202,10 +208,23 @@ export const apply = async (
     withWatermarkWarning(change, far.get(change.config.id) ?? null),
   );
   const pending = changes.filter(({ kind }) => kind !== 'unchanged');
-  const json = { changes: changes.map(({ config, kind }) => ({ validator: config.id, kind })) };
-  if (pending.length === 0) {
+  const warning = await findStackWarning(context, monitored);
+  const warnings = warning === null ? [] : [`! ${warning}`];
+  const json = {
+    changes: changes.map(({ config, kind }) => ({ validator: config.id, kind })),
+    ...(monitored.length > 0 && {
+      monitored: monitored.map(({ validator, kind }) => ({ validator, kind })),
+    }),
+    ...(warning !== null && { warning }),
+  };
+  if (pending.length === 0 && !monitored.some(isPending)) {
     return {
-      lines: [...changes.flatMap(formatChange), 'Nothing to do.'],
+      lines: [
+        ...changes.flatMap(formatChange),
+        ...monitored.flatMap(formatMonitoredChange),
+        'Nothing to do.',
+        ...warnings,
+      ],
       json: { ...json, applied: false },
     };
   }
@@ -243,5 +262,6 @@ export const apply = async (
     );
   }
   await context.records.writeFleet(changes.map(({ config }) => config.id));
+  written.push(...(await writeMonitored(context, monitored)), ...warnings);
   return { lines: written, json: { ...json, applied: true } };
 };

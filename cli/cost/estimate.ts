@@ -1,7 +1,7 @@
 import { registry } from '../../chains/registry.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './idle-minute.ts';
 import {
@@ -22,19 +22,30 @@ const roundUsd = (usd: number): number => Math.round(usd * 10_000) / 10_000;
 const toJsonLines = (lines: readonly Line[]) =>
   lines.map(({ what, usd }) => ({ what, usd: roundUsd(usd) }));
 
+const toJsonCost = (lines: readonly Line[]) => ({
+  lines: toJsonLines(lines),
+  usd: roundUsd(sumUsd(lines)),
+});
+
+const describeCustody = (config: MonitoredConfig): string =>
+  hasNodes(config) ? `custody ${config.custody}, ${config.nodes.length} nodes` : 'no nodes';
+
 /**
  * @param blockMs the block or slot time of active-active validators, which query the arbiter for
  * each signature. Defaults to each chain's mainnet value.
  */
 export const estimateCost = async (
-  configs: readonly ValidatorConfig[],
+  configs: readonly MonitoredConfig[],
   blockMs: number | undefined,
 ): Promise<CommandResult<'cost'>> => {
   const prices = readPrices();
   const resolved = resolveDefaultStack();
   const minute = await countMinute(configs);
   const stack = priceStack(resolved, minute, prices);
-  const measured = Math.min(configs.length, Number(resolved.parameters['ValidatorsMeasured']));
+  const measured = Math.min(
+    configs.filter(hasNodes).length,
+    Number(resolved.parameters['ValidatorsMeasured']),
+  );
   const metricsLine = {
     what: `metrics of their own, of the first ${measured} validators`,
     usd: measured * priceValidatorMetrics(minute, prices),
@@ -46,6 +57,9 @@ export const estimateCost = async (
       : [];
   });
   const sum = sumUsd([...stack, metricsLine, ...perValidator.flatMap(({ lines }) => lines)]);
+  const monitored = perValidator
+    .filter(({ config }) => !hasNodes(config))
+    .map(({ config, lines }) => ({ validator: config.id, ...toJsonCost(lines) }));
   const quorum = priceQuorum(prices);
   return {
     lines: [
@@ -53,7 +67,7 @@ export const estimateCost = async (
       `  the stack: ${formatUsd(sumUsd([...stack, metricsLine]))}`,
       ...[...stack, metricsLine].map(formatLine),
       ...perValidator.flatMap(({ config, lines }) => [
-        `  ${config.id}: ${formatUsd(sumUsd(lines))} (custody ${config.custody}, ${config.nodes.length} nodes)`,
+        `  ${config.id}: ${formatUsd(sumUsd(lines))} (${describeCustody(config)})`,
         ...lines.map(formatLine),
       ]),
       `Together ${formatUsd(sum)}: ${formatUsd(sum / Math.max(1, configs.length))} for each of ${configs.length} validators.`,
@@ -62,13 +76,19 @@ export const estimateCost = async (
     json: {
       prices: { date: prices.date, region: prices.region },
       stack: toJsonLines([...stack, metricsLine]),
-      validators: perValidator.map(({ config, lines }) => ({
-        validator: config.id,
-        custody: config.custody,
-        nodes: config.nodes.length,
-        lines: toJsonLines(lines),
-        usd: roundUsd(sumUsd(lines)),
-      })),
+      validators: perValidator.flatMap(({ config, lines }) =>
+        hasNodes(config)
+          ? [
+              {
+                validator: config.id,
+                custody: config.custody,
+                nodes: config.nodes.length,
+                ...toJsonCost(lines),
+              },
+            ]
+          : [],
+      ),
+      ...(monitored.length > 0 && { monitored }),
       usd: roundUsd(sum),
       perValidatorUsd: roundUsd(sum / Math.max(1, configs.length)),
       quorumUsd: roundUsd(quorum),
@@ -80,6 +100,7 @@ export const estimateFileCost = async (
   file: string,
   blockMs: number | undefined,
 ): Promise<CommandResult<'cost'>> => {
-  const { validators } = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
-  return estimateCost(validators, blockMs);
+  const text = await readValidatorsText(file);
+  const { validators, monitored = [] } = parseDraftFile(parseYaml(text, file), registry);
+  return estimateCost([...validators, ...monitored], blockMs);
 };

@@ -2,22 +2,22 @@ import {
   GetItemCommand,
   PutItemCommand,
   UpdateItemCommand,
+  type AttributeValue,
   type DynamoDBClient,
 } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { AlertTests } from '../../adapters/aws/alert-test.ts';
 import { Approvals } from '../../adapters/aws/approvals.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { surveyMayLag } from '../../adapters/aws/items.ts';
+import { itemKeys, surveyMayLag } from '../../adapters/aws/items.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
-import type { Chains } from '../../chains/index.ts';
 import { defaultFilter } from '../../functions/console/search-form.ts';
 import { hashJson } from '../../core/canonical.ts';
-import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { getNoteShard, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../core/guard/pace.ts';
-import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
@@ -27,6 +27,12 @@ import { readPage } from '../../functions/operators/console-read.ts';
 import { rejoinSweep } from '../../functions/failover/rejoin-sweep.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { watch } from '../../functions/watch/watch.ts';
+import {
+  buildSampleHealth,
+  buildSampleLease,
+  buildSampleReport,
+  createSampleChains,
+} from './samples.ts';
 
 /**
  * Counts the calls of one idle minute, by running the real Watch and Survey on a virtual clock
@@ -36,6 +42,8 @@ import { watch } from '../../functions/watch/watch.ts';
 export interface ValidatorMinute {
   /** Read units of Watch, Survey and the schedule of Rejoin. */
   readonly watchReads: number;
+  /** Write units for its duty health. */
+  readonly healthWrites: number;
   /** Read units for one load of the console's fleet page. */
   readonly pageReads: number;
   readonly guards: { readonly reads: number; readonly writes: number };
@@ -60,83 +68,6 @@ const writeUnitBytes = 1_024;
 
 /** After this many minutes, the functions make the same calls in every minute. */
 const warmUpMinutes = 6;
-
-const nodes = [nodeId.parse('i-0a11ce0000000001'), nodeId.parse('i-0b0b000000000002')];
-
-/** The validator that `npm run cost` assumes: two nodes, two vantages, default timing. */
-export const buildSampleConfig = (id: string): ValidatorConfig =>
-  validatorConfig.parse({
-    id,
-    chain: {
-      kind: 'cometbft',
-      chainId: 'test-1',
-      publicKey: Buffer.alloc(32, 1).toString('base64'),
-    },
-    holder: 'amber',
-    nodes: nodes.map((node, index) => ({
-      name: index === 0 ? 'amber' : 'birch',
-      id: node,
-      principal: `arn:aws:sts::123456789012:assumed-role/baton-node-${node}/${node}`,
-      url: 'http://10.0.1.10:26657',
-    })),
-    vantages: ['one', 'two'].map((name) => ({ name, url: `http://${name}.example.com:26657` })),
-    policy: { approvers: ['role/baton-approver'] },
-  });
-
-const buildSampleReport = (
-  { id, custody, nodes: [first] }: ValidatorConfig,
-  node: string,
-  sequence: number,
-): Record<string, unknown> => ({
-  validator: id,
-  node,
-  sequence,
-  armedTerm: 7,
-  armed: true,
-  leaseMs: 15_000,
-  signing: custody === 'gate' || node === first?.id,
-  floor: 7,
-  synced: true,
-  height: 23_456_789,
-  build: '2026-11-25',
-  distress: null,
-  diskFreeBytes: 123_456_789_012,
-  relinquished: {
-    term: 5,
-    watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 },
-  },
-});
-
-const buildSampleLease = ({
-  id,
-  nodes: [first, second = first],
-}: ValidatorConfig): Record<string, unknown> => ({
-  validator: id,
-  term: 7,
-  holder: first?.id,
-  phase: 'HELD',
-  claim: `${id}.t6.0a1b2c3d`,
-  candidate: first?.id,
-  releasedTerm: 7,
-  evidence: {
-    kind: 'relinquished',
-    node: second?.id,
-    term: 6,
-    how: 'The guard closed the gate.',
-    by: 'guard',
-    atMs: 1_764_000_000_000,
-  },
-  watermark: { kind: 'consensus', height: 23_000_000, round: 0, step: 3 },
-  sealed: {
-    node: first?.id,
-    term: 7,
-    box: 'A'.repeat(480),
-    dataKey: 'A'.repeat(250),
-    grantToken: 'A'.repeat(220),
-  },
-  attempt: `${id}.t6.0a1b2c3d/Settle/6`,
-  version: 30,
-});
 
 /** Capacity units by item key. */
 interface Counts {
@@ -172,37 +103,51 @@ const countNoteShardUnits = (configs: readonly ValidatorConfig[], unitBytes: num
 };
 
 /** Validators of the same shape make the same calls, so one of them is counted for all. */
-const getShapeKey = (config: ValidatorConfig): string =>
+const getShapeKey = (config: MonitoredConfig): string =>
   [
-    config.custody,
-    config.nodes.length,
+    ...(hasNodes(config) ? [config.custody, config.nodes.length] : [config.vantages.length]),
     config.timing.probeMs,
     countReadUnits({ config, hash: 'f'.repeat(64) }),
   ].join();
 
 /**
  * A fake table that counts capacity units by item key.
- * @param names the ids of the whole fleet, because reading that list is billed by its size.
+ * @param configs the whole fleet, because reading its lists is billed by their size.
  */
 const createCountingTable = (
-  fleet: ReadonlyMap<string, ValidatorConfig>,
-  names: readonly string[],
+  fleet: ReadonlyMap<string, MonitoredConfig>,
+  configs: readonly MonitoredConfig[],
   counts: Counts,
   tick: () => number,
 ): DynamoDBClient => {
   let reportReads = 0;
   let atMs = 0;
+  const written = new Map<string, Record<string, AttributeValue>>();
+  const getList = (
+    pk: string,
+    all: readonly MonitoredConfig[],
+  ): { validators: string[] } | undefined => {
+    const members = {
+      [itemKeys.fleet()]: all.filter(hasNodes),
+      [itemKeys.monitoredList()]: all.filter((config) => !hasNodes(config)),
+      [itemKeys.healthRoster()]: all,
+    }[pk];
+    return members && { validators: members.map(({ id }) => id) };
+  };
   const getItem = (pk: string): Record<string, unknown> | undefined => {
     const [kind = '', validator = '', node = ''] = pk.split('#');
-    if (kind === 'fleet') return { validators: [...fleet.keys()] };
     const config = fleet.get(validator);
+    if (config && !hasNodes(config)) {
+      const isConfig = pk === itemKeys.monitored(validator);
+      return isConfig ? { config, hash: hashJson(config), atMs: 0 } : undefined;
+    }
     if (config && kind === 'config') return { config, hash: hashJson(config) };
     if (config && kind === 'lease') return buildSampleLease(config);
     if (config && kind === 'node') return buildSampleReport(config, node, (reportReads += 1));
     if (kind === 'watcher') {
       return { owner: 'w', generation: 1, round: 1, atMs: 1_764_000_000_000 + atMs };
     }
-    return undefined;
+    return getList(pk, [...fleet.values()]);
   };
   const add = (totals: Record<string, number>, pk: string, units: number): void => {
     // countNoteShardUnits counts these for the whole fleet.
@@ -216,14 +161,19 @@ const createCountingTable = (
       const value = getItem(pk);
       const item = value && marshall({ ...value, pk }, { removeUndefinedValues: true });
       const share = command.input.ConsistentRead ? 1 : 0.5;
-      add(counts.reads, pk, share * countReadUnits(pk === 'fleet' ? { validators: names } : value));
-      return { Item: item };
+      add(counts.reads, pk, share * countReadUnits(getList(pk, configs) ?? value));
+      return { Item: written.get(pk) ?? item };
     }
     if (command instanceof UpdateItemCommand) {
       add(counts.writes, String(command.input.Key?.['pk']?.S), 1);
     }
     if (command instanceof PutItemCommand) {
-      add(counts.writes, String(command.input.Item?.['pk']?.S), 1);
+      const { Item: item = {} } = command.input;
+      const pk = String(item['pk']?.S);
+      const health = item['deflated']?.B;
+      if (health) written.set(pk, item);
+      const bytes = `pk${pk}deflated`.length + (health?.length ?? 0);
+      add(counts.writes, pk, Math.ceil(bytes / writeUnitBytes));
     }
     return {};
   };
@@ -254,22 +204,10 @@ const sumUnits = (unitsByKey: Record<string, number>, validator?: string): numbe
     .map(([pk, units]) => ({ parts: pk.split('#'), units }))
     .filter(({ parts: [kind = '', owner] }) =>
       validator === undefined
-        ? !perValidatorKinds.includes(kind)
+        ? !perValidatorKinds.includes(kind) || owner === ''
         : perValidatorKinds.includes(kind) && owner === validator,
     )
     .reduce((sum, { units }) => sum + units, 0);
-
-const chains: Chains = {
-  probe: async () => ({
-    result: { observation: 'signing', head: 100, lastSigned: 100, sentence: 'signing' },
-    memory: { head: 100, lastSigned: 100, stillMs: 0, observation: 'signing' },
-  }),
-  findSignature: async () => ({ signed: true, head: 100, whole: true }),
-  hasSignedAbove: async () => false,
-  getHead: async () => 100,
-  findAwaitedDuty: async () => null,
-  getQuietDelay: async () => null,
-};
 
 const quiet = { alert: false, failed: false };
 
@@ -300,12 +238,12 @@ export const countGuardUnits = ({
  * @returns the units of one minute with these validators. Those of the guards are computed from
  * their configured intervals.
  */
-export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<Minute> => {
+export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<Minute> => {
   const samples = new Map(configs.map((config) => [getShapeKey(config), config]));
   const fleet = new Map([...samples.values()].map((config) => [String(config.id), config]));
-  const getSampleId = (config: ValidatorConfig): string =>
+  const getSampleId = (config: MonitoredConfig): string =>
     (samples.get(getShapeKey(config)) ?? config).id;
-  const names = configs.map(({ id }) => id);
+  const withNodes = configs.filter(hasNodes);
   const counts: Counts = { reads: {}, writes: {} };
   const metrics = new Set<string>();
   let nowMs = 0;
@@ -320,7 +258,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     },
     timeout: () => new AbortController().signal,
   };
-  const client = createCountingTable(fleet, names, counts, () => {
+  const client = createCountingTable(fleet, configs, counts, () => {
     nowMs += callMs / fleet.size;
     return nowMs;
   });
@@ -345,13 +283,16 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     lastReports: new LastReports(),
     lastHeads: new LastHeads(),
     watchShards: 1,
-    chains,
+    chains: createSampleChains(clock),
     executions: { find: async () => undefined, history: async () => [] },
     settings: { dryRun: false, approvalRequired: true },
   } as unknown as Deps;
   const lagging = { ...table, mayLag: surveyMayLag };
   const surveyStores = { records: createRecords(lagging), fenceTests: new FenceTests(lagging) };
   const { signal } = new AbortController();
+  for (const config of fleet.values()) {
+    await deps.records.health.write(config.id, buildSampleHealth(config, clock.epochMs()));
+  }
   let surveySeconds = 0;
   for (let minute = 0; minute <= warmUpMinutes; minute += 1) {
     counts.reads = {};
@@ -373,22 +314,24 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     /^(LeaseTerm|LeasePhase|Verdict)\//.test(name),
   );
   return {
-    stackReads: sumUnits(before) + countNoteShardUnits(configs, readUnitBytes),
-    stackWrites: sumUnits(counts.writes) + countNoteShardUnits(configs, writeUnitBytes),
+    stackReads: sumUnits(before) + countNoteShardUnits(withNodes, readUnitBytes),
+    stackWrites: sumUnits(counts.writes) + countNoteShardUnits(withNodes, writeUnitBytes),
     validators: new Map(
       configs.map((config) => [
         config.id,
         {
           watchReads: sumUnits(before, getSampleId(config)),
+          healthWrites: sumUnits(counts.writes, getSampleId(config)),
           pageReads: sumUnits(page, getSampleId(config)),
-          guards: countGuardUnits(config),
+          guards: hasNodes(config) ? countGuardUnits(config) : { reads: 0, writes: 0 },
         },
       ]),
     ),
     stackMetrics: metrics.size - validatorMetrics.length,
-    validatorMetrics: validatorMetrics.length / fleet.size,
+    validatorMetrics:
+      validatorMetrics.length / Math.max(1, [...fleet.values()].filter(hasNodes).length),
     surveySeconds,
-    pageOwnReads: sumUnits(page) + countNoteShardUnits(configs, readUnitBytes),
+    pageOwnReads: sumUnits(page) + countNoteShardUnits(withNodes, readUnitBytes),
     pageSeconds: (nowMs - shownMs) / 1_000,
   };
 };

@@ -1,5 +1,5 @@
 import { getChainRules, type ChainTable } from '../../core/config/chain-rules.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import type { Resolved } from '../../local/template/index.ts';
 import type { Minute, ValidatorMinute } from './idle-minute.ts';
 import type { Prices, Line } from './prices.ts';
@@ -119,14 +119,18 @@ const priceArbiter = (
 };
 
 export const priceValidator = (
-  config: ValidatorConfig,
-  { guards, watchReads }: ValidatorMinute,
+  config: MonitoredConfig,
+  { guards, watchReads, healthWrites }: ValidatorMinute,
   prices: Prices,
   options: { readonly chains: ChainTable; readonly blockMs: number | undefined },
 ): Line[] => {
   const usd = (perMinute: number, price: number): number =>
     ((perMinute * minutesPerMonth) / 1e6) * price;
   const { dynamodbReadMillion: read, dynamodbWriteMillion: write } = prices.prices;
+  const health = { what: 'the watch saves duty health', usd: usd(healthWrites, write.usd) };
+  if (!hasNodes(config)) {
+    return [{ what: 'watch and survey read', usd: usd(watchReads, read.usd) }, health];
+  }
   return [
     {
       what:
@@ -137,6 +141,7 @@ export const priceValidator = (
     },
     { what: 'the guards report', usd: usd(guards.writes, write.usd) },
     { what: 'watch, survey and Rejoin read', usd: usd(watchReads, read.usd) },
+    health,
     ...priceArbiter(config, prices, options),
   ];
 };

@@ -1,9 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { registry } from '../../chains/registry.ts';
-import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import {
+  validatorConfig,
+  type MonitoredConfig,
+  type ValidatorConfig,
+} from '../../core/config/config.ts';
+import { toMonitored } from '../../core/config/monitored.ts';
 import { loadTemplate, resolveTemplate, type Resolved } from '../../local/template/index.ts';
-import { countMinute, buildSampleConfig } from './idle-minute.ts';
+import { countMinute } from './idle-minute.ts';
 import {
   formatUsd,
   priceValidatorMetrics,
@@ -14,6 +19,7 @@ import {
   priceValidator,
 } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
+import { buildSampleConfig } from './samples.ts';
 
 /**
  * The cost tables of docs/costs.md. `npm run cost` prints them, and `npm run cost -- --write`
@@ -52,15 +58,17 @@ export const formatCostTables = async (): Promise<string> => {
   const resolved = resolveDefaultStack();
   const plain = buildSampleConfig('hub-1');
   const activeActiveSample = activeActiveConfig();
+  const monitored = toMonitored(buildSampleConfig('watched-1'));
   const measured = Number(resolved.parameters['ValidatorsMeasured']);
   const minute = await countMinute([
     plain,
     buildSampleConfig('hub-2'),
     buildSampleConfig('hub-3'),
     activeActiveSample,
+    monitored,
   ]);
   const options = { chains: registry, blockMs: undefined };
-  const lines = (config: ValidatorConfig): Line[] => {
+  const lines = (config: MonitoredConfig): Line[] => {
     const counted = minute.validators.get(config.id);
     return counted ? priceValidator(config, counted, prices, options) : [];
   };
@@ -88,6 +96,10 @@ export const formatCostTables = async (): Promise<string> => {
     '| each validator of three nodes in custody `gate`, key in memory, blocks of 6 s, a month | |',
     '|---|---|',
     ...formatRows(activeActive),
+    '',
+    '| each validator without nodes, a month | |',
+    '|---|---|',
+    ...formatRows(lines(monitored)),
     '',
     '| validators | all in `release`, a month | per validator | per validator, all in `gate` |',
     '|---|---|---|---|',

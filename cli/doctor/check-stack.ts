@@ -234,6 +234,13 @@ const checkChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig):
         'See docs/runbooks/ChainUnobservable.md, and check the vantage URLs.',
       );
     }
+    if (state === 'inactive') {
+      return diagnose(
+        'warn',
+        'It is not in the active set, so no failover could be verified.',
+        `baton status ${id}`,
+      );
+    }
     return checkObserved(head, `baton explain gates ${id}`, (height) =>
       height === null
         ? diagnose(

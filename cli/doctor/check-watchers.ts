@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
 import { getShardKey, computeLoad } from '../../core/watch/shard.ts';
 import { diagnose, ok, checkObserved, type Finding, type Diagnosis } from './finding.ts';
 import type { StackFacts } from './stack-reader.ts';
@@ -20,7 +20,7 @@ export const watcherUsd = 8.76;
 /** @param configs the configurations of the whole fleet. */
 export const diagnoseWatchers = (
   { stack, schedules }: Pick<StackFacts, 'stack' | 'schedules'>,
-  configs: readonly ValidatorConfig[],
+  configs: readonly MonitoredConfig[],
 ): Diagnosis => {
   const probes = configs.map((config) => ({ validator: config.id, shardKey: getShardKey(config) }));
   const load = computeLoad(probes);
@@ -58,7 +58,7 @@ export const diagnoseWatchers = (
   });
 };
 
-export const checkWatchers = (facts: StackFacts, configs: readonly ValidatorConfig[]): Finding => ({
+export const checkWatchers = (facts: StackFacts, configs: readonly MonitoredConfig[]): Finding => ({
   check: 'watchers',
   validator: null,
   node: null,

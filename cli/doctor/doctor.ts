@@ -4,6 +4,7 @@ import { findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
+import { listMonitored } from '../../functions/queries/monitored.ts';
 import { findQuarantined } from '../../functions/queries/quarantine.ts';
 import { readReports, idleReportTimeoutMs } from '../../functions/queries/reports.ts';
 import { isClaimActive } from '../../functions/queries/validator.ts';
@@ -25,6 +26,7 @@ import {
   type ValidatorReading,
 } from './check-validator.ts';
 import { readClients, readDeployed, readMachines, observe } from './read.ts';
+import { checkMonitored } from './check-monitored.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
@@ -116,16 +118,29 @@ const watchReports = async (context: Context, reading: FirstReading): Promise<Va
   }
 };
 
-const readStack = async (context: Context): Promise<FleetReading> => {
+const readIds = async (
+  context: Context,
+  signal: AbortSignal,
+): Promise<{ all: ValidatorId[]; monitored: ValidatorId[] }> => {
+  const fleet = await context.records.readFleet(signal);
+  const monitored = await listMonitored(context, fleet, signal);
+  return { all: [...fleet, ...monitored], monitored };
+};
+
+const readStack = async (
+  context: Context,
+): Promise<FleetReading & { readonly monitored: ReadonlySet<ValidatorId> }> => {
   const signal = context.clock.timeout(readMs);
-  const [table, frozen, caller, fleet, acknowledgedMs] = await Promise.all([
+  const [table, frozen, caller, ids, acknowledgedMs] = await Promise.all([
     context.tableCheck.safety(signal),
     observe(readFreeze(context, signal)),
     observe(context.whoAmI()),
-    observe(context.records.readFleet(signal)),
+    observe(readIds(context, signal)),
     observe(context.alertTests.read(signal).then((found) => found?.acknowledged?.atMs ?? null)),
   ]);
-  return { table, frozen, caller, fleet, acknowledgedMs };
+  const fleet = 'value' in ids ? { value: ids.value.all } : ids;
+  const monitored = new Set(observedValue(ids)?.monitored);
+  return { table, frozen, caller, fleet, monitored, acknowledgedMs };
 };
 
 const formatFinding = ({ check, validator, node, state, sentence, next }: Finding): string[] => {
@@ -153,7 +168,12 @@ export const runChecks = async (
   options: DoctorOptions,
 ): Promise<Finding[]> => {
   const [stack, deployed] = await Promise.all([readStack(context), readDeployed(context)]);
-  const validators = only === undefined ? (observedValue(stack.fleet) ?? []) : [only];
+  const ids = only === undefined ? (observedValue(stack.fleet) ?? []) : [only];
+  const validators = ids.filter((id) => !stack.monitored.has(id));
+  const monitored = await checkMonitored(
+    context,
+    ids.filter((id) => stack.monitored.has(id)),
+  );
   const readings = await mapConcurrently(validators, maxConcurrency, (validator) =>
     readValidator(context, validator, stack.caller, options),
   );
@@ -183,7 +203,10 @@ export const runChecks = async (
   const fleetFindings =
     only === undefined
       ? [
-          checkWatchers(deployed, configs),
+          checkWatchers(deployed, [
+            ...configs,
+            ...monitored.snapshots.flatMap(({ config }) => config ?? []),
+          ]),
           checkSharedKeys(configs),
           ...checkSharedMachines(configs),
         ]
@@ -193,6 +216,7 @@ export const runChecks = async (
     ...checkDeployment(deployed, nowMs),
     ...fleetFindings,
     ...validatorFindings,
+    ...monitored.findings,
   ];
 };
 

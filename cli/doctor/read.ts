@@ -6,6 +6,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
+import { readVerdict } from '../../functions/queries/reading.ts';
 import type { Context } from '../shared/context.ts';
 import { getExpectedPublicKey } from '../shared/kms-key.ts';
 import { parseYaml } from '../shared/yaml.ts';
@@ -134,13 +135,13 @@ export const readMachines = async (
   config: ValidatorConfig,
 ): Promise<ValidatorFacts> => {
   const signal = context.clock.timeout(readMs);
-  const { stackReader: reader, records, chains } = context;
+  const { stackReader: reader, chains } = context;
   const nodes = config.nodes.map(({ id }) => id);
   const [remoteNodes, agents, machines, watched, head, kmsKey] = await Promise.all([
     readRemoteSites(reader, config, signal),
     observe(reader.agents(nodes, signal)),
     observe(reader.machines(nodes, signal)),
-    observe(records.readWatch(config.id, 'home', signal).then((found) => found?.state)),
+    observe(readVerdict(context, config.id, signal)),
     observe(chains.getHead(config, signal)),
     readKmsKey(context, config, signal),
   ]);

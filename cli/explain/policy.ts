@@ -19,6 +19,7 @@ import {
   waitForNewReports,
 } from '../../functions/queries/reports.ts';
 import { inspectTableIdentity } from '../../functions/queries/table-identity.ts';
+import { readVerdict } from '../../functions/queries/reading.ts';
 import { isClaimActive, requireConfig } from '../../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -40,13 +41,13 @@ export const readAssessState = async (
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
-  const [frozen, lease, pause, history, attempts, watched, observed] = await Promise.all([
+  const [frozen, lease, pause, history, attempts, verdict, observed] = await Promise.all([
     readFreeze(context, signal),
     context.lease.read(config.id, signal),
     records.readPause(config.id, signal),
     records.readHistory(config.id, signal),
     records.journal.readAttempts(config.id, signal),
-    records.readWatch(config.id, 'home', signal),
+    readVerdict(context, config.id, signal),
     waitForNewReports(
       context,
       { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
@@ -57,8 +58,7 @@ export const readAssessState = async (
     observed.silent.includes(id) ? [] : (observed.reports[id]?.height ?? []),
   );
   return {
-    // Watch stores no verdict while a validator is healthy.
-    verdict: watched?.state ?? 'healthy',
+    verdict,
     state: {
       config,
       configHash: hash,

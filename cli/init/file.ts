@@ -1,10 +1,10 @@
-import { Document, isSeq } from 'yaml';
+import { Document, isMap, isSeq } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { canonicalJson } from '../../core/canonical.ts';
-import type { ValidatorsFile } from '../../core/config/config.ts';
+import type { ValidatorConfig, ValidatorsFile } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { parseYamlDocument, parseYaml } from '../shared/yaml.ts';
+import { findEntryIndex, parseYamlDocument, parseYaml } from '../shared/yaml.ts';
 import type { InitAnswers } from './answers.ts';
 import { withOutagePolicy } from './outage-policy.ts';
 import { withPowerOn } from './power-on.ts';
@@ -65,9 +65,8 @@ export const createDraft = (answers: InitAnswers, file: string): Draft => {
 const addNode = (
   document: Document,
   { validator, ...node }: Extract<InitAnswers, { node: unknown }>['node'],
-  file: ValidatorsFile,
+  { file, index }: { readonly file: ValidatorsFile; readonly index: number },
 ): void => {
-  const index = file.validators.findIndex(({ id }) => id === validator);
   if (index < 0) {
     throw new BatonError('ValidatorUnknown', `${validator} is not in the file`, {
       field: 'node.validator',
@@ -77,28 +76,47 @@ const addNode = (
   document.addIn(['validators', index, 'nodes'], document.createNode(node));
 };
 
+/** Completes the entry of a validator without nodes. Fields that the answers omit stay. */
+const addFirstNodes = (document: Document, answers: InitAnswers, index: number): void => {
+  const entry = document.getIn(['validators', index], true);
+  if (!isMap(entry)) return;
+  const before = entry.toJS(document) as Answered;
+  const added =
+    'node' in answers
+      ? { holder: answers.node.name, nodes: [{ ...answers.node, validator: undefined }] }
+      : answers.validator;
+  for (const [field, value] of Object.entries(withProposals({ ...before, ...added }))) {
+    if (canonicalJson(value) !== canonicalJson(before[field])) {
+      entry.set(field, document.createNode(value));
+    }
+  }
+};
+
 /**
- * Adds one validator or node to the file. Comments are kept, and nothing else changes.
+ * Adds one validator or node to the file, or gives nodes to a validator that has none. Comments are kept, and nothing else changes.
  * @throws BatonError as `apply` would.
  */
 export const addToDraft = (text: string, answers: InitAnswers, file: string): Draft => {
   const before = parseDraftFile(parseYaml(text, file), registry);
   const document = parseYamlDocument(text, file);
-  if ('node' in answers) addNode(document, answers.node, before);
+  const target = 'node' in answers ? answers.node.validator : String(answers.validator['id']);
+  const index = findEntryIndex(text, file, target);
+  if (before.monitored?.some(({ id }) => id === target)) addFirstNodes(document, answers, index);
+  else if ('node' in answers) addNode(document, answers.node, { file: before, index });
   else if (isSeq(document.get('validators'))) {
     document.addIn(['validators'], document.createNode(withProposals(answers.validator)));
   }
   const after = toDraft(document.toString(format), file);
-  const isUnchanged = (id: string, index: number): boolean => {
-    const old = before.validators[index];
-    const now = after.file.validators[index];
+  const isUnchanged = (old: ValidatorConfig): boolean => {
+    const { id } = old;
+    const now = after.file.validators.find((config) => config.id === id);
     const withoutAddition =
       'node' in answers && answers.node.validator === id && now
         ? { ...now, nodes: now.nodes.slice(0, -1) }
         : now;
     return canonicalJson(old) === canonicalJson(withoutAddition);
   };
-  if (before.validators.every(({ id }, index) => isUnchanged(id, index))) return after;
+  if (before.validators.every(isUnchanged)) return after;
   throw new BatonError(
     'ConfigInvalid',
     `${file} is structured so that this edit would also change something else`,

@@ -85,18 +85,23 @@ const buildNextSteps = (input: {
   answers: InitAnswers;
   out: string;
   stack: GuardStack | undefined;
+  /** The validators that had nodes before. */
+  known: readonly string[];
 }) => {
-  const { draft, answers, out, stack } = input;
+  const { draft, answers, out, stack, known } = input;
   const added = 'node' in answers;
-  const config = (
-    added
-      ? draft.file.validators.find(({ id }) => id === answers.node.validator)
-      : draft.file.validators.at(-1)
-  ) as ValidatorConfig;
+  const validator = added ? answers.node.validator : String(answers.validator['id']);
+  const config = draft.file.validators.find(({ id }) => id === validator);
+  if (!config) {
+    throw new BatonError('InputInvalid', `${validator} has no nodes; nothing was written`, {
+      field: 'validator.nodes',
+      fix: 'Give holder and nodes. A validator without nodes needs no init: see docs/validators.md.',
+    });
+  }
   const nodes = config.nodes
     .filter(({ name }) => !added || name === answers.node.name)
     .map((node) => buildNodeSteps(config, node, { ...answers, stack }));
-  return { config, nodes, commands: listCommands(config, out, added) };
+  return { config, nodes, commands: listCommands(config, out, known.includes(validator)) };
 };
 
 const confirmDraft = async (
@@ -157,7 +162,7 @@ const runInit = async (
         : await readAnswersFile(options.answers);
     const draft =
       before === undefined ? createDraft(answers, out) : addToDraft(before, answers, out);
-    const steps = buildNextSteps({ draft, answers, out, stack: options.stack });
+    const steps = buildNextSteps({ draft, answers, out, stack: options.stack, known });
     const timing = explainTiming(steps.config.timing).sentence;
     return {
       ...steps,

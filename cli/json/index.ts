@@ -19,7 +19,7 @@ import {
 } from './inspect.ts';
 import { decisionJson, localDrillJson, moveJson, realDrillJson } from './moves.ts';
 import { recoverJson } from './recover.ts';
-import { costJson, initJson, planJson } from './setup.ts';
+import { applyJson, costJson, initJson, planJson } from './setup.ts';
 import { upkeepJson } from './upkeep.ts';
 
 /**
@@ -72,10 +72,7 @@ export const cliJson = {
   }),
   init: initJson,
   plan: planJson,
-  apply: z.object({
-    changes: z.array(z.object({ validator, kind: z.enum(['enrol', 'change', 'unchanged']) })),
-    applied: z.boolean(),
-  }),
+  apply: applyJson,
   /** With --watch: one object per change, and finally the number of polls. */
   status: z.union([statusJson, z.object({ looks: count })]),
   doctor: doctorJson,

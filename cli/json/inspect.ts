@@ -11,9 +11,15 @@ import { nodeReport } from '../../core/safety/report.ts';
 import { levels } from '../../core/view/findings.ts';
 import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { healthStates } from '../doctor/finding.ts';
+import { healthSummaryJson } from './duty-health.ts';
 import { text, ms, count, validator, lease } from './fields.ts';
 
 /** The JSON output of the commands that inspect validators and executions. */
+
+const health = z.enum([...allVerdictStates, 'unknown']);
+const remarks = z.array(
+  z.object({ level: z.enum(levels), text, command: text.nullable(), runbook: text }),
+);
 
 export const statusJson = z.object({
   /** Why the whole fleet is frozen; null if it is not. */
@@ -29,7 +35,9 @@ export const statusJson = z.object({
       /** The next planned move. */
       planned: plannedMove.nullable(),
       mode: policy.shape.mode,
-      health: z.enum([...allVerdictStates, 'unknown']),
+      health,
+      /** Null until Watch has read it. */
+      duty: healthSummaryJson.nullable(),
       level: z.enum(levels),
       /** A message for operators. Programs should read `lease`. */
       signer: text,
@@ -38,9 +46,7 @@ export const statusJson = z.object({
       downSinceMs: ms.nullable(),
       /** Blocks or slots since the last signature. */
       missed: z.number().nullable(),
-      remarks: z.array(
-        z.object({ level: z.enum(levels), text, command: text.nullable(), runbook: text }),
-      ),
+      remarks,
       /** The result of the latest fence test; null if it cannot be read. */
       fences: z.object({ ok: z.boolean(), sentence: text }).nullable(),
       nodes: z.array(
@@ -63,6 +69,19 @@ export const statusJson = z.object({
         .nullable(),
     }),
   ),
+  /** The validators without nodes, if there are any. */
+  monitored: z
+    .array(
+      z.object({
+        validator,
+        paused: pauseRecord.nullable(),
+        health,
+        level: z.enum(levels),
+        remarks,
+        duty: healthSummaryJson.nullable(),
+      }),
+    )
+    .optional(),
 });
 
 const finding = z.object({

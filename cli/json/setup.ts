@@ -1,8 +1,26 @@
 import { z } from 'zod';
 import { validatorId } from '../../core/safety/ids.ts';
+import { monitoredChangeKinds } from '../plan/monitored-changes.ts';
 import { text, count, validator } from './fields.ts';
 
-/** The JSON output of `plan`, `init` and `cost`. */
+/** The JSON output of `plan`, `apply`, `init` and `cost`. */
+
+const fieldChange = z.object({
+  op: z.enum(['+', '~', '-']),
+  path: text,
+  before: text.nullable(),
+  after: text.nullable(),
+});
+const monitoredChange = z.object({ validator, kind: z.enum(monitoredChangeKinds) });
+
+export const applyJson = z.object({
+  changes: z.array(z.object({ validator, kind: z.enum(['enrol', 'change', 'unchanged']) })),
+  /** The validators without nodes, if there are any. */
+  monitored: z.array(monitoredChange).optional(),
+  /** Set if the stack is too old to monitor them. */
+  warning: text.optional(),
+  applied: z.boolean(),
+});
 
 export const planJson = z.object({
   /** The plan id, 64 hex digits. */
@@ -14,20 +32,15 @@ export const planJson = z.object({
       validator,
       kind: z.enum(['enrol', 'change', 'unchanged']),
       timing: text,
-      fields: z.array(
-        z.object({
-          op: z.enum(['+', '~', '-']),
-          path: text,
-          before: text.nullable(),
-          after: text.nullable(),
-          consequence: text.nullable(),
-          risky: z.boolean(),
-        }),
-      ),
+      fields: z.array(fieldChange.extend({ consequence: text.nullable(), risky: z.boolean() })),
     }),
   ),
   /** Validators that are configured but not in the file. `apply` keeps them. */
   kept: z.array(validator),
+  /** The validators without nodes, if there are any. */
+  monitored: z.array(monitoredChange.extend({ fields: z.array(fieldChange) })).optional(),
+  /** Set if the stack is too old to monitor them. */
+  warning: text.optional(),
 });
 
 export const initJson = z.object({
@@ -65,6 +78,8 @@ export const costJson = z.object({
       usd,
     }),
   ),
+  /** The validators without nodes, if there are any. */
+  monitored: z.array(z.object({ validator: validatorId, lines, usd })).optional(),
   usd,
   perValidatorUsd: usd,
   /** The cost of three small machines, for comparison. */

@@ -77,7 +77,15 @@ export const loadFleetSpec = async (
 ): Promise<ValidatorSpec[]> => {
   const { file } = options;
   if (file === undefined) return buildDefaultFleet(options.chain);
-  const { validators } = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
+  const text = await readValidatorsText(file);
+  const { validators, monitored = [] } = parseDraftFile(parseYaml(text, file), registry);
+  if (validators.length === 0) {
+    throw new BatonError('InputInvalid', `no validator of ${file} has nodes to simulate`, {
+      field: '--file',
+      fix: `Leave out --file to practise with a sample, or monitor the real ones: baton watch ${file}`,
+    });
+  }
+  for (const { id } of monitored) warn(`${id} is left out, because it has no nodes.`);
   const tooMany = (message: string): BatonError =>
     new BatonError('InputInvalid', message, {
       field: '--file',

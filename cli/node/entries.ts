@@ -2,10 +2,16 @@ import { type Document, isAlias, isCollection, isMap, isSeq } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { requireNodesInFile } from '../../core/config/monitored.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { writeAtomically } from '../shared/files.ts';
-import { parseYamlDocument, readValidatorsText, parseYaml } from '../shared/yaml.ts';
+import {
+  findEntryIndex,
+  parseYamlDocument,
+  readValidatorsText,
+  parseYaml,
+} from '../shared/yaml.ts';
 import { setupFailed } from './step.ts';
 
 /** Selects nodes from validators.yaml and edits their entries, keeping the file's comments. */
@@ -37,7 +43,13 @@ export const chooseNodes = async (
       fix: 'baton node --help',
     });
   }
-  const entries = parseValidators(await readValidatorsText(file), file)
+  const parsed = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
+  const isOnlyMonitored = parsed.validators.length === 0;
+  requireNodesInFile(
+    parsed,
+    validator ?? (isOnlyMonitored ? parsed.monitored?.[0]?.id : undefined),
+  );
+  const entries = parsed.validators
     .filter(({ id }) => (validator ?? id) === id)
     .flatMap((config) => config.nodes.map((node) => ({ config, node })));
   if (entries.length === 0) {
@@ -81,7 +93,8 @@ const locateEntry = async (file: string, { config, node }: NodeEntry) => {
   const validators = parseValidators(text, file);
   const validatorIndex = validators.findIndex(({ id }) => id === config.id);
   const index = validators[validatorIndex]?.nodes.findIndex(({ name }) => name === node.name) ?? -1;
-  return { text, validators, validatorIndex, index, document: parseYamlDocument(text, file) };
+  const path = ['validators', findEntryIndex(text, file, config.id)];
+  return { text, validators, validatorIndex, index, path, document: parseYamlDocument(text, file) };
 };
 
 export const writeField = async (
@@ -90,9 +103,12 @@ export const writeField = async (
   field: 'id' | 'principal',
   value: string,
 ): Promise<void> => {
-  const { text, validators, validatorIndex, index, document } = await locateEntry(file, entry);
+  const { text, validators, validatorIndex, index, path, document } = await locateEntry(
+    file,
+    entry,
+  );
   if (validators[validatorIndex]?.nodes[index]?.[field] === value) return;
-  const node = resolvePath(document, ['validators', validatorIndex, 'nodes', index]);
+  const node = resolvePath(document, [...path, 'nodes', index]);
   if (!isMap(node)) {
     throw setupFailed(
       `${file} takes ${entryLabel(entry)} from a merge key`,
@@ -112,9 +128,12 @@ export const dropEntry = async (
   entry: NodeEntry,
   holder: string,
 ): Promise<boolean> => {
-  const { text, validators, validatorIndex, index, document } = await locateEntry(file, entry);
-  const validator = resolvePath(document, ['validators', validatorIndex]);
-  const nodes = resolvePath(document, ['validators', validatorIndex, 'nodes']);
+  const { text, validators, validatorIndex, index, path, document } = await locateEntry(
+    file,
+    entry,
+  );
+  const validator = resolvePath(document, path);
+  const nodes = resolvePath(document, [...path, 'nodes']);
   if (!isMap(validator) || !isSeq(nodes) || !nodes.delete(index)) return false;
   if (validators[validatorIndex]?.holder === entry.node.name) validator.set('holder', holder);
   let after: string;

@@ -6,12 +6,18 @@ import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { listUnknownFields } from '../../core/other-builds.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { readLastLane } from '../shared/arbiter-lanes.ts';
 import type { Context } from '../shared/context.ts';
 import { findConsequence, type Consequence } from './consequence.ts';
-import { diffFields, formatFieldChange, diffFromDefaults, type FieldChange } from './fields.ts';
+import {
+  diffFields,
+  formatFieldChange,
+  diffFromDefaults,
+  requireNoUnknownFields,
+  type FieldChange,
+} from './fields.ts';
+import { diffAllMonitored, type MonitoredChange } from './monitored-changes.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 
 /**
@@ -35,6 +41,8 @@ export interface Change {
 
 export interface Changes {
   readonly changes: readonly Change[];
+  /** The validators that have no nodes, in the file or in the table. */
+  readonly monitored: readonly MonitoredChange[];
   /** Validators that are stored but not in the file. They stay unchanged. */
   readonly kept: readonly ValidatorId[];
   /**
@@ -69,23 +77,6 @@ const requireCustody = (
     {
       field: `${id}.custody`,
       fix: `Keep custody ${enrolledCustody}. To change it, ${endCommand}, then enrol the key under another id (docs/active-active.md).`,
-    },
-  );
-};
-
-/**
- * A file for this version cannot express fields that a newer version has stored. Applying it would
- * drop them silently.
- */
-const requireNoUnknownFields = (config: ValidatorConfig): void => {
-  const names = [...new Set(listUnknownFields(config))];
-  if (names.length === 0) return;
-  throw new BatonError(
-    'LeaseInvalid',
-    `${config.id}: a newer version of Baton stored its configuration, with ${names.join(', ').slice(0, 300)}`,
-    {
-      reason: 'UpgradeRequired',
-      fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
     },
   );
 };
@@ -158,17 +149,27 @@ export const diffText = async (
   text: string,
   file: string,
 ): Promise<Changes> => {
-  const configs = parseValidatorsFile(parseYaml(text, file), registry).validators;
+  const parsed = parseValidatorsFile(parseYaml(text, file), registry);
+  const configs = parsed.validators;
   const diffs: StoredChange[] = [];
   for (const config of configs) diffs.push(await diffValidator(context, config));
   const fleet = await context.records.readFleet();
+  const monitored = await diffAllMonitored(context, parsed, fleet);
   return {
     changes: diffs.map(({ change }) => change),
+    monitored,
     kept: fleet.filter((id) => !configs.some((config) => config.id === id)),
     id: hashJson({
       file: createHash('sha256').update(text).digest('hex'),
       fleet,
       stored: diffs.map(({ fingerprint }) => fingerprint),
+      ...(monitored.length > 0 && {
+        monitored: monitored.map(({ validator, kind, storedHash }) => [
+          validator,
+          kind,
+          storedHash,
+        ]),
+      }),
     }),
   };
 };

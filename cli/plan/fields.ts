@@ -1,5 +1,7 @@
 import { canonicalJson } from '../../core/canonical.ts';
-import { policy, type ValidatorConfig } from '../../core/config/config.ts';
+import { policy, type MonitoredConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { listUnknownFields } from '../../core/other-builds.ts';
 import { timing } from '../../core/safety/timing.ts';
 
 /** Compares two configurations of a validator, field by field. */
@@ -69,11 +71,11 @@ const compare = (old: Leaves, next: Leaves): FieldChange[] =>
     .sort(byPath);
 
 /** Every field that differs, sorted by path. */
-export const diffFields = (before: ValidatorConfig, after: ValidatorConfig): FieldChange[] =>
+export const diffFields = (before: MonitoredConfig, after: MonitoredConfig): FieldChange[] =>
   compare(flatten(before), flatten(after));
 
 /** The fields of a new validator that differ from the defaults. */
-export const diffFromDefaults = (config: ValidatorConfig): FieldChange[] => {
+export const diffFromDefaults = (config: MonitoredConfig): FieldChange[] => {
   const defaults = flatten({ policy: policy.parse({}), timing: timing.parse({}) });
   return compare(defaults, flatten(config))
     .filter(({ op }) => op !== '-')
@@ -86,3 +88,20 @@ export const formatFieldChange = ({ op, path, before, after }: FieldChange): str
   op === '~'
     ? `~ ${path}: ${formatValue(before)} → ${formatValue(after)}`
     : `${op} ${path}: ${formatValue(op === '+' ? after : before)}`;
+
+/**
+ * A file for this version cannot express fields that a newer version has stored. Applying it would
+ * drop them silently.
+ */
+export const requireNoUnknownFields = (config: MonitoredConfig): void => {
+  const names = [...new Set(listUnknownFields(config))];
+  if (names.length === 0) return;
+  throw new BatonError(
+    'LeaseInvalid',
+    `${config.id}: a newer version of Baton stored its configuration, with ${names.join(', ').slice(0, 300)}`,
+    {
+      reason: 'UpgradeRequired',
+      fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
+    },
+  );
+};

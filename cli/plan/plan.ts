@@ -9,6 +9,7 @@ import {
   type Change,
   type ChangeKind,
 } from './changes.ts';
+import { findStackWarning, formatMonitoredChange, isPending } from './monitored-changes.ts';
 import { findFarWatermark, withWatermarkWarning } from './watermarks.ts';
 
 export interface PlanOptions {
@@ -36,7 +37,7 @@ export const plan = async (
   file: string,
   options: PlanOptions,
 ): Promise<CommandResult<'plan'>> => {
-  const { changes: stored, kept, id } = await diffFile(context, file);
+  const { changes: stored, monitored, kept, id } = await diffFile(context, file);
   const changes: Change[] = [];
   for (const change of stored)
     changes.push(withWatermarkWarning(change, await findFarWatermark(context, change)));
@@ -51,12 +52,21 @@ export const plan = async (
   const risky = changes
     .flatMap(({ fields }) => fields)
     .filter(({ consequence }) => consequence?.risky).length;
-  const pending = counts.enrol + counts.change > 0;
+  const monitoredCount = monitored.filter(isPending).length;
+  const pending = counts.enrol + counts.change + monitoredCount > 0;
+  const warning = await findStackWarning(context, monitored);
   return {
     lines: [
       ...changes.flatMap(formatChange),
+      ...monitored.flatMap(formatMonitoredChange),
       ...formatKept(kept),
       `${counts.enrol} to enrol, ${counts.change} to change, ${counts.unchanged} unchanged, ${counts.kept} not in the file.`,
+      ...(monitored.length === 0
+        ? []
+        : [
+            `Without nodes: ${monitoredCount} to write, ${monitored.length - monitoredCount} unchanged.`,
+          ]),
+      ...(warning === null ? [] : [`! ${warning}`]),
       ...(risky === 0 ? [] : [`Check carefully: ${risky} lines with an exclamation mark.`]),
       ...(counts.change > 0
         ? [
@@ -70,7 +80,21 @@ export const plan = async (
           ]
         : ['Nothing to do.']),
     ],
-    json: { plan: id, counts, risky, changes: changes.map(toJson), kept },
+    json: {
+      plan: id,
+      counts,
+      risky,
+      changes: changes.map(toJson),
+      kept,
+      ...(monitored.length > 0 && {
+        monitored: monitored.map(({ validator, kind, fields }) => ({
+          validator,
+          kind,
+          fields: [...fields],
+        })),
+      }),
+      ...(warning !== null && { warning }),
+    },
     exitCode: pending && options.detailedExitcode ? exitCodes.wouldChange : exitCodes.done,
   };
 };

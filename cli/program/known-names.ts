@@ -15,7 +15,10 @@ const timeoutMs = durationMs(3_000);
 const maxValidators = 20;
 
 // Only plain names reach the shell.
-const namesSchema = z.object({ id: validatorId, nodes: z.array(z.object({ name: validatorId })) });
+const namesSchema = z.object({
+  id: validatorId,
+  nodes: z.array(z.object({ name: validatorId })).prefault([]),
+});
 
 interface NameSource {
   readonly ids: readonly string[];
@@ -36,9 +39,10 @@ const fromFile = async (): Promise<NameSource> => {
 const fromStack = async (options: GlobalOptions): Promise<NameSource> => {
   const { connect } = await import('../shared/context.ts');
   const { records } = await connect(createOutput(options), options);
+  const lists = await Promise.all([records.readFleet(), records.monitored.list()]);
   return {
-    ids: await records.readFleet(),
-    readConfig: async (id) => (await records.readConfig(validatorId.parse(id)))?.config,
+    ids: [...new Set(lists.flat())],
+    readConfig: async (id) => (await records.readConfig(validatorId.parse(id)))?.config ?? { id },
   };
 };
 

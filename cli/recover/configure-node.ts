@@ -14,6 +14,7 @@ import type { Context } from '../shared/context.ts';
 import { addToDraft } from '../init/file.ts';
 import { writeAtomically } from '../shared/files.ts';
 import { formatChange, diffText, shortId, type Changes } from '../plan/changes.ts';
+import { isPending } from '../plan/monitored-changes.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import { mayApply, onlyAddsNode, type CallerRole } from './next-step.ts';
 
@@ -125,14 +126,15 @@ const addNodeToText = async (
 
 /** @throws BatonError PlanChanged, because a recovery must not apply unrelated changes. */
 const requireOnlyThisNode = (
-  { changes }: Changes,
+  { changes, monitored }: Changes,
   target: { validator: ValidatorId; name: string; file: string },
 ): void => {
   const others = changes
     .filter(({ config, kind }) => config.id !== target.validator && kind !== 'unchanged')
     .map(({ config }) => config.id);
   const own = changes.find(({ config }) => config.id === target.validator);
-  if (others.length === 0 && own && onlyAddsNode(own.fields, target.name)) return;
+  const isOnlyChange = others.length === 0 && !monitored.some(isPending);
+  if (isOnlyChange && own && onlyAddsNode(own.fields, target.name)) return;
   throw new BatonError(
     'PlanChanged',
     `${target.file} would do more than add ${target.name} to ${target.validator}; nothing was written`,

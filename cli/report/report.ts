@@ -186,7 +186,7 @@ export const report = async (
   });
   const fleet = name === undefined ? await context.records.readFleet() : [parseValidator(name)];
   if (fleet.length === 0) {
-    throw new BatonError('ValidatorUnknown', 'no validator is configured', {
+    throw new BatonError('ValidatorUnknown', 'no validator with nodes is configured', {
       fix: 'baton apply validators.yaml',
     });
   }

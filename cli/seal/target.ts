@@ -3,6 +3,7 @@ import type { Vault } from '../../adapters/aws/vault.ts';
 import { findKeyFormat } from '../../chains/key-formats.ts';
 import { registry } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { requireNodesInFile } from '../../core/config/monitored.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -32,10 +33,11 @@ export type Warn = (message: string) => void;
 const findInFile = async (
   validator: ValidatorId,
   file: string,
-): Promise<ValidatorConfig | undefined> =>
-  parseDraftFile(parseYaml(await readValidatorsText(file), file), registry).validators.find(
-    ({ id }) => id === validator,
-  );
+): Promise<ValidatorConfig | undefined> => {
+  const parsed = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
+  requireNodesInFile(parsed, validator);
+  return parsed.validators.find(({ id }) => id === validator);
+};
 
 const loadNamed = async (validator: ValidatorId, file: string): Promise<ValidatorConfig> => {
   const found = await findInFile(validator, file);
@@ -55,7 +57,7 @@ const loadDefault = async (
   try {
     return await findInFile(validator, defaultFile);
   } catch (error) {
-    if (!(error instanceof BatonError)) throw error;
+    if (!(error instanceof BatonError) || error.reason === 'NoNodes') throw error;
     warn(`${defaultFile} is not valid yet, and was ignored: ${error.message}`);
     return undefined;
   }

@@ -110,3 +110,12 @@ export const parseYaml = (text: string, file: string): unknown =>
  */
 export const parseYamlDocument = (text: string, file: string): Document =>
   withDocument(text, file, (document) => document);
+
+/**
+ * The position of a validator in a valid file, or -1. The parsed file lists those without nodes
+ * separately, so its positions differ.
+ */
+export const findEntryIndex = (text: string, file: string, validator: string): number =>
+  (parseYaml(text, file) as { validators: { id: string }[] }).validators.findIndex(
+    ({ id }) => id === validator,
+  );

@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
+import { maxHealthAgeMs } from '../../core/health/stored.ts';
+import { describeShadowFailover } from '../../core/view/duty-health.ts';
 import {
   type Card,
   buildCards,
@@ -8,9 +10,11 @@ import {
   worstFirst,
 } from '../../core/view/fleet.ts';
 import { runbookByConcern } from '../../core/view/findings.ts';
+import type { MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatDuration, formatList } from '../../core/view/format.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../failover/planned-move.ts';
 
@@ -24,10 +28,14 @@ export interface StatusEntry {
   readonly fences: { readonly ok: boolean; readonly sentence: string } | null;
 }
 
+type AnyEntry =
+  StatusEntry | { readonly snapshot: MonitoredSnapshot; readonly view: ValidatorStatus };
+
 const checkSymbols = { signing: '+', failing: 'x', halted: '=', unobservable: '?' } as const;
 /** Up to this fleet size, every validator is shown in full. */
 const maxDetailed = 5;
 const maxCards = 20;
+const maxShadowFailovers = 3;
 
 const formatSummary = ({
   headline,
@@ -55,12 +63,33 @@ const formatSummary = ({
   ]),
 ];
 
-const formatDetails = ({ snapshot, view, planned, fences }: StatusEntry): string[] => [
-  ...formatSummary(view),
+const formatDuties = ({ duty }: ValidatorStatus, nowMs: number): string[] => {
+  if (!duty) return [];
+  const { status, summary, readAtMs, recent, wouldHaveFailedOver } = duty;
+  const ageMs = nowMs - (readAtMs ?? nowMs);
+  const age = ageMs < maxHealthAgeMs ? '' : ` (outdated: read ${formatDuration(ageMs)} ago)`;
+  return [
+    ...(summary === null ? [] : [`  duty health: ${status}; ${toOneLine(summary)}${age}`]),
+    ...(recent === ''
+      ? []
+      : [`  recent duties: ${recent}   (+ done, ~ partly, x missed, o missed by many)`]),
+    ...wouldHaveFailedOver
+      .slice(-maxShadowFailovers)
+      .map((failover) => `  ${describeShadowFailover(failover, nowMs)}`),
+  ];
+};
+
+const formatCustody = ({ snapshot, view, planned, fences }: StatusEntry): string[] => [
   ...(snapshot.config ? formatPlannedMove(snapshot.config, planned) : []),
   ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
   `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`,
+];
+
+const formatDetails = (entry: AnyEntry): string[] => [
+  ...formatSummary(entry.view),
+  ...formatDuties(entry.view, entry.snapshot.atMs),
+  ...('fences' in entry ? formatCustody(entry) : []),
 ];
 
 const formatCard = ({ title, members }: Card): string[] => {
@@ -76,7 +105,7 @@ const formatCard = ({ title, members }: Card): string[] => {
 /**
  * Worst first. A large fleet shows only the validators that need attention, unless `all` is set.
  */
-export const formatStatus = (entries: readonly StatusEntry[], all: boolean): string[] => {
+export const formatStatus = (entries: readonly AnyEntry[], all: boolean): string[] => {
   if (entries.length === 1) return entries.flatMap(formatDetails);
   const views = entries.map(({ view }) => view);
   const headline = fleetHeadline(views);
@@ -87,13 +116,14 @@ export const formatStatus = (entries: readonly StatusEntry[], all: boolean): str
   }
 
   const cards = buildCards(views);
-  const selectViews = (predicate: (entry: StatusEntry) => unknown): ValidatorStatus[] =>
+  const selectViews = (predicate: (entry: AnyEntry) => unknown): ValidatorStatus[] =>
     entries.filter(predicate).map(({ view }) => view);
   const groups = {
     'Also in need of attention': cards.slice(maxCards).flatMap(({ members }) => members),
     Paused: selectViews(({ view }) => view.paused && !needsAttention(view)),
-    'With a planned move': selectViews(({ planned }) => planned),
-    'Without a passed fence test': selectViews(({ fences }) => !fences?.ok),
+    'With a planned move': selectViews((entry) => 'planned' in entry && entry.planned),
+    'Without a passed fence test': selectViews((entry) => 'fences' in entry && !entry.fences?.ok),
+    'Without nodes': selectViews(({ view }) => !view.hasNodes),
   };
   return [
     headline,

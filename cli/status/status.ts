@@ -5,16 +5,19 @@ import { BatchReads } from '../../adapters/aws/batch.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hasNodes, type ValidatorConfig } from '../../core/config/config.ts';
 import { getUpcomingMove } from '../../core/failover/planned-move.ts';
 import { describeFences } from '../../core/fleet/fence-test.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { runbookByConcern } from '../../core/view/findings.ts';
+import { buildMonitoredStatus } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { downSince, countMissed } from '../../core/view/signing-status.ts';
-import { buildValidatorStatus } from '../../core/view/status.ts';
+import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
+import { listMonitored, readMonitoredSnapshots } from '../../functions/queries/monitored.ts';
 import { readSnapshots } from '../../functions/queries/snapshot.ts';
-import { requireConfig } from '../../functions/queries/validator.ts';
+import { requireAnyConfig, requireConfig } from '../../functions/queries/validator.ts';
 import { type Context, parseValidator } from '../shared/context.ts';
 import { toExitCode } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
@@ -63,6 +66,9 @@ const readEntry = async (
   };
 };
 
+const toRemarksJson = ({ remarks }: ValidatorStatus): ValidatorJson['remarks'] =>
+  remarks.map(({ concern, ...rest }) => ({ ...rest, runbook: runbookByConcern[concern] }));
+
 const toJson = (
   { snapshot, view, planned, fences }: StatusEntry,
   config: ValidatorConfig,
@@ -72,15 +78,13 @@ const toJson = (
   return {
     validator,
     health,
+    duty: view.duty,
     level,
     signer,
     execution,
     downSinceMs: view.outage === null ? null : downSince(snapshot.outage),
     missed: view.outage === null ? null : countMissed(snapshot.outage),
-    remarks: view.remarks.map(({ concern, ...rest }) => ({
-      ...rest,
-      runbook: runbookByConcern[concern],
-    })),
+    remarks: toRemarksJson(view),
     lease: lease
       ? {
           term: lease.term,
@@ -114,22 +118,35 @@ const toJson = (
   };
 };
 
+const selectValidators = async (
+  context: Context,
+  name: string | undefined,
+): Promise<{ validators: ValidatorId[]; withoutNodes: ValidatorId[] }> => {
+  if (name === undefined) {
+    const validators = await context.records.readFleet();
+    return { validators, withoutNodes: await listMonitored(context, validators) };
+  }
+  const config = await requireAnyConfig(context, parseValidator(name));
+  const ids = [config.id];
+  return hasNodes(config)
+    ? { validators: ids, withoutNodes: [] }
+    : { validators: [], withoutNodes: ids };
+};
+
 /** `baton status`: what is broken, who may sign, and what to do next. */
 export const status = async (
   baseContext: Context,
   name: string | undefined,
   all = false,
 ): Promise<CommandResult<'status' | 'error'>> => {
-  const validators =
-    name === undefined
-      ? await baseContext.records.readFleet()
-      : [(await requireConfig(baseContext, parseValidator(name))).config.id];
+  const { validators, withoutNodes } = await selectValidators(baseContext, name);
   const context = name === undefined ? withBatchedReads(baseContext) : baseContext;
   const signal = context.clock.timeout(readMs);
   setMaxListeners(0, signal);
   const {
     frozen,
     table,
+    watchAlive,
     all: snapshots,
   } = await readSnapshots(
     { ...context, watchShards },
@@ -139,7 +156,7 @@ export const status = async (
   // The fleet lists this validator, but its configuration is missing.
   const unconfigured = snapshots.find(({ config, readErrors }) => !config && !readErrors.error);
   if (unconfigured) await requireConfig(context, unconfigured.validator);
-  const [entries, held] = await Promise.all([
+  const [entries, held, monitoredSnapshots] = await Promise.all([
     Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot))),
     name === undefined
       ? describeHeldBack(
@@ -147,17 +164,45 @@ export const status = async (
           snapshots.flatMap(({ config }) => config ?? []),
         )
       : [],
+    readMonitoredSnapshots(
+      context,
+      { validators: withoutNodes, concurrency: maxConcurrency },
+      signal,
+    ),
   ]);
+  const monitored = monitoredSnapshots.map((snapshot) => ({
+    snapshot,
+    view: buildMonitoredStatus(snapshot, watchAlive),
+  }));
   const restored = table.next === undefined ? [] : [table.sentence, `  next: ${table.next}`];
-  const lines = [...restored, ...formatFrozen(frozen), ...held, ...formatStatus(entries, all)];
+  const lines = [
+    ...restored,
+    ...formatFrozen(frozen),
+    ...held,
+    ...formatStatus([...entries, ...monitored], all),
+  ];
 
   // The text shows everything that could be read. JSON gets only the error, never a partial result.
-  const [error] = snapshots.flatMap(({ readErrors }) => readErrors.error ?? []);
+  const [error] = [...snapshots, ...monitoredSnapshots].flatMap(
+    ({ readErrors }) => readErrors.error ?? [],
+  );
   if (!error) {
     const configured = entries.flatMap((entry) =>
       entry.snapshot.config ? [toJson(entry, entry.snapshot.config)] : [],
     );
-    return { lines, json: { frozen: frozen?.sentence ?? null, validators: configured } };
+    const monitoredJson = monitored.map(({ snapshot: { validator, pause }, view }) => {
+      const { health, level, duty } = view;
+      return {
+        validator,
+        paused: pause ?? null,
+        health,
+        level,
+        remarks: toRemarksJson(view),
+        duty,
+      };
+    });
+    const json = { frozen: frozen?.sentence ?? null, validators: configured };
+    return { lines, json: { ...json, ...(monitored.length > 0 && { monitored: monitoredJson }) } };
   }
   return {
     lines: [...lines, `${error.code}: ${error.message}`, `  next: ${error.fix}`],

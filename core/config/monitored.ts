@@ -1,5 +1,6 @@
+import { BatonError } from '../errors.ts';
 import { isRecord } from './chain-rules.ts';
-import type { MonitoredConfig } from './config.ts';
+import type { MonitoredConfig, ValidatorsFile } from './config.ts';
 import { fillPlaceholders } from './draft.ts';
 
 /** A validator without nodes: Baton monitors it, and has no key or lease for it. */
@@ -24,4 +25,22 @@ export const toMonitored = (config: MonitoredConfig): MonitoredConfig => {
     vantages: Math.min(policy.verdict.vantages, vantages.length),
   };
   return { id, chain, vantages, policy: { ...policy, verdict }, timing, ...(health && { health }) };
+};
+
+export const addNodesCommand = 'baton init --add';
+
+/** For a command that needs a key, a lease or a node. */
+export const noNodesError = (id: string): BatonError =>
+  new BatonError('ValidatorUnknown', `${id} has no nodes, so Baton only monitors it`, {
+    reason: 'NoNodes',
+    fix: `To protect it, add its nodes under the same id (docs/validators.md): ${addNodesCommand}`,
+  });
+
+/** @throws BatonError ValidatorUnknown if the file lists this validator without nodes. */
+export const requireNodesInFile = (
+  { monitored }: Pick<ValidatorsFile, 'monitored'>,
+  validator: string | undefined,
+): void => {
+  const found = monitored?.find(({ id }) => id === validator);
+  if (found) throw noNodesError(found.id);
 };

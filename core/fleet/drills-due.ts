@@ -48,6 +48,8 @@ export interface DrillsDue {
 
 /** Returns why this validator's state rules out any drill in the fleet, or null. */
 const findDrillBlocker = ({ lease, verdict, judgement }: DrillSubject): string | null => {
+  // It may stay jailed for weeks, and loses nothing by another validator's drill.
+  if (verdict === 'inactive' && judgement.signers.length === 0) return null;
   if (judgement.paused) return 'is paused';
   if (judgement.signers.length > 0) return 'seems to have two signers';
   if (judgement.needsPerson !== null) return `needs a person: ${judgement.needsPerson}`;
@@ -67,7 +69,7 @@ type DrillCandidate = DrillSubject & { readonly drill: NonNullable<Policy['drill
 const listDrillCandidates = (subjects: readonly DrillSubject[]): DrillCandidate[] =>
   subjects.flatMap((subject) => {
     const { drill } = subject.config.policy;
-    return drill ? [{ ...subject, drill }] : [];
+    return drill && subject.verdict !== 'inactive' ? [{ ...subject, drill }] : [];
   });
 
 /** The node to return to, if a drill moved the validator and nothing has moved it since. */

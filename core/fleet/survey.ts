@@ -5,6 +5,7 @@ import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
+import type { VerdictState } from '../watch/verdict.ts';
 
 /**
  * Evaluates the fleet from what is in the table. The Survey function reads, and this file
@@ -111,6 +112,7 @@ export const shouldPollAgain = (
 export interface SurveyedValidator extends ReportSnapshots {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
+  readonly verdict?: VerdictState;
   /** False only if Step Functions reports that the execution in the lease's `claim` has ended. */
   readonly claimRunning: boolean;
   /** Nodes that were fenced and have not been readmitted. */
@@ -194,9 +196,9 @@ const isUnarmed = ({ config, lease, polls }: SurveyedValidator): boolean => {
   return !report.armed || report.armedTerm !== lease.releasedTerm;
 };
 
-// A validator with one node cannot be moved, so there is nothing to drill.
-const drillAge = ({ config, history }: SurveyedValidator, nowMs: EpochMs): number => {
-  if (config.nodes.length < 2) return 0;
+// A validator with one node cannot be moved, and one without duties could not show that it was.
+const drillAge = ({ config, history, verdict }: SurveyedValidator, nowMs: EpochMs): number => {
+  if (config.nodes.length < 2 || verdict === 'inactive') return 0;
   const [newest] = history.map(({ atMs }) => atMs).sort((a, b) => b - a);
   return newest === undefined ? neverDays : Math.min(neverDays, daysSince(newest, nowMs));
 };
@@ -205,8 +207,11 @@ const drillAge = ({ config, history }: SurveyedValidator, nowMs: EpochMs): numbe
  * A standby's distress only disqualifies it as a candidate, which is counted separately. The
  * holder's distress needs an operator.
  */
-const findOperatorNeed = ({ lease, polls, claimRunning }: SurveyedValidator): string | null => {
-  if (lease.phase !== 'HELD' && !claimRunning) {
+const findOperatorNeed = (surveyed: SurveyedValidator): string | null => {
+  const { lease, polls, claimRunning, verdict } = surveyed;
+  // No signature can settle that term before the validator has duties again.
+  const awaitsDuties = lease.phase === 'RELEASED' && verdict === 'inactive';
+  if (lease.phase !== 'HELD' && !claimRunning && !awaitsDuties) {
     return `term ${lease.term} is ${lease.phase} and ${lease.claim} has ended`;
   }
   const distress = polls.at(-1)?.[lease.holder]?.distress ?? null;

@@ -1,4 +1,5 @@
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
+import type { Pause } from '../failover/pause.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { parseCommand, parseEndCode } from '../compat/legacy-text.ts';
@@ -6,6 +7,8 @@ import { getPrincipalName } from '../safety/approval.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
+import { listDutyFindings } from './duty-findings.ts';
+import type { HealthSummary } from './duty-health.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
@@ -40,6 +43,9 @@ export const runbookByConcern = {
   'barred from failing over': 'NeedsPerson',
   unarmed: 'GuardUnarmed',
   'short of a standby': 'StandbyNotReady',
+  inactive: 'DutyHealthCritical',
+  'in poor duty health': 'DutyHealthCritical',
+  'without duty health': 'DutyHealthSilent',
   paused: 'FleetPaused',
   recovered: 'ApprovalWaiting',
 } as const;
@@ -56,6 +62,8 @@ export interface Finding {
 export interface Evaluation {
   readonly health: DisplayHealth;
   readonly healthWhy: string;
+  /** Null if Watch has stored none. */
+  readonly duty: HealthSummary | null;
   readonly nodes: readonly NodeView[];
   readonly waits: PendingRequest | null;
   readonly couldMove: CouldMove;
@@ -178,6 +186,8 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
     );
   }
   if (running) return warn('failing over', 'A failover is running.', `baton explain ${running}`);
+  // Its first signature after it has returned to the set settles the term.
+  if (health === 'inactive' && lease?.phase === 'RELEASED') return null;
   const isUnfinished = lease && lease.phase !== 'HELD';
   const outlook = getOutlook(snapshot, evaluation);
   if (health === 'failing' || isUnfinished || outlook !== null) {
@@ -267,6 +277,18 @@ const listWithdrawal = ({ attempts: [last], atMs }: ValidatorSnapshot): Finding[
     ? [note('recovered', `At ${formatUtc(last.end.atMs)}: ${last.end.what}`, null)]
     : [];
 
+export const describePause = (validator: string, pause: Pause): Finding => {
+  const until = pause.untilMs === undefined ? 'resume' : formatUtc(pause.untilMs);
+  return note(
+    'paused',
+    `Paused until ${until} by ${getPrincipalName(pause.by)}: ${pause.reason}`,
+    `baton resume ${validator}`,
+  );
+};
+
+export const sortFindings = (findings: readonly Finding[]): Finding[] =>
+  findings.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+
 export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding[] => {
   const { validator, pause, lease, frozen } = snapshot;
   const { nodes, couldMove } = evaluation;
@@ -284,23 +306,17 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
     );
   }
   if (pause) {
-    const until = pause.untilMs === undefined ? 'resume' : formatUtc(pause.untilMs);
-    all.push(
-      note(
-        'paused',
-        `Paused until ${until} by ${getPrincipalName(pause.by)}: ${pause.reason}`,
-        `baton resume ${validator}`,
-      ),
-    );
+    all.push(describePause(validator, pause));
   } else if (!snapshot.readErrors.unreachable && !snapshot.restored) {
     all.push(...nodes.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {
     all.push(warn('barred from failing over', frozen.sentence, 'baton breaker'));
   }
-  if (all.length === 0 && couldMove.answer === 'no' && lease && nodes.length > 1) {
+  const isInactive = evaluation.health === 'inactive';
+  if (all.length === 0 && !isInactive && couldMove.answer === 'no' && lease && nodes.length > 1) {
     all.push(warn('short of a standby', couldMove.reason, couldMove.next));
   }
   if (!main) all.push(...listWithdrawal(snapshot));
-  return all.sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
+  return sortFindings([...all, ...listDutyFindings(evaluation.duty, isInactive)]);
 };

@@ -63,6 +63,9 @@ interface Member {
 }
 
 export interface PlannedAlert {
+  readonly type: ConditionType;
+  /** The same for every notice about this problem. */
+  readonly page: string;
   /** Null if another validator's alert already covers these. */
   readonly notice: Notice | null;
   readonly validators: readonly ValidatorId[];
@@ -92,6 +95,8 @@ const groupByAlert = (fleet: readonly ValidatorHealth[]): Map<string, Member[]> 
 const listIds = (members: readonly Member[]): ValidatorId[] =>
   members.map(({ config }) => config.id);
 
+const toPage = (key: string): string => hashJson(key).slice(0, 32);
+
 const buildNotice = (
   key: string,
   members: readonly Member[],
@@ -104,7 +109,7 @@ const buildNotice = (
   const affected = isShared ? [`Affected: ${formatList(listIds(members))}.`] : [];
   const common = {
     kind: 'trouble',
-    page: hashJson(key).slice(0, 32),
+    page: toPage(key),
     ...(!isShared && { validator: config.id }),
   } as const;
   if (clearedMs === undefined) {
@@ -156,7 +161,7 @@ const planFiring = (key: string, members: readonly Member[], nowMs: number): Pla
     ),
   });
   const notice = isNew ? buildNotice(key, firing, worst) : null;
-  return [{ notice, validators: listIds(outdated), update }];
+  return [{ type, page: toPage(key), notice, validators: listIds(outdated), update }];
 };
 
 const planResolved = (key: string, members: readonly Member[], nowMs: number): PlannedAlert[] => {
@@ -171,7 +176,9 @@ const planResolved = (key: string, members: readonly Member[], nowMs: number): P
       (entry) => entry.type !== worst.condition.type || isActive(entry),
     ),
   });
-  return [{ notice: buildNotice(key, alerted, worst), validators: listIds(alerted), update }];
+  const notice = buildNotice(key, alerted, worst);
+  const { type } = worst.condition;
+  return [{ type, page: toPage(key), notice, validators: listIds(alerted), update }];
 };
 
 export const planAlerts = (fleet: readonly ValidatorHealth[], nowMs: number): PlannedAlert[] =>

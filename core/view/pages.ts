@@ -19,13 +19,13 @@ const pagesAfterMs: Partial<Record<Concern, number>> = {
   'missing a guard': 105_000,
 };
 
-/** A page is resolved only when the validator signs and no pause hides the problem. */
+/** A page is resolved only when the validator signs or has no duties, and no pause hides the problem. */
 export const updateProblems = (
   status: ValidatorStatus,
   before: Problems,
   nowMs: number,
 ): Problems => {
-  const isClear = status.health === 'healthy' && !status.paused;
+  const isClear = (status.health === 'healthy' || status.health === 'inactive') && !status.paused;
   const problems = Object.fromEntries(
     Object.entries(before).filter(([, { page }]) => page !== undefined && !isClear),
   );

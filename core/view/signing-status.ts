@@ -13,6 +13,8 @@ import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
+import { describeInactive } from './duty-findings.ts';
+import type { HealthSummary } from './duty-health.ts';
 import { getNodeName, formatDuration } from './format.ts';
 
 /**
@@ -67,13 +69,12 @@ export const formatWhoMaySign = (facts: SignerFacts): string =>
  */
 export type DisplayHealth = VerdictState | 'unknown';
 
-const healthLabels: Readonly<Record<DisplayHealth, string>> = {
+const healthLabels: Readonly<Record<Exclude<DisplayHealth, 'inactive'>, string>> = {
   healthy: 'signs',
   suspect: 'has missed signatures',
   failing: 'is down',
   halted: 'is on a halted chain',
   unobservable: 'cannot be seen from enough vantages',
-  inactive: 'is not in the active set',
   unknown: 'is in an unknown state',
 };
 
@@ -98,7 +99,9 @@ export interface HealthFacts extends SignerFacts {
 export const describeHealth = (
   { validator, lease, outage }: HealthFacts,
   health: DisplayHealth,
+  duty: HealthSummary | null = null,
 ): string => {
+  if (health === 'inactive') return `${validator} is ${describeInactive(duty)}.`;
   const isFenced = lease?.phase === 'FENCING' || lease?.phase === 'FENCED';
   if (health === 'healthy' && isFenced) return `${validator} is moving to another node.`;
   if (health === 'suspect' && getOngoingOutage(outage)?.backMs) return `${validator} signs again.`;

@@ -5,6 +5,7 @@ import type { Frozen } from '../failover/breaker.ts';
 import type { Pause } from '../failover/pause.ts';
 import type { ReportSnapshot } from '../fleet/survey.ts';
 import type { ReportNotes } from '../guard/report-age.ts';
+import type { StoredHealth } from '../health/stored.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -28,6 +29,7 @@ export interface ValidatorSnapshot {
    * Watch's last verdict, or null if Watch was not seen running or its verdict could not be read.
    */
   readonly verdict: VerdictState | null;
+  readonly dutyHealth?: StoredHealth | undefined;
   /** Whether Watch is running, or null if its item does not show that. */
   readonly watchAlive: boolean | null;
   readonly outage: Outage | undefined;

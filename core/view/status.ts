@@ -4,6 +4,8 @@ import type { Phase } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
 import { checkCouldMove } from './could-move.ts';
+import { describeInactive } from './duty-findings.ts';
+import { summarizeHealth } from './duty-health.ts';
 import { buildNodeViews } from './nodes.ts';
 import { describePendingRequest } from './pending-request.ts';
 import { type Evaluation, type Level, type Finding, listFindings } from './findings.ts';
@@ -21,6 +23,8 @@ import {
 export interface ValidatorStatus extends Evaluation {
   readonly validator: string;
   readonly chain: string;
+  /** False if Baton only monitors it. */
+  readonly hasNodes: boolean;
   /** Whether it signs, and which node may. */
   readonly headline: string;
   readonly signer: string;
@@ -40,7 +44,7 @@ export interface ValidatorStatus extends Evaluation {
   readonly level: Level;
 }
 
-const verdictDescriptions: Readonly<Record<VerdictState, string>> = {
+export const verdictDescriptions: Readonly<Record<VerdictState, string>> = {
   healthy: 'Its signatures land on the chain.',
   suspect: 'Some of the last checks saw no signature.',
   failing: 'Its signatures do not land on the chain.',
@@ -71,24 +75,29 @@ const getHealth = ({
 export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStatus => {
   const { validator, config, lease, open, running, atMs } = snapshot;
   const { health, healthWhy } = getHealth(snapshot);
+  const record = snapshot.dutyHealth?.record;
+  const duty = config && record ? summarizeHealth({ config, record }, atMs) : null;
   const nodes = buildNodeViews(snapshot);
   const isWaiting = open && isPending(open, atMs) && running.includes(open.execution);
   const waits = isWaiting ? describePendingRequest(snapshot, open, atMs) : null;
   const evaluation = {
     health,
-    healthWhy,
+    healthWhy:
+      health === 'inactive' ? `It is ${describeInactive(duty)}, and has no duties.` : healthWhy,
+    duty,
     nodes,
     waits,
     couldMove: checkCouldMove(snapshot, health, nodes),
   };
   const findings = listFindings(snapshot, evaluation);
   const [last = null] = snapshot.history.toSorted((a, b) => b.atMs - a.atMs);
-  const isUnhealthy = health !== 'healthy' && health !== 'unknown';
+  const isUnhealthy = health !== 'healthy' && health !== 'inactive' && health !== 'unknown';
   return {
     ...evaluation,
     validator,
     chain: config ? chainLabel(config.chain) : 'not known',
-    headline: `${describeHealth(snapshot, health)} ${formatWhoMaySign(snapshot)}`,
+    hasNodes: true,
+    headline: `${describeHealth(snapshot, health, duty)} ${formatWhoMaySign(snapshot)}`,
     signer: describeSigner(snapshot),
     outage: isUnhealthy ? describeOutage(snapshot, atMs) : null,
     checks: isUnhealthy ? (getOngoingOutage(snapshot.outage)?.checks ?? []) : [],

@@ -157,4 +157,10 @@ export const watcherName = (vantage: string, shard: number): string =>
 
 export const canaryWatcher = (vantage: string): string => `${vantage}#canary`;
 
+/**
+ * Begins the `owner` of a watcher that has duty health and validators without nodes. A watcher of an
+ * earlier release overwrites it, so it stays true after a rollback.
+ */
+export const healthOwnerPrefix = 'health-';
+
 export const homeVantage = 'home';

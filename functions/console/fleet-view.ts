@@ -1,4 +1,5 @@
 import { fleetHeadline } from '../../core/view/fleet.ts';
+import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import type { FleetView } from '../../core/view/failover.ts';
@@ -7,8 +8,12 @@ export const buildFleetView = (
   snapshots: readonly ValidatorSnapshot[],
   options: Pick<FleetView, 'atMs' | 'watchAlive' | 'dryRun'> &
     Partial<Pick<FleetView, 'silentWatchers'>>,
+  monitored: readonly MonitoredSnapshot[] = [],
 ): FleetView => {
-  const rows = snapshots.map(buildValidatorStatus);
+  const rows = [
+    ...snapshots.map(buildValidatorStatus),
+    ...monitored.map((snapshot) => buildMonitoredStatus(snapshot, options.watchAlive)),
+  ];
   const frozen = snapshots[0]?.frozen?.sentence ?? null;
   const headline = `${fleetHeadline(rows)}${frozen === null ? '' : ' All failovers are stopped.'}`;
   return { silentWatchers: [], ...options, frozen, rows, headline };

@@ -23,6 +23,7 @@ import {
   tag,
   relativeTime,
 } from './parts.ts';
+import { renderDutyCell } from './duty-health.ts';
 import { renderFinding, renderOutage } from './card.ts';
 import { lazyRenderThreshold, matchesWords, renderSearchForm } from './search-form.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
@@ -53,6 +54,7 @@ const getSearchText = (row: ValidatorStatus): string =>
     row.chain,
     row.nodes.find(({ holder }) => holder)?.name ?? '',
     row.health,
+    row.duty?.status ?? '',
     row.phase ?? '',
     row.paused ? 'paused' : '',
     row.waits ? 'waits' : '',
@@ -105,7 +107,8 @@ const renderAttention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => 
   </section>`;
 };
 
-const renderLastMove = (mode: Mode, { last }: ValidatorStatus, atMs: number): Html => {
+const renderLastMove = (mode: Mode, { last, hasNodes }: ValidatorStatus, atMs: number): Html => {
+  if (!hasNodes) return html`<span class="dim">No nodes</span>`;
   if (!last) return html`<span class="dim">Never failed over</span>`;
   const ago = link(
     mode,
@@ -140,6 +143,7 @@ const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boole
 
     <td role="cell">
       ${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}
+      ${row.duty && renderDutyCell(row.duty, atMs)}
     </td>
     <td role="cell"><span class="k">${signerLabel}: </span>${row.signer}</td>
     <td role="cell" ${waits === null && html` class="none"`}>

@@ -1,7 +1,9 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { addNodesCommand } from '../../core/config/monitored.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { getHeight } from '../../core/safety/watermark.ts';
 import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts';
+import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
 import { getNodeName, replaceIdsWithNames } from '../../core/view/format.ts';
@@ -123,6 +125,14 @@ const previewAssessments = (
   });
 };
 
+const getPauseCommand = ({
+  validator,
+  paused,
+}: ValidatorStatus): ValidatorView['commands'][number] =>
+  paused
+    ? { what: 'resume', command: `baton resume ${validator}` }
+    : { what: 'pause', command: `baton pause ${validator} --for 2h` };
+
 const listCommands = (
   snapshot: ValidatorSnapshot,
   row: ValidatorStatus,
@@ -144,9 +154,7 @@ const listCommands = (
     { what: 'look', command: `baton doctor ${validator}` },
     { what: 'fail over', command: `baton failover ${validator}` },
     { what: 'planned move', command: `baton switchover ${validator}` },
-    row.paused
-      ? { what: 'resume', command: `baton resume ${validator}` }
-      : { what: 'pause', command: `baton pause ${validator} --for 2h` },
+    getPauseCommand(row),
   ];
 };
 
@@ -176,4 +184,19 @@ export const buildValidatorView = (
       .toSorted((a, b) => b.atMs - a.atMs),
     commands: listCommands(snapshot, row),
   };
+};
+
+export const buildMonitoredView = (
+  snapshot: MonitoredSnapshot,
+  watchAlive: boolean | null,
+): ValidatorView => {
+  const row = buildMonitoredStatus(snapshot, watchAlive);
+  const commands = [
+    { what: 'look', command: `baton doctor ${row.validator}` },
+    getPauseCommand(row),
+    { what: 'add nodes', command: addNodesCommand },
+  ];
+  const noFacts = { lease: [], evidence: [], policy: [], pause: [] };
+  const noMoves = { supposed: [], attempts: [], moves: [] };
+  return { atMs: snapshot.atMs, dryRun: false, row, commands, ...noFacts, ...noMoves };
 };

@@ -1,8 +1,10 @@
 import { formatUtc } from '../../core/safety/time.ts';
 import { formatAttempt } from '../../core/view/attempt.ts';
+import { isDutyFinding } from '../../core/view/duty-findings.ts';
 import type { NodeView } from '../../core/view/nodes.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
+import { renderDutyHealth } from './duty-health.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import {
@@ -90,11 +92,13 @@ const renderPreviews = (previews: readonly SimulatedRequest[]): Html =>
         </tbody>
       </table>`;
 
-const renderFindings = (mode: Mode, row: ValidatorStatus): Html | null =>
-  row.remarks.length === 0
+/** Duty health has its own section. */
+const renderFindings = (mode: Mode, row: ValidatorStatus): Html | null => {
+  const findings = row.remarks.filter((finding) => !isDutyFinding(finding));
+  return findings.length === 0
     ? null
     : html`<ul class="cards top">
-        ${row.remarks.map(
+        ${findings.map(
           (finding, index) =>
             html`<li class="card ${levelSigns[finding.level][1]}">
               <p>${levelTag(finding.level)}</p>
@@ -102,6 +106,7 @@ const renderFindings = (mode: Mode, row: ValidatorStatus): Html | null =>
             </li>`,
         )}
       </ul>`;
+};
 
 const renderHistory = (mode: Mode, view: ValidatorView): Html => {
   const entries = [
@@ -158,33 +163,38 @@ const renderSummary = (mode: Mode, row: ValidatorStatus): Html =>
     </div>
   </dl>`;
 
-/** The content of the `main` element. */
-export const renderValidatorBody = (mode: Mode, view: ValidatorView): Html =>
+const renderCommands = (view: ValidatorView): Html =>
+  html`<section aria-labelledby="bt-cmd">
+    <h2 id="bt-cmd">Commands</h2>
+    <table class="facts">
+      <caption>
+        Commands for this validator
+      </caption>
+      <tbody>
+        ${view.commands.map(
+          ({ what, command: line }) =>
+            html`<tr>
+              <th scope="row">${what}</th>
+              <td>${command(line)}</td>
+            </tr>`,
+        )}
+      </tbody>
+    </table>
+  </section>`;
+
+const renderDuties = ({ row, atMs }: ValidatorView): Html | null =>
+  row.duty && renderDutyHealth(row.duty, atMs);
+
+const renderProtected = (mode: Mode, view: ValidatorView): Html =>
   html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
     ${renderFindings(mode, view.row)} ${renderSummary(mode, view.row)}
-    ${renderNodeTable(view.row.nodes)}
+    ${renderNodeTable(view.row.nodes)} ${renderDuties(view)}
     <div class="cols">
       <section aria-labelledby="bt-gates">
         <h2 id="bt-gates">If a failover is asked for</h2>
         ${renderPreviews(view.supposed)}
       </section>
-      <section aria-labelledby="bt-cmd">
-        <h2 id="bt-cmd">Commands</h2>
-        <table class="facts">
-          <caption>
-            Commands for this validator
-          </caption>
-          <tbody>
-            ${view.commands.map(
-              ({ what, command: line }) =>
-                html`<tr>
-                  <th scope="row">${what}</th>
-                  <td>${command(line)}</td>
-                </tr>`,
-            )}
-          </tbody>
-        </table>
-      </section>
+      ${renderCommands(view)}
       <section aria-labelledby="bt-lease">
         <h2 id="bt-lease">Lease</h2>
         ${factsTable('Lease', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
@@ -200,3 +210,10 @@ export const renderValidatorBody = (mode: Mode, view: ValidatorView): Html =>
         ${renderHistory(mode, view)}
       </section>
     </div>`;
+
+const renderMonitored = (mode: Mode, view: ValidatorView): Html =>
+  html`${renderFindings(mode, view.row)} ${renderDuties(view)} ${renderCommands(view)}`;
+
+/** The content of the `main` element. */
+export const renderValidatorBody = (mode: Mode, view: ValidatorView): Html =>
+  view.row.hasNodes ? renderProtected(mode, view) : renderMonitored(mode, view);

@@ -1,13 +1,14 @@
 import { buildFailoverView } from '../console/failover-view.ts';
 import { buildFleetView } from '../console/fleet-view.ts';
 import type { PageView } from '../console/page.ts';
-import { buildValidatorView } from '../console/validator-view.ts';
+import { buildMonitoredView, buildValidatorView } from '../console/validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
-import { readSnapshot, readSnapshots } from '../queries/snapshot.ts';
+import { listMonitored, readMonitoredSnapshots } from '../queries/monitored.ts';
+import { readSnapshot, readSnapshots, readWatchers } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { maxConcurrentValidators, type SurveyDeps } from '../watch/survey-read.ts';
 
@@ -42,22 +43,35 @@ export const readPage = async (
       view: buildFailoverView(request.execution, execution, events, clock.epochMs(), status),
     };
   }
+  const readMonitored = (validators: readonly ValidatorId[]) =>
+    readMonitoredSnapshots(deps, { validators, concurrency: maxConcurrentValidators }, signal);
   if (request.page === 'fleet') {
     const { all, watchAlive, silentWatchers } = await readSnapshots(
       deps,
       { validators: fleet, concurrency: maxConcurrentValidators },
       signal,
     );
-    const view = buildFleetView(all, {
-      watchAlive,
-      silentWatchers,
-      atMs: clock.epochMs(),
-      dryRun: settings.dryRun,
-    });
+    const monitored = await readMonitored(await listMonitored(deps, fleet, signal));
+    const view = buildFleetView(
+      all,
+      {
+        watchAlive,
+        silentWatchers,
+        atMs: clock.epochMs(),
+        dryRun: settings.dryRun,
+      },
+      monitored,
+    );
     return { page: 'fleet', view, filter: request.filter };
   }
   const { validator } = request;
   if (!fleet.includes(validator)) {
+    const listed = await listMonitored(deps, fleet, signal);
+    const [monitored] = await readMonitored(listed.filter((id) => id === validator));
+    if (monitored) {
+      const { watchAlive } = await readWatchers(deps, signal);
+      return { page: 'validator', view: buildMonitoredView(monitored, watchAlive) };
+    }
     throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
       fix: 'baton status',
     });

@@ -3,9 +3,11 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getActivePause, type Pause } from '../../core/failover/pause.ts';
 import type { ReportSnapshot } from '../../core/fleet/survey.ts';
+import { deriveVerdict, type StoredHealth } from '../../core/health/stored.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { findQuarantined } from './quarantine.ts';
 import { readReports } from './reports.ts';
@@ -29,8 +31,9 @@ export interface Reading {
   readonly claimRunning: boolean;
   readonly open: WaitingRecord | undefined;
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
-  /** The verdict that Watch stored last. It stores none while the validator is healthy. */
+  /** Watch's last verdict. */
   readonly verdict: VerdictState;
+  readonly dutyHealth: StoredHealth | undefined;
   /** Watch has paged about this outage. */
   readonly paged: boolean;
   readonly before: ReportSnapshot | undefined;
@@ -40,7 +43,7 @@ export interface Reading {
   readonly readErrors: ReadErrors;
 }
 
-interface ReadErrors {
+export interface ReadErrors {
   /** Describes an item that is malformed or missing. Only an operator can fix it. */
   malformed: string | null;
   /** A read failed, and may succeed in the next survey. */
@@ -50,7 +53,7 @@ interface ReadErrors {
 }
 
 /** Returns the result of the read, or records the error and returns undefined. */
-const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | undefined> => {
+export const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | undefined> => {
   try {
     return await read;
   } catch (error) {
@@ -63,6 +66,31 @@ const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | und
     }
     return undefined;
   }
+};
+
+/** A malformed record needs no operator, because Watch replaces it. */
+export const readDutyHealth = (
+  { records }: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  signal: AbortSignal,
+): Promise<StoredHealth | undefined> =>
+  records.health.read(validator, signal).catch((error: unknown) => {
+    if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
+    logFailure(`Reading the health of ${validator}`, error);
+    return undefined;
+  });
+
+/** The last verdict of the home vantage. */
+export const readVerdict = async (
+  deps: Pick<Sources, 'records' | 'clock'>,
+  validator: ValidatorId,
+  signal: AbortSignal,
+): Promise<VerdictState> => {
+  const [watch, dutyHealth] = await Promise.all([
+    deps.records.readWatch(validator, homeVantage, signal),
+    readDutyHealth(deps, validator, signal),
+  ]);
+  return deriveVerdict(watch?.state, dutyHealth, deps.clock.epochMs());
 };
 
 export const getNodeIds = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] =>
@@ -95,13 +123,14 @@ export const readValidator = async (
   // This read is not batched. The others do not wait for it, so that the reads of a whole fleet
   // stay in the same batches.
   const openRequest = tryRead(errors, deps.approvals.waiting(validator, signal));
-  const [pause, stored, lease, history, watch] = await Promise.all([
+  const [pause, stored, lease, history, watch, dutyHealth] = await Promise.all([
     tryRead(errors, deps.records.readPause(validator, signal)),
     tryRead(errors, deps.records.readConfig(validator, signal)),
     tryRead(errors, deps.lease.read(validator, signal)),
 
     tryRead(errors, deps.records.readHistory(validator, signal)),
     tryRead(errors, deps.records.readWatch(validator, options.vantage, signal)),
+    tryRead(errors, readDutyHealth(deps, validator, signal)),
   ]);
   // The validator is listed in the fleet, so it was enrolled and these items should exist.
   const needsLease = stored?.config.custody !== 'gate';
@@ -125,7 +154,8 @@ export const readValidator = async (
     claimRunning: driven !== false,
     open,
     history: history ?? [],
-    verdict: watch?.state ?? 'healthy',
+    verdict: deriveVerdict(watch?.state, dutyHealth, atMs),
+    dutyHealth,
     paged: watch?.paged ?? false,
     atMs,
     before: options.before,

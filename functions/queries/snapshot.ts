@@ -38,7 +38,7 @@ export interface FleetFacts {
 /** Six rounds, which allows for skew in the reader's clock. */
 const watchSilentMs = 30_000;
 
-const readWatchers = async (
+export const readWatchers = async (
   sources: SnapshotSources,
   signal: AbortSignal,
 ): Promise<Pick<FleetFacts, 'watchAlive' | 'silentWatchers'>> => {
@@ -114,7 +114,9 @@ export const buildSnapshot = async (
   const { validator, lease, verdict, quarantined } = reading;
   const { journal } = sources.records;
   const isQuiet =
-    verdict === 'healthy' && (lease?.phase ?? 'HELD') === 'HELD' && quarantined.length === 0;
+    (verdict === 'healthy' || verdict === 'inactive') &&
+    (lease?.phase ?? 'HELD') === 'HELD' &&
+    quarantined.length === 0;
   const [attempts, outage] =
     isQuiet && !withHistory
       ? [[], undefined]

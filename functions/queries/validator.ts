@@ -1,4 +1,6 @@
 import type { StoredConfig } from '../../adapters/aws/config-records.ts';
+import type { MonitoredConfig } from '../../core/config/config.ts';
+import { noNodesError } from '../../core/config/monitored.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { TermOwner, Lease } from '../../core/safety/lease.ts';
@@ -6,19 +8,37 @@ import type { Sources } from './sources.ts';
 
 /** Reads a validator's configuration and lease, and checks which execution owns its term. */
 
-/** @throws BatonError ValidatorUnknown. */
+const unknownValidator = (validator: ValidatorId): BatonError =>
+  new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
+    fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
+  });
+
+/**
+ * Like `requireConfig`, for what also serves a validator without nodes.
+ * @throws BatonError ValidatorUnknown.
+ */
+export const requireAnyConfig = async (
+  { records }: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  signal?: AbortSignal,
+): Promise<MonitoredConfig> => {
+  const stored =
+    (await records.readConfig(validator, signal)) ??
+    (await records.monitored.read(validator, signal));
+  if (stored) return stored.config;
+  throw unknownValidator(validator);
+};
+
+/** @throws BatonError ValidatorUnknown, with the reason NoNodes if it is only monitored. */
 export const requireConfig = async (
   deps: Pick<Sources, 'records'>,
   validator: ValidatorId,
   signal?: AbortSignal,
 ): Promise<StoredConfig> => {
   const stored = await deps.records.readConfig(validator, signal);
-  if (!stored) {
-    throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
-      fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
-    });
-  }
-  return stored;
+  if (stored) return stored;
+  const monitored = await deps.records.monitored.read(validator, signal);
+  throw monitored ? noNodesError(validator) : unknownValidator(validator);
 };
 
 /**

@@ -13,7 +13,11 @@ import {
 import { applyVerdict } from '../../core/health/verdict-conditions.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { monotonicMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
-import { planAlerts, type ValidatorHealth } from '../../core/view/health-alerts.ts';
+import {
+  planAlerts,
+  type PlannedAlert,
+  type ValidatorHealth,
+} from '../../core/view/health-alerts.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { emptyProbeHistory, probeAndEvaluate, type ProbeHistory } from './probe-history.ts';
 import { getMainDuty, readHealth } from './read-health.ts';
@@ -23,6 +27,8 @@ export interface HealthMonitorDeps {
   readonly chains: Chains;
   /** Returns whether the notice was delivered. If not, it is sent again after a later round. */
   readonly notify: { send(notice: Notice, signal: AbortSignal): Promise<boolean> };
+  /** Replaces `notify` where several watchers must agree on what has been sent. */
+  readonly deliver?: (alert: PlannedAlert) => Promise<boolean>;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
   readonly load: (validator: ValidatorId, signal: AbortSignal) => Promise<HealthRecord | undefined>;
 }
@@ -81,16 +87,26 @@ export class HealthMonitor {
     if (entry) entry.record = applyDuties(entry.record, duties, getMainDuty(entry.config));
   }
 
+  updateRecord(validator: ValidatorId, update: (record: HealthRecord) => HealthRecord): void {
+    const entry = this.#entries.get(validator);
+    if (entry) entry.record = update(entry.record);
+  }
+
+  /** Reads duty health in the next round, instead of waiting for the next minute. */
+  readSoon(validator: ValidatorId): void {
+    const entry = this.#entries.get(validator);
+    if (entry) entry.readMs = 0;
+  }
+
   /** Sends the alerts that are due, and marks them in the records. Never rejects. */
   sendAlerts(signal: AbortSignal): Promise<void> {
-    const { clock, notify } = this.#deps;
+    const { clock, notify, deliver } = this.#deps;
     return this.#runOnce('Sending health alerts', signal, async () => {
-      for (const { notice, validators, update } of planAlerts(this.list(), clock.epochMs())) {
+      for (const alert of planAlerts(this.list(), clock.epochMs())) {
         signal.throwIfAborted();
-        if (notice && !(await notify.send(notice, signal))) continue;
-        for (const entry of validators.map((id) => this.#entries.get(id))) {
-          if (entry) entry.record = update(entry.record);
-        }
+        const { notice, validators, update } = alert;
+        const isDelivered = deliver ? deliver(alert) : !notice || notify.send(notice, signal);
+        if (await isDelivered) for (const id of validators) this.updateRecord(id, update);
       }
     });
   }

@@ -142,6 +142,23 @@ export class Shards {
     );
   }
 
+  /** This watcher's share of a plan that was made for `getCount()` watchers. */
+  selectPlanned(plan: ShardPlan): ValidatorId[] {
+    const live = this.#liveShards();
+    return [...plan.assignments.keys()].filter(
+      (validator) => plannedShard(plan, validator, live) === this.#position.shard,
+    );
+  }
+
+  getCount(): number {
+    return this.#position.shards;
+  }
+
+  /** For work that one watcher does for all. */
+  isFirstAlive(): boolean {
+    return this.#liveShards()[0] === this.#position.shard;
+  }
+
   allAlive(): boolean {
     return this.#liveShards().length === this.#position.shards;
   }

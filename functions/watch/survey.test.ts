@@ -28,6 +28,10 @@ test('a healthy fleet produces every metric', async () => {
     sentence: 'Looked at 1 of 1 validators.',
   });
   expect(world.measured.figures).toEqual([
+    'DutyHealthCritical 0',
+    'DutyHealthWarning 0',
+    'DutyHealthSilent 0',
+    'ValidatorsInactive 0',
     'SurveyDone 1',
     'Validators 1',
     'ValidatorsPaused 0',

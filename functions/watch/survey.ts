@@ -6,6 +6,7 @@ import { LastReports } from '../cache/last-reports.ts';
 import { survey as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { surveyDutyHealth } from './survey-health.ts';
 import { recordAndPage } from './survey-pages.ts';
 import {
   freezeOnTwoSigners,
@@ -57,8 +58,11 @@ export const survey: Task<
     () => '',
     (error: Error) => `Its notes were not stored: ${error.message}. `,
   );
-  const [recordingError] = await Promise.all([
+  const [recordingError, dutyHealth] = await Promise.all([
     recording,
+    surveyDutyHealth(deps, { readings, watchAlive: facts.watchAlive }, pagingSignal).catch(
+      logAndReturn('Surveying duty health', ''),
+    ),
     pollGuards(deps, { readings, remainingMs, spareMs }, signal),
     // `baton apply` of an earlier release does not record who shares a machine.
     records.machines
@@ -91,7 +95,10 @@ export const survey: Task<
   await freezeOnTwoSigners(deps, evaluated, signal);
   return {
     validators: fleet.length,
-    sentence: `${recordingError}${formatSurveySummary(evaluated, fleetStatus)}`.slice(0, 2_000),
+    sentence: `${recordingError}${formatSurveySummary(evaluated, fleetStatus)}${dutyHealth}`.slice(
+      0,
+      2_000,
+    ),
   };
 };
 

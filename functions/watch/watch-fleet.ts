@@ -39,6 +39,7 @@ interface FleetWatcherOptions {
   readonly stillOwnsShard: () => Promise<boolean>;
   /** Configurations that have already been read. */
   readonly configs?: ReadonlyMap<ValidatorId, WatchState['cachedConfig']>;
+  readonly onProbed?: (state: WatchState) => void;
 }
 
 /**
@@ -76,8 +77,11 @@ export class FleetWatcher {
    * @param fleet the validators currently assigned to this watcher. The state of any other is
    * dropped, because another watcher has it now.
    */
-  async round(fleet: readonly ValidatorId[], timeoutMs: DurationMs): Promise<void> {
-    const round = new RoundCache();
+  async round(
+    fleet: readonly ValidatorId[],
+    timeoutMs: DurationMs,
+    round = new RoundCache(),
+  ): Promise<void> {
     this.#fleet = fleet;
     const assigned = new Set(fleet);
     for (const validator of this.#states.keys()) {
@@ -197,6 +201,7 @@ export class FleetWatcher {
       }
       if (started) this.started.push(started);
       if (missedLastDuty(after)) this.#startFastProbe(validator);
+      this.#options.onProbed?.(after);
     } catch (error) {
       this.#logUnlessStopped(`Watching ${validator}`, error);
       // Without a state, the next round tries again to load the previous watcher's.

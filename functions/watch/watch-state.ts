@@ -1,5 +1,6 @@
 import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { MonotonicMs } from '../../core/safety/time.ts';
 import type { Reason } from '../../core/reconcile/decide.ts';
@@ -32,6 +33,8 @@ export type WatchDeps =
 /** A watcher's state for one validator between rounds. */
 export interface WatchState extends ProbeHistory {
   readonly state: VerdictState;
+  /** What the last probe saw decided, for duty health. */
+  readonly duties: readonly DutyResult[];
   /** Identifies the current streak of unhealthy rounds. Empty while healthy. */
   readonly episode: string;
   readonly paged: boolean;
@@ -72,6 +75,7 @@ export interface WatchState extends ProbeHistory {
 export const initialWatchState: WatchState = {
   ...emptyProbeHistory,
   state: 'healthy',
+  duties: [],
   episode: '',
   paged: false,
   paused: false,

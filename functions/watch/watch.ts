@@ -1,14 +1,21 @@
+import { RoundCache } from '../../chains/index.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
-import { watcherName, homeVantage, canaryWatcher } from '../../core/watch/shard.ts';
+import {
+  watcherName,
+  homeVantage,
+  canaryWatcher,
+  healthOwnerPrefix,
+} from '../../core/watch/shard.ts';
 import { LastHeads } from '../cache/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import * as make from '../middleware/make.ts';
+import { HealthWatcher } from './health-watcher.ts';
 import { notifyHeldBack } from './hourly-limit.ts';
 import { Shards } from './shards.ts';
 import { FleetWatcher } from './watch-fleet.ts';
@@ -124,12 +131,18 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
     shards === 1 ? smallestProbeMs(configs) : await sharding.buildPlan(fleet, signal);
   const everyMs = Math.min(defaultProbeMs, configuredMs ?? defaultProbeMs);
   const name = canaries ? canaryWatcher(vantage) : watcherName(vantage, shard);
-  const owner = deps.randomHex(8);
+  const owner = `${healthOwnerPrefix}${deps.randomHex(8)}`;
   const plan = sharding.getPlanDigest();
   await waitForTable(deps, () => deps.records.takeWatcher(name, { owner, plan }, signal), signal);
   const stillOwnsShard = (): Promise<boolean> =>
     deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal);
-  const watcher = new FleetWatcher(deps, { vantage, stillOwnsShard, configs }, signal);
+  // A canary, or a watcher in another Region, would repeat every alert.
+  const health =
+    vantage === homeVantage && !canaries
+      ? new HealthWatcher(deps, { fleet, sharding, everyMs }, signal)
+      : undefined;
+  const onProbed = (state: WatchState): void => health?.observe(state);
+  const watcher = new FleetWatcher(deps, { vantage, stillOwnsShard, configs, onProbed }, signal);
   let rounds = 0;
   let probedCount = fleet.length;
   const toResult = (reason: string) => ({
@@ -150,7 +163,9 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
       const assigned = sharding.selectOwn(fleet);
       probedCount = assigned.length;
       const round = async (): Promise<void> => {
-        await watcher.round(assigned, leftMs());
+        const cache = new RoundCache();
+        await watcher.round(assigned, leftMs(), cache);
+        health?.startRound(assigned, cache);
         // Counting the canary watcher's rounds would hide that the fleet's watcher is silent. So
         // would counting those in which it cannot reach the table, and so cannot start a failover.
         if (!canaries && isOwner)
@@ -163,7 +178,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
     }
     return toResult('nobody took over in time');
   } finally {
-    await watcher.stop();
+    await Promise.all([watcher.stop(), health?.stop()]);
   }
 };
 

@@ -1,5 +1,7 @@
 import type { AlertTest } from '../../adapters/aws/alert-test.ts';
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
+import { HealthRecords } from '../../adapters/aws/health-records.ts';
+import { MonitoredRecords } from '../../adapters/aws/monitored-records.ts';
 import type { Records } from '../../adapters/aws/records.ts';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { TableSafety } from '../../adapters/aws/table.ts';
@@ -37,6 +39,7 @@ import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { createFakeApprovals } from './fake-approvals.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, run, v } from './core.ts';
+import { createFakeHealthTable } from './fake-health-table.ts';
 import { FakeJournal } from './fake-journal.ts';
 import { FakeLimits } from './fake-limits.ts';
 import { createFakeMachines } from './fake-machines.ts';
@@ -68,6 +71,7 @@ export class FakeWorld {
   paused: Pause | undefined;
   breaker: BreakerRecord = { suspicions: undefined, clearance: undefined };
   readonly journal = new FakeJournal();
+  readonly healthTable = createFakeHealthTable(this.#up.bind(this));
   readonly machines = createFakeMachines();
   /** Task tokens of the executions whose approval requests were replaced. */
   replaced: string[] = [];
@@ -187,6 +191,8 @@ export class FakeWorld {
     };
     const records: Partial<Records> = {
       votes: votes as VoteLog,
+      health: new HealthRecords(this.healthTable),
+      monitored: new MonitoredRecords(this.healthTable),
       machines: this.machines,
       journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {

@@ -35,6 +35,8 @@
         "${FunctionFailing.Arn}",
         "${ValidatorFailing.Arn}",
         "${ChainUnobservable.Arn}",
+        "${DutyHealthCritical.Arn}",
+        "${DutyHealthSilent.Arn}",
         "${TableUnsafe.Arn}",
         "${GuardUnarmed.Arn}",
         "${StandbyNotReady.Arn}",
@@ -45,16 +47,16 @@
     }
   },
   {
-    "type": "metric", "x": 0, "y": 21, "width": 12, "height": 6,
+    "type": "metric", "x": 0, "y": 21, "width": 8, "height": 6,
     "properties": {
-      "title": "Verdict of each validator: 0 healthy, 1 suspect, 2 failing, 3 halted, 4 unobservable", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0, "max": 4 } },
+      "title": "Verdict of each validator: 0 healthy, 1 suspect, 2 failing, 3 halted, 4 unobservable, 5 inactive", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0, "max": 5 } },
       "metrics": [
         [{ "expression": "SEARCH('{Baton,service,Validator} MetricName=\"Verdict\" service=\"${AWS::StackName}\"', 'Maximum', 60)", "id": "e1", "label": "" }]
       ]
     }
   },
   {
-    "type": "metric", "x": 12, "y": 21, "width": 12, "height": 6,
+    "type": "metric", "x": 8, "y": 21, "width": 8, "height": 6,
     "properties": {
       "title": "Fleet by verdict", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
       "metrics": [
@@ -63,6 +65,18 @@
         ["Baton", "FleetFailing", "service", "${AWS::StackName}", { "stat": "Maximum" }],
         ["Baton", "FleetHalted", "service", "${AWS::StackName}", { "stat": "Maximum" }],
         ["Baton", "FleetUnobservable", "service", "${AWS::StackName}", { "stat": "Maximum" }]
+      ]
+    }
+  },
+  {
+    "type": "metric", "x": 16, "y": 21, "width": 8, "height": 6,
+    "properties": {
+      "title": "Validators by duty health", "region": "${AWS::Region}", "view": "timeSeries", "period": 60, "yAxis": { "left": { "min": 0 } },
+      "metrics": [
+        ["Baton", "DutyHealthCritical", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+        ["Baton", "DutyHealthWarning", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+        ["Baton", "DutyHealthSilent", "service", "${AWS::StackName}", { "stat": "Maximum" }],
+        ["Baton", "ValidatorsInactive", "service", "${AWS::StackName}", { "stat": "Maximum" }]
       ]
     }
   },

@@ -124,6 +124,22 @@ export const survey = {
     ...gauge('ApprovalWaitingSeconds', 1),
     threshold: ref('ApprovalWaitingSeconds'),
   }),
+  // Watch has already alerted by name. In a composite, a jailed validator would hide later pages.
+  ...alarm('DutyHealthCritical', {
+    description:
+      'baton status - A validator is jailed, is heading for a penalty, or has another critical ' +
+      'duty health condition. Baton has sent an alert that names it, so this alarm notifies ' +
+      'nobody. Risk of two signers: no. Runbook: docs/runbooks/DutyHealthCritical.md',
+    ...gauge('DutyHealthCritical', 2),
+  }),
+  ...alarm('DutyHealthSilent', {
+    description:
+      "baton status - The watch runs, but has stopped saving a validator's duty health, or " +
+      'cannot publish a critical alert about it. You would not hear of a coming penalty. Risk of ' +
+      'two signers: no. Runbook: docs/runbooks/DutyHealthSilent.md',
+    ...gauge('DutyHealthSilent', 5),
+    notify: 'onAlarmAndOk',
+  }),
   // Suppresses ValidatorNeedsHuman. It clears within three minutes of the survey going silent, so
   // that a stale pause cannot hide a page.
   ...alarm('FleetPaused', {

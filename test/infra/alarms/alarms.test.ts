@@ -81,6 +81,8 @@ const healthyFeed = (
     'NeedsPerson',
     'GuardsSilent',
     'GuardsUnarmed',
+    'DutyHealthCritical',
+    'DutyHealthSilent',
     'StandbysNotReady',
     'TwoSigners',
     'ApprovalWaitingSeconds',
@@ -224,6 +226,7 @@ describe('notifications', () => {
       ),
     ).toEqual([
       ['TwoSignersSuspected', [topic], []],
+      ['DutyHealthSilent', [topic], [topic]],
       ['SlackFailing', [topic], []],
       ['ValidatorNeedsHuman', [topic], [topic]],
       ['FleetNeedsCare', [topic], []],

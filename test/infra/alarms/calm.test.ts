@@ -69,6 +69,8 @@ describe('alarms on calm metrics', () => {
   test('are these', () => {
     expect(alarms.map(([id]) => id).toSorted()).toEqual([
       'ApprovalWaiting',
+      'DutyHealthCritical',
+      'DutyHealthSilent',
       'FleetPaused',
       'GuardSilent',
       'GuardUnarmed',

@@ -81,7 +81,7 @@ const resourceNames = ({ resolved }: Stack): ReadonlySet<string> => {
 
 describe('the metrics of the alarms', () => {
   test.each([
-    ['home', home, 47],
+    ['home', home, 49],
     ['vantage', vantageStack, 3],
   ] as const)('%s: each is published, under exactly these dimensions', (_mode, stack, count) => {
     const metrics = [...listAlarms(stack).values()].flatMap((alarm) =>
@@ -175,7 +175,7 @@ describe('the dashboard', () => {
 
   test('its metrics are all published', () => {
     const plain = lines.filter(([first]) => typeof first === 'string').map(parseMetricLine);
-    expect(plain.length).toBe(40);
+    expect(plain.length).toBe(44);
     expect(plain.flatMap((metric) => findMetricErrors(home, metric))).toEqual([]);
   });
   test("its searches are limited to this stack's validators", () => {

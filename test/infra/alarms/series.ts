@@ -143,6 +143,8 @@ export const series: readonly Series[] = [
     ['a survey left out counts for nothing', { NeedsPerson: [0, 1, null, 1] }, 'OOOA'],
   ]),
   ...sustained('GuardSilent', 'GuardsSilent', 3),
+  ...sustained('DutyHealthCritical', 'DutyHealthCritical', 2),
+  ...sustained('DutyHealthSilent', 'DutyHealthSilent', 5),
   ...sustained('GuardUnarmed', 'GuardsUnarmed', 15),
   ...sustained('StandbyNotReady', 'StandbysNotReady', 15),
   ...forAlarm('TwoSignersSuspected', [

@@ -5,7 +5,8 @@ import { registry } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { estimateCost } from '../../../cli/cost/estimate.ts';
-import { countMinute, countGuardUnits, buildSampleConfig } from '../../../cli/cost/idle-minute.ts';
+import { countMinute, countGuardUnits } from '../../../cli/cost/idle-minute.ts';
+import { buildSampleConfig } from '../../../cli/cost/samples.ts';
 import { readPrices } from '../../../cli/cost/prices.ts';
 import { formatCostTables, resolveDefaultStack } from '../../../cli/cost/table.ts';
 import { priceWarmUp } from '../../../cli/cost/warm.ts';
@@ -18,18 +19,20 @@ test('counts the calls in an idle minute of four validators with two nodes each'
   );
   expect(rest).toEqual({
     // The wake-up signal is read 240 times, at half a unit each.
-    stackReads: 131,
+    stackReads: 133.5,
     stackWrites: 17,
     stackMetrics: 12,
     validatorMetrics: 1,
     surveySeconds: expect.closeTo(0, 0) as number,
-    pageOwnReads: 8,
+    pageOwnReads: 9,
     pageSeconds: expect.closeTo(0, 0) as number,
   });
   expect([...validators.values()]).toEqual(
     [0, 1, 2, 3].map(() => ({
-      watchReads: 14.5,
-      pageReads: 12,
+      // Duty health adds 1.5 reads and the write: $0.036 a month.
+      watchReads: 16,
+      healthWrites: 1,
+      pageReads: 13,
       guards: { reads: 31, writes: 14 },
     })),
   );

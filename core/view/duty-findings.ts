@@ -1,0 +1,44 @@
+import type { ConditionType } from '../config/health.ts';
+import type { Severity } from '../health/reading.ts';
+import { toOneLine } from '../safety/text.ts';
+import type { HealthSummary } from './duty-health.ts';
+import type { Finding } from './findings.ts';
+
+/** Duty health as findings of a validator's status. */
+
+const levelBySeverity: Readonly<Record<Severity, Finding['level']>> = {
+  critical: 'act',
+  warning: 'look',
+  info: 'note',
+};
+
+const inactiveTypes: readonly ConditionType[] = ['Tombstoned', 'Jailed', 'Slashed', 'NotInSet'];
+
+/** Completes "VALIDATOR is …" for a validator without duties. */
+export const describeInactive = (duty: HealthSummary | null): string => {
+  switch (duty?.status) {
+    case 'jailed':
+    case 'tombstoned':
+    case 'slashed':
+      return duty.status;
+    case 'pending':
+      return 'waiting to join the active set';
+    default:
+      return 'not in the active set';
+  }
+};
+
+export const isDutyFinding = ({ concern }: Finding): boolean => concern === 'in poor duty health';
+
+export const listDutyFindings = (duty: HealthSummary | null, isInactive: boolean): Finding[] => {
+  const conditions = duty?.conditions ?? [];
+  const findings = conditions.map(({ severity, message, action, muted }): Finding => ({
+    level: muted ? 'note' : levelBySeverity[severity],
+    concern: 'in poor duty health',
+    text: toOneLine(`${message} ${muted ? 'This alert is muted.' : action}`),
+    command: null,
+  }));
+  if (!isInactive || conditions.some(({ type }) => inactiveTypes.includes(type))) return findings;
+  const text = `It is ${describeInactive(duty)}. It has no duties, so a failover would not help.`;
+  return [...findings, { level: 'look', concern: 'inactive', text, command: null }];
+};

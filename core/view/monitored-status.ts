@@ -1,0 +1,91 @@
+import { chainLabel, type MonitoredConfig } from '../config/config.ts';
+import { addNodesCommand } from '../config/monitored.ts';
+import type { Pause } from '../failover/pause.ts';
+import { emptyHealthRecord } from '../health/record.ts';
+import { maxHealthAgeMs, type StoredHealth } from '../health/stored.ts';
+import type { ValidatorId } from '../safety/ids.ts';
+import { listDutyFindings } from './duty-findings.ts';
+import { summarizeHealth } from './duty-health.ts';
+import { describePause, sortFindings, type Evaluation, type Finding } from './findings.ts';
+import { formatDuration } from './format.ts';
+import { describeHealth } from './signing-status.ts';
+import type { ValidatorSnapshot } from './snapshot.ts';
+import { verdictDescriptions, type ValidatorStatus } from './status.ts';
+
+/** Everything that was read about one validator without nodes. */
+export interface MonitoredSnapshot {
+  readonly validator: ValidatorId;
+  readonly config: MonitoredConfig | undefined;
+  readonly appliedMs: number;
+  /** The pause that is currently in effect. */
+  readonly pause: Pause | undefined;
+  readonly dutyHealth: StoredHealth | undefined;
+  readonly atMs: number;
+  readonly readErrors: ValidatorSnapshot['readErrors'];
+}
+
+const getHealth = (
+  { dutyHealth, readErrors, appliedMs, atMs }: MonitoredSnapshot,
+  watchAlive: boolean | null,
+): Pick<Evaluation, 'health' | 'healthWhy'> => {
+  const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
+  const probe = dutyHealth?.record.probe;
+  if (readErrors.unreachable) return unknown('DynamoDB did not answer.');
+  if (readErrors.malformed !== null) return unknown(`Cannot be read: ${readErrors.malformed}.`);
+  if (watchAlive === false) return unknown('The watch is not running.');
+  if (!probe) {
+    return unknown(
+      atMs - appliedMs < maxHealthAgeMs
+        ? 'The watch has not probed it yet. That takes up to two minutes.'
+        : 'The watch has never probed it. A stack of an earlier release ignores validators without nodes.',
+    );
+  }
+  if (atMs - probe.atMs >= maxHealthAgeMs) {
+    return unknown(`The watch last probed it ${formatDuration(atMs - probe.atMs)} ago.`);
+  }
+  return { health: probe.state, healthWhy: verdictDescriptions[probe.state] };
+};
+
+/** The same view as that of a validator with nodes, so that a fleet can list both. */
+export const buildMonitoredStatus = (
+  snapshot: MonitoredSnapshot,
+  watchAlive: boolean | null,
+): ValidatorStatus => {
+  const { validator, config, pause, dutyHealth, atMs } = snapshot;
+  const { health, healthWhy } = getHealth(snapshot, watchAlive);
+  const record = dutyHealth?.record ?? emptyHealthRecord;
+  const duty = config ? summarizeHealth({ config, record }, atMs) : null;
+  const command = `baton doctor ${validator}`;
+  const unknown: Finding[] =
+    health === 'unknown'
+      ? [{ level: 'look', concern: 'without duty health', text: healthWhy, command }]
+      : [];
+  const remarks = sortFindings([
+    ...unknown,
+    ...listDutyFindings(duty, health === 'inactive'),
+    ...(pause ? [describePause(validator, pause)] : []),
+  ]);
+  const facts = { validator, config: undefined, lease: undefined, outage: undefined };
+  return {
+    validator,
+    chain: config ? chainLabel(config.chain) : 'not known',
+    hasNodes: false,
+    duty,
+    health,
+    healthWhy,
+    nodes: [],
+    waits: null,
+    couldMove: { answer: 'no', reason: 'It has no nodes.', next: addNodesCommand },
+    headline: `${describeHealth(facts, health, duty)} It has no nodes, so Baton only alerts.`,
+    signer: 'not managed by Baton',
+    outage: null,
+    checks: [],
+    term: null,
+    phase: null,
+    execution: null,
+    paused: pause !== undefined,
+    last: null,
+    remarks,
+    level: remarks[0]?.level ?? 'calm',
+  };
+};

@@ -1,0 +1,261 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import type { RoundCache } from '../../chains/index.ts';
+import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
+import type { ConditionType } from '../../core/config/health.ts';
+import { BatonError } from '../../core/errors.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import type { DutyResult } from '../../core/health/reading.ts';
+import type { HealthRecord } from '../../core/health/record.ts';
+import { clearConditions, isHeldByPause, isHeldByVerdict } from '../../core/health/stored.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
+import type { PlannedAlert } from '../../core/view/health-alerts.ts';
+import { getShardKey, planShards, type ShardPlan } from '../../core/watch/shard.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { listMonitored } from '../queries/monitored.ts';
+import { deliverAlert, type DeliveryDeps } from './deliver-alert.ts';
+import { HealthMonitor } from './health-monitor.ts';
+import { HealthStore } from './health-store.ts';
+import { cleanUpRemoved } from './removed-validators.ts';
+import type { Shards } from './shards.ts';
+import type { WatchState } from './watch-state.ts';
+
+/** The previous watcher notices the takeover in its next round, and needs this long to save. */
+const handOverMs = 2_000;
+const defaultProbeMs = 5_000;
+/** Rounds do not begin exactly on time. */
+const jitterMs = 500;
+
+/** A validator that has gained nodes may still have these open. */
+const verdictTypes: readonly ConditionType[] = ['NotSigning', 'ChainHalted', 'Unobservable'];
+
+interface HealthWatcherOptions {
+  /** All validators with nodes, of every shard. */
+  readonly fleet: readonly ValidatorId[];
+  readonly sharding: Shards;
+  /** The interval of the failover's rounds. */
+  readonly everyMs: number;
+}
+
+/** What the failover's probes have seen of a validator with nodes. */
+interface Probed {
+  readonly config: MonitoredConfig;
+  readonly state: VerdictState;
+  /** Not yet in the record. */
+  readonly duties: readonly DutyResult[];
+}
+
+/**
+ * Runs `HealthMonitor` in one invocation of the Watch function. All its work is in the background,
+ * after the failover's probes of the same round, and no failure of it reaches the caller.
+ */
+export class HealthWatcher {
+  readonly #deps: DeliveryDeps & Pick<Deps, 'chains'>;
+  readonly #options: HealthWatcherOptions;
+  readonly #store: HealthStore;
+  readonly #monitor: HealthMonitor;
+  readonly #startedMs: MonotonicMs;
+  #roundMs: MonotonicMs | null = null;
+  /** The validators without nodes, of every shard. Null until they have been read. */
+  #monitored: { configs: Map<ValidatorId, MonitoredConfig>; plan: ShardPlan } | null = null;
+  #own: ReadonlyMap<ValidatorId, MonitoredConfig> = new Map();
+  readonly #probed = new Map<ValidatorId, Probed>();
+  readonly #paused = new Set<ValidatorId>();
+  readonly #tasks = new Set<Promise<void>>();
+  readonly #exclusive = new Set<string>();
+  readonly #stopController = new AbortController();
+  /** Alerts and saves that have begun are finished even after `stop`. */
+  readonly #invocationSignal: AbortSignal;
+  readonly #signal: AbortSignal;
+
+  constructor(
+    deps: DeliveryDeps & Pick<Deps, 'chains'>,
+    options: HealthWatcherOptions,
+    signal: AbortSignal,
+  ) {
+    const { clock, chains, notify } = deps;
+    this.#deps = deps;
+    this.#options = options;
+    this.#startedMs = clock.monotonicMs();
+    this.#invocationSignal = signal;
+    this.#signal = AbortSignal.any([signal, this.#stopController.signal]);
+    this.#store = new HealthStore(deps);
+    this.#monitor = new HealthMonitor({
+      clock,
+      chains,
+      notify,
+      load: (id) => this.#load(id),
+      deliver: (alert) => this.#deliver(alert),
+    });
+  }
+
+  /** Call this after each probe of a validator with nodes. */
+  observe({ cachedConfig, state, duties }: WatchState): void {
+    if (!cachedConfig) return;
+    const before = this.#probed.get(cachedConfig.config.id);
+    // The first configuration stays, so that a record is saved under the chain that it describes.
+    const config = before?.config ?? cachedConfig.config;
+    this.#probed.set(config.id, { config, state, duties: [...(before?.duties ?? []), ...duties] });
+  }
+
+  /**
+   * Returns at once.
+   * @param assigned this watcher's validators with nodes.
+   * @param round the responses that their probes have received in this round.
+   */
+  startRound(assigned: readonly ValidatorId[], round: RoundCache): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (elapsedMs(this.#startedMs, nowMs) < this.#options.everyMs + handOverMs) return;
+    if (this.#roundMs !== null && elapsedMs(this.#roundMs, nowMs) < this.#getIntervalMs()) return;
+    this.#roundMs = nowMs;
+    this.#start('A round of duty health', () => this.#round(assigned, round));
+    // A vantage that hangs must not hold back the alerts of other validators.
+    this.#publish();
+  }
+
+  /** Cancels pending work, and saves the records for the next watcher. Never rejects. */
+  async stop(): Promise<void> {
+    this.#stopController.abort();
+    await Promise.all(this.#tasks);
+    this.#applyProbed();
+    await this.#store.save(this.#monitor.list(), 'changed', this.#invocationSignal);
+  }
+
+  /** A short `timing.probeMs` of a validator with nodes must not speed up the public endpoints. */
+  #getIntervalMs(): number {
+    const configs = [...this.#own.values()].filter((config) => !hasNodes(config));
+    return Math.min(defaultProbeMs, ...configs.map(({ timing }) => timing.probeMs)) - jitterMs;
+  }
+
+  #start(action: string, work: () => Promise<void>): void {
+    if (this.#signal.aborted) return;
+    const task = work()
+      .catch((error: unknown) => {
+        if (!this.#signal.aborted) logFailure(action, error);
+      })
+      .finally(() => this.#tasks.delete(task));
+    this.#tasks.add(task);
+  }
+
+  /** Does nothing while the same action is in progress. */
+  async #runExclusive(action: string, work: () => Promise<void>): Promise<void> {
+    if (this.#exclusive.has(action)) return;
+    this.#exclusive.add(action);
+    try {
+      await work();
+    } catch (error) {
+      if (!this.#signal.aborted) logFailure(action, error);
+    } finally {
+      this.#exclusive.delete(action);
+    }
+  }
+
+  async #round(assigned: readonly ValidatorId[], round: RoundCache): Promise<void> {
+    if (!this.#monitored) {
+      await this.#runExclusive('Reading the validators without nodes', () => this.#readMonitored());
+    }
+    const monitored = this.#monitored;
+    const ownMonitored = monitored ? this.#options.sharding.selectPlanned(monitored.plan) : [];
+    const own = [
+      ...assigned.flatMap((id) => this.#probed.get(id)?.config ?? []),
+      ...ownMonitored.flatMap((id) => monitored?.configs.get(id) ?? []),
+    ];
+    this.#own = new Map(own.map((config) => [config.id, config]));
+    const handedOver = this.#monitor.list().filter(({ config }) => !this.#own.has(config.id));
+    this.#applyProbed();
+    await Promise.all([
+      this.#monitor.round(own, this.#signal, round),
+      this.#store.save(handedOver, 'changed', this.#invocationSignal),
+    ]);
+    this.#applyProbed();
+    this.#publish();
+  }
+
+  async #readMonitored(): Promise<void> {
+    const { records } = this.#deps;
+    const { fleet, sharding } = this.#options;
+    const ids = await listMonitored(this.#deps, fleet, this.#signal);
+    const read = (id: ValidatorId): Promise<MonitoredConfig | undefined> =>
+      records.monitored.read(id, this.#signal).then(
+        (stored) => stored?.config,
+        (error: unknown) => {
+          if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
+          logFailure(`Reading the configuration of ${id}`, error);
+          return undefined;
+        },
+      );
+    const configs = (await Promise.all(ids.map(read))).filter((config) => config !== undefined);
+    const members = configs.map((config) => ({
+      validator: config.id,
+      shardKey: getShardKey(config),
+    }));
+    this.#monitored = {
+      configs: new Map(configs.map((config) => [config.id, config])),
+      plan: planShards(members, sharding.getCount()),
+    };
+    if (!sharding.isFirstAlive()) return;
+    this.#start('Resolving the alerts of removed validators', () =>
+      cleanUpRemoved(this.#deps, [...fleet, ...ids], this.#signal),
+    );
+  }
+
+  async #load(id: ValidatorId): Promise<HealthRecord | undefined> {
+    const config = this.#own.get(id);
+    if (!config) return undefined;
+    const { probe, ...record } = await this.#store.load(config, this.#signal);
+    if (hasNodes(config)) return record;
+    this.#store.setInactive(id, false);
+    return { ...record, ...(probe && { probe }) };
+  }
+
+  /** Moves what the failover's probes have seen into the records that are loaded. */
+  #applyProbed(): void {
+    const nowMs = this.#deps.clock.epochMs();
+    for (const { config } of this.#monitor.list()) {
+      const { id } = config;
+      const probed = this.#probed.get(id);
+      if (!probed) continue;
+      const { state } = probed;
+      this.#monitor.addDuties(id, probed.duties);
+      this.#probed.set(id, { ...probed, duties: [] });
+      if (state === 'unobservable' || state === 'halted') continue;
+      if (this.#store.setInactive(id, state === 'inactive')) this.#monitor.readSoon(id);
+      if (state === 'healthy' || state === 'inactive') {
+        this.#monitor.updateRecord(id, (record) => clearConditions(record, verdictTypes, nowMs));
+      }
+    }
+  }
+
+  #publish(): void {
+    const action = 'Publishing duty health';
+    this.#start(action, () =>
+      this.#runExclusive(action, async () => {
+        await this.#monitor.sendAlerts(this.#signal);
+        await this.#store.save(this.#monitor.list(), 'urgent', this.#invocationSignal);
+      }),
+    );
+  }
+
+  /** A held alert stays due, and is sent if its condition outlasts the pause or the outage. */
+  async #isHeld(id: ValidatorId, type: ConditionType): Promise<boolean> {
+    const { records, clock } = this.#deps;
+    if (isHeldByVerdict(type, this.#probed.get(id)?.state ?? 'healthy')) return true;
+    if (!isHeldByPause(type)) return false;
+    if (this.#paused.has(id)) return true;
+    const pause = await records
+      .readPause(id, this.#invocationSignal)
+      .catch(logAndReturn(`Reading the pause of ${id}`, undefined));
+    if (getActivePause(pause, clock.epochMs())) this.#paused.add(id);
+    return this.#paused.has(id);
+  }
+
+  async #deliver(alert: PlannedAlert): Promise<boolean> {
+    const { notice, validators, type } = alert;
+    if (notice && !notice.over) {
+      const held = await Promise.all(validators.map((id) => this.#isHeld(id, type)));
+      if (held.every(Boolean)) return false;
+    }
+    return deliverAlert(this.#deps, alert, this.#invocationSignal);
+  }
+}
