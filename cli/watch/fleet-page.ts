@@ -30,7 +30,7 @@ const mode = { kind: 'page' } as const;
 const maxCards = 6;
 const maxListed = 12;
 
-export const needsAttention = ({ level }: HealthSummary): boolean => level !== 'ok';
+const needsAttention = ({ level }: HealthSummary): boolean => level !== 'ok';
 
 const getLastFailoverMs = ({ wouldHaveFailedOver }: HealthSummary): number =>
   wouldHaveFailedOver.at(-1)?.atMs ?? 0;
@@ -163,7 +163,7 @@ const renderTable = (rows: readonly HealthSummary[], filter: FleetFilter, nowMs:
       </caption>
       <thead role="rowgroup">
         <tr role="row">
-          ${columns('Validator', 'Health', 'Signing', 'Recent duties (down is missed)', 'On the chain')}
+          ${columns('Validator', 'Health', 'Signing', 'Recent duties (below: missed)', 'Details')}
         </tr>
       </thead>
       <tbody role="rowgroup">

@@ -68,8 +68,8 @@ test('leaves out an outdated probe and an outdated reading, and keeps their time
     return [...fromProbe, ...fromReading, ...times].filter((name) => names.includes(name));
   };
   expect(listPresent(60_000)).toEqual([...fromProbe, ...fromReading, ...times]);
-  expect(listPresent(121_000)).toEqual([...fromReading, ...times]);
-  expect(listPresent(301_000)).toEqual(times);
+  expect(listPresent(301_000)).toEqual([...fromReading, ...times]);
+  expect(listPresent(601_000)).toEqual(times);
   expect(scrape(makeWatched('hub'), 121_000)).toContain(
     'baton_validator_health{level="unknown"} 1',
   );

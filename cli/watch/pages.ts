@@ -23,11 +23,16 @@ const pageLevels: Readonly<Record<HealthLevel, Level>> = {
   critical: 'act',
 };
 
-const describeValidator = ({ validator, level, conditions, verdict }: HealthSummary): string => {
-  if (level === 'ok') {
-    if (verdict === 'healthy') return `${validator} is healthy.`;
-    return `${validator} has no open alert.`;
-  }
+/** The level is also `ok` while a problem is muted, or has not lasted long enough to alert. */
+const isHealthy = ({ level, verdict, conditions }: HealthSummary): boolean =>
+  level === 'ok' &&
+  verdict === 'healthy' &&
+  conditions.every(({ severity }) => severity === 'info');
+
+const describeValidator = (health: HealthSummary): string => {
+  const { validator, level, conditions } = health;
+  if (isHealthy(health)) return `${validator} is healthy.`;
+  if (level === 'ok') return `${validator} has no open alert.`;
   const titles = conditions
     .filter(({ muted, severity }) => !muted && severity !== 'info')
     .map(({ title }) => title);
@@ -42,12 +47,12 @@ const describeFleet = (rows: readonly HealthSummary[]): string => {
   if (!first) return 'Waiting for the first probe.';
   if (rows.length === 1) return describeValidator(first);
   const count = (level: HealthLevel): number => rows.filter((row) => row.level === level).length;
-  if (count('ok') === rows.length) return `All ${rows.length} validators are healthy.`;
+  if (rows.every(isHealthy)) return `All ${rows.length} validators are healthy.`;
   const counts = [
     [count('critical'), 'critical'],
     [count('warning'), 'with a warning'],
     [count('unknown'), 'unknown'],
-    [count('ok'), 'healthy'],
+    [count('ok'), 'ok'],
   ].filter(([validators]) => validators !== 0);
   return `${rows.length} validators: ${counts.map((entry) => entry.join(' ')).join(', ')}.`;
 };

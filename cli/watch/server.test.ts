@@ -118,7 +118,7 @@ describe('when rounds stop', () => {
 describe('the pages', () => {
   test('put the worst first, and share a card for a condition of the whole chain', async () => {
     const { body } = await (await serve()).get('/');
-    expect(body).toContain('6 validators: 2 critical, 1 with a warning, 1 unknown, 2 healthy.');
+    expect(body).toContain('6 validators: 2 critical, 1 with a warning, 1 unknown, 2 ok.');
     expect([...body.matchAll(/data-find="(\w+)/g)].map(([, id]) => id)).toEqual([
       'down',
       'jailed',
@@ -143,13 +143,14 @@ describe('the pages', () => {
     expect(body).toContain('Install the new binary on every node before then.');
     expect(body).toMatch(/Time to penalty<\/dt>\s*<dd>7 h 30 min/);
     expect(body).toContain('Recent duties: 15 done, 45 missed');
+    expect((await get('/validator/keys')).body).toContain('keys has no open alert.');
     expect((await get('/validator/down')).body).toContain('Still down, 1 min 30 s later.');
   });
   test('mark an old reading as outdated', async () => {
     const probe = { atMs: watchedAtMs };
-    const { get } = await serve([makeWatched('hub', { atMs: watchedAtMs - 600_000, probe })]);
+    const { get } = await serve([makeWatched('hub', { atMs: watchedAtMs - 660_000, probe })]);
     for (const path of ['/', '/validator/hub']) {
-      expect((await get(path)).body).toMatch(/Outdated: read <time[^>]*>10 min ago/);
+      expect((await get(path)).body).toMatch(/Outdated: read <time[^>]*>11 min ago/);
     }
   });
   test('escape text from the chain, and survive an absurd upgrade time', async () => {

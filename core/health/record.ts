@@ -167,9 +167,9 @@ export const applyDuties = (
 
 export const healthIntervalMs = 60_000;
 
-/** Several readings in a row have failed, so the last one may no longer be true. */
+/** After twice the longest interval that a monitor asks for, a reading may no longer be true. */
 export const isReadingOutdated = (readAtMs: number | null, nowMs: number): boolean =>
-  readAtMs !== null && nowMs - readAtMs > 5 * healthIntervalMs;
+  readAtMs !== null && nowMs - readAtMs > 10 * healthIntervalMs;
 
 /** Aligned to the clock, so that the validators of a chain fall due together and share requests. */
 export const getNextReadingMs = (nowMs: number, intervalMs = healthIntervalMs): number => {

@@ -201,7 +201,7 @@ const setStaleBanner = (text) => {
   if ((shown?.textContent ?? '') === text) return;
   shown?.remove();
   if (text === '') return;
-  const line = document.createElement('p');
+  const line = document.createElement('aside');
   line.className = 'stale';
   line.textContent = text;
   root.querySelector('header').after(line);

@@ -2,18 +2,19 @@ import { dutySymbols } from '../../core/health/record.ts';
 import { html, type Html } from './html.ts';
 
 /**
- * Draws recent duties as bars: up for a duty done and down for one missed, so that colour is not
- * the only cue. One dashed path draws all bars of a kind, which keeps a large fleet's page small.
+ * Draws recent duties as bars: above a line for a duty done and below it for one missed, so that
+ * colour is not the only cue. One dashed path draws all bars of a kind, which keeps a large fleet's
+ * page small.
  */
 
 const pitch = 8;
 
 /** `y` is the middle of the bar. The style sheet sets its height. */
 const marks = [
-  { symbol: dutySymbols.done, name: 'done', label: 'done', y: 6 },
+  { symbol: dutySymbols.done, name: 'done', label: 'done', y: 5 },
   { symbol: dutySymbols.partial, name: 'part', label: 'partly missed', y: 12 },
-  { symbol: dutySymbols.missed, name: 'miss', label: 'missed', y: 18 },
-  { symbol: dutySymbols.chainWide, name: 'wide', label: 'missed chain-wide', y: 14 },
+  { symbol: dutySymbols.missed, name: 'miss', label: 'missed', y: 19 },
+  { symbol: dutySymbols.chainWide, name: 'wide', label: 'missed chain-wide', y: 16 },
 ] as const;
 
 const count = (recent: string, symbol: string): number => recent.split(symbol).length - 1;

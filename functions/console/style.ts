@@ -60,7 +60,8 @@ margin:0 0 12px;overflow-wrap:anywhere}
 .bt .strip i{flex:0 1 8px;height:4px;border-radius:1px;background:var(--dim)}
 .bt .strip .signing{height:18px;background:var(--good)}
 .bt .strip .failing{height:9px;background:var(--bad)}
-.bt .duties{display:block;width:100%;max-width:210px;height:22px;stroke-dasharray:6 2;stroke-width:12}
+.bt .duties{display:block;width:100%;max-width:210px;height:22px;stroke-dasharray:6 2;stroke-width:10;
+background:linear-gradient(var(--dim),var(--dim)) center/100% 1px no-repeat}
 .bt .duties .done{stroke:var(--good)}
 .bt .duties .part{stroke:var(--warn)}
 .bt .duties .miss{stroke:var(--bad)}
@@ -77,6 +78,7 @@ margin:0 0 12px;overflow-wrap:anywhere}
 .bt .figures dt{font-size:12px;color:var(--dim)}
 .bt .figures dd{font-size:17px;font-weight:600}
 .bt .names{display:flex;flex-wrap:wrap;gap:4px 12px}
+.bt small time{white-space:nowrap}
 .bt .more{margin-top:12px}
 .bt .rest{margin:0 0 4px}
 .bt .meta{margin:-8px 0 16px;display:flex;flex-wrap:wrap;gap:8px;align-items:baseline}
@@ -84,6 +86,7 @@ margin:0 0 12px;overflow-wrap:anywhere}
 .bt .card{background:var(--card);border:1px solid var(--line);border-left:4px solid var(--dim);border-radius:8px;padding:11px 14px;display:grid;
 gap:6px;align-content:start;
 overflow-wrap:anywhere;min-width:0}
+.bt .card.dim{color:inherit}
 .bt .card.bad{border-left-color:var(--bad)}
 .bt .card.warn{border-left-color:var(--warn)}
 .bt .sum{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,220px),1fr));gap:1px;background:var(--line);border:1px solid var(--line);
@@ -165,6 +168,7 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt .line{display:flex;align-items:center;justify-content:space-between}
 .bt button.copy{flex:none;min-height:44px;min-width:56px}
 .bt .card a,.bt summary{display:inline-block;min-height:44px;padding-block:12px}
+.bt .card h3 span a{display:inline}
 .bt .fleet thead,.bt .nodes thead,.bt .steps thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 .bt .fleet tbody tr:first-child,.bt .nodes tbody tr:first-child,.bt .steps tbody tr:first-child{border-top:0}
 .bt .fleet tr,.bt .fleet.watched tr{grid-template-columns:minmax(0,1fr) auto;padding:9px 4px 9px 6px}
