@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 
 const sourceFolders = '{core,adapters,chains,functions,guard,local,infra,cli}';
-const otherKinds = '**/*.{slow,browser,rig,package}.test.ts';
+const otherKinds = '**/*.{slow,browser,prometheus,rig,package}.test.ts';
 
 /** One whole failover in the simulator. */
 const failover = ['test/safety/sim/failover.test.ts'];
@@ -69,6 +69,15 @@ export default defineConfig({
           testTimeout: 180_000,
           expect: { poll: { timeout: 10_000 } },
           hookTimeout: 60_000,
+        },
+      },
+      // Needs Prometheus, promtool and Alertmanager.
+      {
+        test: {
+          name: 'prometheus',
+          include: ['test/**/*.prometheus.test.ts'],
+          expect: { poll: { timeout: 90_000, interval: 250 } },
+          ...slow,
         },
       },
       // Installs Baton outside the checkout; needs the npm registry, zsh and fish.

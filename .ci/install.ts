@@ -12,6 +12,8 @@ const debianPackages = {
   iproute2: 'command -v ip',
   iptables: 'command -v iptables',
   'openjdk-17-jre-headless': 'command -v java',
+  prometheus: 'command -v prometheus && command -v promtool',
+  'prometheus-alertmanager': 'command -v prometheus-alertmanager',
   'python3-venv': "python3 -c 'import ensurepip, venv'",
   shellcheck: 'command -v shellcheck',
   systemd: 'command -v systemd-analyze',

@@ -182,6 +182,12 @@ export const fullParts: readonly CiPart[] = [
     jobs: [{ ...alone(npm('test:browser')), vitest: true }],
   },
   {
+    name: 'prometheus',
+    description: 'the metrics, rules and dashboard, with real Prometheus and Alertmanager',
+    needs: ['prometheus', 'prometheus-alertmanager', 'cometbft'],
+    jobs: [{ ...alone(npm('test:prometheus')), vitest: true }],
+  },
+  {
     name: 'drills',
     description: 'every drill, four of them also on CometBFT, and their controls',
     needs: ['cometbft'],
