@@ -27,10 +27,16 @@ export interface Measured<Subject> {
 
 const escapeHelp = (text: string): string => text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
 
-const formatLabels = (labels: Labels): string[] =>
-  Object.entries(labels).map(
-    ([name, value]) => `${name}="${escapeHelp(value).replaceAll('"', '\\"')}"`,
-  );
+const escapeValue = (text: string): string =>
+  /[\\\n"]/.test(text) ? escapeHelp(text).replaceAll('"', '\\"') : text;
+
+const appendLabels = (start: string, labels: Labels): string => {
+  let text = start;
+  for (const [name, value] of Object.entries(labels)) {
+    text += `${text && ','}${name}="${escapeValue(value)}"`;
+  }
+  return text;
+};
 
 export const formatMetrics = <Subject>(
   metrics: readonly Metric<Subject>[],
@@ -38,21 +44,22 @@ export const formatMetrics = <Subject>(
 ): string => {
   const subjects = measured.map(({ subject, labels }) => ({
     subject,
-    common: formatLabels(labels),
+    common: appendLabels('', labels),
   }));
   const formatMetric = ({ name, help, read }: Metric<Subject>): string => {
-    let lines = '';
+    const lines: string[] = [];
+    const addLine = (labels: string, value: MetricValue): void => {
+      if (value === null || value === undefined) return;
+      lines.push(`${name}${labels && `{${labels}}`} ${Number(value)}\n`);
+    };
     for (const { subject, common } of subjects) {
       const result = read(subject);
-      const series = Array.isArray(result) ? result : [{ labels: {}, value: result }];
-      for (const { labels, value } of series) {
-        if (value === null || value === undefined) continue;
-        const pairs = [...common, ...formatLabels(labels)].join(',');
-        lines += `${name}${pairs && `{${pairs}}`} ${Number(value)}\n`;
-      }
+      if (!Array.isArray(result)) addLine(common, result);
+      else for (const { labels, value } of result) addLine(appendLabels(common, labels), value);
     }
+    if (lines.length === 0) return '';
     const type = name.endsWith('_total') ? 'counter' : 'gauge';
-    return lines && `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${lines}`;
+    return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${lines.join('')}`;
   };
   return metrics.map(formatMetric).join('');
 };

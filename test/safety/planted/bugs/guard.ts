@@ -16,6 +16,27 @@ export const guardBugs: readonly Bug[] = [
     catchers: [test('guard/guard.test.ts')],
   },
   {
+    name: 'holder-check-ignores-the-deadline',
+    story: '/holder responds with 200 until a loop has noticed that the deadline has passed.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        "this.#gate === 'open' && this.#maySignNow()",
+        "this.#gate === 'open'",
+      ),
+    ],
+    catchers: [test('guard/status.test.ts')],
+  },
+  {
+    name: 'holder-check-ignores-the-closed-gate',
+    story:
+      '/holder responds with 200 while the validator is stopped for a restart in the same term.',
+    edits: [
+      edit('guard/guard.ts', "maySign: this.#gate === 'open' &&", 'maySign: this.#isOpen &&'),
+    ],
+    catchers: [test('guard/status.test.ts')],
+  },
+  {
     name: 'start-without-a-stop',
     story:
       'A starting guard does not stop the validator, which may still be signing from before the restart.',
