@@ -26,6 +26,7 @@ const assets = [
   'docs/runbooks',
   'functions/console/client.mjs',
   'cli/cost/prices.json',
+  'cli/watch/baton-watch.service',
   'local/lambda/bootstrap.mjs',
   'local/node/systemctl.mjs',
   'local/slack/page',

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { listCodes } from './finding.ts';
 import { acceptedExposure } from './unit-exposure.ts';
-import { exposureFindings, measureExposure, verifyUnits } from './units.ts';
+import { exposureFindings, measureExposure, verifyUnit, verifyUnits } from './units.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', 'guard', 'systemd');
 const names = ['baton-guard@.service', 'validator-bound.conf', 'validator-signer.conf'];
@@ -64,6 +64,12 @@ describe('systemd-analyze', () => {
       listCodes(verifyUnits(copy, ['validator-bound.conf'])),
     );
     expect(found[0]).toMatch(/^UnitInvalid /);
+  });
+  test('accepts the unit of baton watch, and finds it sandboxed', ({ skip }) => {
+    if (absent) skip(skipReason);
+    const watchFolder = join(folder, '..', '..', 'cli', 'watch');
+    expect(verifyUnit(watchFolder, 'baton-watch.service')).toEqual([]);
+    expect(measureExposure(join(watchFolder, 'baton-watch.service')).overall).toBeLessThan(1.5);
   });
   test('scores the exposure of the guard', ({ skip }) => {
     if (absent) skip(skipReason);

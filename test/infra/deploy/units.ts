@@ -29,7 +29,7 @@ const install = (source: string, folder: string, dropIn: string): void => {
   writeFileSync(join(folder, 'node.service.d', 'baton.conf'), filled);
 };
 
-const verify = (folder: string, unit: string): Finding[] => {
+export const verifyUnit = (folder: string, unit: string): Finding[] => {
   const { status, stderr, error } = spawnSync(
     'systemd-analyze',
     ['verify', '--man=no', join(folder, unit)],
@@ -58,7 +58,10 @@ export const verifyUnits = (source: string, dropIns: readonly string[]): Finding
       install(source, folder, dropIn);
       // Verify an instance, because systemd does not expand %i in a template unit.
       cpSync(join(folder, guardUnit), join(folder, 'baton-guard@hub-1.service'));
-      return [...verify(folder, 'baton-guard@hub-1.service'), ...verify(folder, 'node.service')];
+      return [
+        ...verifyUnit(folder, 'baton-guard@hub-1.service'),
+        ...verifyUnit(folder, 'node.service'),
+      ];
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }
