@@ -4,7 +4,8 @@ import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { botToken, chat, everySecret, Receivers } from '../../test/support/relay.ts';
 import { parseAlertsFile } from './alerts-file.ts';
 import type { Destination } from './index.ts';
-import { Notifier } from './notifier.ts';
+import { createNotifier } from './notifier.ts';
+import type { SendOutcome } from './send.ts';
 
 let receivers: Receivers;
 let nowMs = 0;
@@ -37,14 +38,25 @@ const find = (kind: Destination['kind'], change: object = {}): Destination =>
     ...[...receivers.settings().destinations, ...receivers.chats()].find((d) => d.kind === kind),
     ...change,
   }) as Destination;
-const create = (...destinations: Destination[]): Notifier =>
-  new Notifier({
-    settings: { destinations, heartbeat: receivers.heartbeat() },
+const create = (...destinations: Destination[]) => {
+  const settings = { destinations, heartbeat: receivers.heartbeat() };
+  const { recipients, ping } = createNotifier({
+    settings,
     clock,
     env: {},
-    log: (message) => logs.push(message),
     hosts: receivers.hosts(),
   });
+  const deliver = async (notice: Notice): Promise<SendOutcome[]> => {
+    const dated = { notice, id: `${notice.page}-${nowMs}`, atMs: clock.epochMs() };
+    const all = await Promise.all(recipients.map((recipient) => recipient.deliver(dated, signal)));
+    const outcomes = all.filter((outcome) => outcome !== null);
+    logs.push(...outcomes.flatMap(({ taken, how, advice }) => advice ?? (taken ? [] : how)));
+    return outcomes;
+  };
+  const send = async (notice: Notice): Promise<boolean> =>
+    (await deliver(notice)).every(({ taken }) => taken);
+  return { deliver, send, ping };
+};
 const notice = (index: number, change: Partial<Notice> = {}): Notice => ({
   kind: 'trouble',
   severity: 'warning',
@@ -69,7 +81,7 @@ describe.each(chats)('%s', (kind) => {
           message: notice(index).message.repeat(size),
         }),
       );
-      const sent = await Promise.all(notices.map((item) => notifier.send(item, signal)));
+      const sent = await Promise.all(notices.map((item) => notifier.send(item)));
       expect(sent).not.toContain(false);
       expect(receivers.limits.refused).toBe(0);
       const messages = listMessages(kind);
@@ -84,22 +96,22 @@ describe.each(chats)('%s', (kind) => {
 
   test('waits out a rate limit that another sender used up', async () => {
     while (receivers.limits.admit(kind) === undefined);
-    expect(await create(find(kind)).send(notice(1), signal)).toBe(true);
+    expect(await create(find(kind)).send(notice(1))).toBe(true);
     expect(listMessages(kind)).toHaveLength(1);
   });
 
   test('a resolution in the same burst follows its alert', async () => {
     const notifier = create(find(kind));
-    const first = notifier.send(notice(1), signal);
+    const first = notifier.send(notice(1));
     nowMs += 1;
-    await Promise.all([first, notifier.send(notice(1, { over: true, message: 'Over.' }), signal)]);
+    await Promise.all([first, notifier.send(notice(1, { over: true, message: 'Over.' }))]);
     expect(listMessages(kind).join()).toMatch(/It missed.*Over\./);
   });
 });
 
 test('text from a chain cannot mention anyone or add markup', async () => {
   const text = '@everyone <!channel> <@U1> ``` [x](https://evil.example) *b*';
-  await create(...receivers.chats()).deliver(notice(1, { subject: text, message: text }), signal);
+  await create(...receivers.chats()).deliver(notice(1, { subject: text, message: text }));
   const [discord] = receivers.discord;
   expect(discord?.allowed_mentions).toEqual({ parse: [] });
   expect(discord?.content).toContain('\\@everyone \\<!channel\\> \\<\\@U1\\> \\`\\`\\` \\[x\\]');
@@ -126,18 +138,16 @@ test.each<[Partial<Notice>, string[]]>([
       find('webhook', { minSeverity: 'warning' }),
       find('discord', { minSeverity: 'error' }),
       find('pagerduty', { minSeverity: 'critical' }),
-    ).deliver(notice(1, change), signal);
+    ).deliver(notice(1, change));
     expect(outcomes.filter(({ taken }) => taken).map(({ name }) => name)).toEqual(names);
   },
 );
 
 test('a Telegram group that became a supergroup still gets the alert, in its topic', async () => {
   receivers.supergroup = -1009999;
-  expect(await create(find('telegram', { topic: 7 })).send(notice(1), signal)).toBe(true);
+  expect(await create(find('telegram', { topic: 7 })).send(notice(1))).toBe(true);
   expect(receivers.telegram).toMatchObject([{ chat_id: '-1009999', message_thread_id: 7 }]);
-  expect(logs).toEqual([
-    'chat (telegram): the group is now a supergroup, so set chat to "-1009999".',
-  ]);
+  expect(logs).toEqual(['the group is now a supergroup, so set chat to "-1009999"']);
 });
 
 test.each([
@@ -145,55 +155,16 @@ test.each([
   ['slack', 'refused it (status 403): invalid_token'],
 ] as const)('a revoked %s webhook is named as such', async (kind, how) => {
   const { url } = find(kind) as { url: string };
-  expect(await create(find(kind, { url: `${url}2` })).deliver(notice(1), signal)).toMatchObject([
+  expect(await create(find(kind, { url: `${url}2` })).deliver(notice(1))).toMatchObject([
     { taken: false, how },
   ]);
 });
 
-describe('a destination that is down', () => {
-  const refuse = (): void => {
-    receivers.scripts['pagerduty'] = [{ status: 403 }];
-  };
-
-  test('is retried after a minute, without repeating the alert elsewhere', async () => {
-    const notifier = create(find('pagerduty'), find('slack'));
-    refuse();
-    expect(await notifier.send(notice(1), signal)).toBe(true);
-    await notifier.tick(signal);
-    expect(receivers.pagerduty.size).toBe(0);
-    nowMs += 60_000;
-    await notifier.tick(signal);
-    expect([receivers.pagerduty.size, receivers.slack.length]).toEqual([1, 1]);
-  });
-
-  test('does not get an alert that was resolved meanwhile', async () => {
-    const notifier = create(find('pagerduty'), find('slack'));
-    refuse();
-    await notifier.send(notice(1), signal);
-    await notifier.send(notice(1, { over: true }), signal);
-    nowMs += 60_000;
-    await notifier.tick(signal);
-    expect(receivers.pagerduty.size).toBe(0);
-  });
-
-  test('is left to the caller if it is the only one, and called once a minute', async () => {
-    const notifier = create(find('pagerduty'));
-    refuse();
-    expect(await notifier.send(notice(1), signal)).toBe(false);
-    expect(await notifier.send(notice(1), signal)).toBe(false);
-    expect(receivers.received).toHaveLength(1);
-    nowMs += 60_000;
-    expect(await notifier.send(notice(1), signal)).toBe(true);
-  });
-});
-
-test('the heartbeat is pinged once a minute, and a failure is logged', async () => {
-  const notifier = create();
-  for (; nowMs < 150_000; nowMs += 10_000) await notifier.tick(signal);
-  expect(receivers.pings).toBe(3);
+test('a ping of the heartbeat returns the cause of its failure', async () => {
+  const { ping } = create();
+  expect([await ping?.(signal), receivers.pings]).toEqual([null, 1]);
   receivers.scripts['ping'] = [{ status: 404 }];
-  expect(await notifier.ping(signal)).toBe(false);
-  expect(logs).toEqual(['The heartbeat failed: refused it (status 404).']);
+  expect(await ping?.(signal)).toBe('refused it (status 404)');
 });
 
 describe('the alerts file', () => {

@@ -1,5 +1,4 @@
 import { getNoticeAttributes, type Notice } from '../../core/approvals/notice.ts';
-import { hashJson } from '../../core/canonical.ts';
 import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
 import { createAgents } from '../os/http-client.ts';
 import type { Environment } from '../os/proxy.ts';
@@ -18,10 +17,8 @@ import { sendTo, type SendDeps, type SendOutcome } from './send.ts';
 
 /** Delivers notices straight to their destinations, for `baton watch`. */
 
-const retryMs = 60_000;
-const heartbeatMs = 60_000;
-/** How long a destination that is down is still offered an alert that another one has accepted. */
-const maxRetryAgeMs = 3_600_000;
+/** The longest rate limit that a delivery waits out. */
+const maxWaitMs = 60_000;
 /** Limits a burst's connections to a pager, which has no rate limit that matters here. */
 const maxParallel = 4;
 
@@ -79,144 +76,68 @@ export interface NotifierOptions {
   readonly clock: Clock;
   /** May name proxies. */
   readonly env: Environment;
-  /** Receives each failure, and advice such as a chat's new id. No message contains a secret. */
-  readonly log: (message: string) => void;
-  /** Takes the place of the stack's name in alerts and their keys. */
-  readonly source?: string;
   readonly hosts?: Hosts;
 }
 
-interface Retry {
-  readonly alert: Alert;
-  readonly lanes: readonly Lane[];
-  readonly failedMs: MonotonicMs;
-  /** No destination has it, so the caller sends it again. */
-  readonly isLost: boolean;
+export interface DatedNotice {
+  readonly notice: Notice;
+  /** This and `atMs` stay the same when the caller retries. */
+  readonly id: string;
+  readonly atMs: number;
 }
 
-/** No method rejects. Pass all of them the signal that ends the process. */
-export class Notifier {
-  readonly #options: NotifierOptions;
-  readonly #deps: SendDeps;
-  readonly #lanes: readonly Lane[];
-  /** By alert key. A newer alert replaces the entry, so that nothing outdated is delivered. */
-  readonly #retries = new Map<string, Retry>();
-  #pingedMs: MonotonicMs | undefined;
-  #isRetrying = false;
+/** Takes the place of the stack's name in alerts and their keys. */
+const source = 'baton-watch';
 
-  constructor(options: NotifierOptions) {
-    const { settings, clock, env, hosts = publicHosts } = options;
-    this.#options = options;
-    this.#deps = { clock, hosts, reach: 'any', getAgent: createAgents(env), maxWaitMs: retryMs };
-    this.#lanes = settings.destinations.map((destination) => new Lane(destination, this.#deps));
-  }
+const toNoticeAlert = ({ notice, id, atMs }: DatedNotice): Alert => {
+  const attributes = Object.entries(getNoticeAttributes(notice)).map(
+    ([name, Value]) => [name, { Type: 'String', Value }] as const,
+  );
+  const message = {
+    MessageId: id,
+    TopicArn: '',
+    Subject: notice.subject,
+    Message: notice.message,
+    Timestamp: new Date(atMs).toISOString(),
+    MessageAttributes: Object.fromEntries(attributes),
+  };
+  return toAlert(message, source);
+};
 
-  /** One attempt at each destination whose `minSeverity` the notice meets. */
-  deliver(notice: Notice, signal: AbortSignal): Promise<SendOutcome[]> {
-    const alert = this.#toAlert(notice);
-    return this.#sendAll(alert, this.#selectLanes(alert), signal);
-  }
-
+export interface Recipient {
+  readonly name: string;
   /**
-   * Returns false if every destination failed, and the caller should send the notice again. If only
-   * some did, `tick` retries those.
+   * One delivery, which the caller repeats if it fails. Never rejects. Pass every call the same signal.
+   * @returns null if the notice is below the destination's `minSeverity`.
    */
-  async send(notice: Notice, signal: AbortSignal): Promise<boolean> {
-    const alert = this.#toAlert(notice);
-    const earlier = this.#retries.get(alert.key);
-    if (earlier?.isLost && !this.#isDue(earlier.failedMs, retryMs)) return false;
-    this.#retries.delete(alert.key);
-    const lanes = this.#selectLanes(alert);
-    const outcomes = await this.#sendAll(alert, lanes, signal);
-    const failed = lanes.filter((_, index) => !outcomes[index]?.taken);
-    if (failed.length === 0) return true;
-    const isLost = failed.length === lanes.length;
-    const failedMs = this.#options.clock.monotonicMs();
-    this.#retries.set(alert.key, { alert, lanes: failed, failedMs, isLost });
-    return !isLost;
-  }
-
-  /** Call it after each round. Once a minute it pings the heartbeat and retries failed deliveries. */
-  async tick(signal: AbortSignal): Promise<void> {
-    const isPingDue = this.#pingedMs === undefined || this.#isDue(this.#pingedMs, heartbeatMs);
-    await Promise.all([isPingDue && this.ping(signal), this.#retry(signal)]);
-  }
-
-  /** Returns whether the heartbeat URL accepted the ping, or null if there is none. */
-  async ping(signal: AbortSignal): Promise<boolean | null> {
-    const { settings, clock, log } = this.#options;
-    if (settings.heartbeat === undefined) return null;
-    this.#pingedMs = clock.monotonicMs();
-    try {
-      await pingHeartbeat(settings.heartbeat.url, this.#deps, signal);
-      return true;
-    } catch (error) {
-      if (!signal.aborted) log(`The heartbeat failed: ${(error as Error).message}.`);
-      return false;
-    }
-  }
-
-  #isDue(sinceMs: MonotonicMs, intervalMs: number): boolean {
-    return elapsedMs(sinceMs, this.#options.clock.monotonicMs()) >= intervalMs;
-  }
-
-  #selectLanes(alert: Alert): Lane[] {
-    return this.#lanes.filter(({ destination }) => isWanted(destination, alert));
-  }
-
-  async #retry(signal: AbortSignal): Promise<void> {
-    if (this.#isRetrying) return;
-    this.#isRetrying = true;
-    const { clock, log } = this.#options;
-    const due = [...this.#retries.values()].filter(({ failedMs }) =>
-      this.#isDue(failedMs, retryMs),
-    );
-    const retryOne = async (retry: Retry): Promise<void> => {
-      const { alert, lanes, isLost } = retry;
-      const isExpired = clock.epochMs() - Date.parse(alert.at) > maxRetryAgeMs;
-      if (isLost || isExpired) {
-        if (!isLost) log(`Gave up on delivering "${alert.subject}" to every destination.`);
-        this.#retries.delete(alert.key);
-        return;
-      }
-      const outcomes = await this.#sendAll(alert, lanes, signal);
-      if (this.#retries.get(alert.key) !== retry) return;
-      const failed = lanes.filter((_, index) => !outcomes[index]?.taken);
-      if (failed.length === 0) this.#retries.delete(alert.key);
-      else this.#retries.set(alert.key, { ...retry, lanes: failed, failedMs: clock.monotonicMs() });
-    };
-    await Promise.all(due.map(retryOne));
-    this.#isRetrying = false;
-  }
-
-  async #sendAll(
-    alert: Alert,
-    lanes: readonly Lane[],
-    signal: AbortSignal,
-  ): Promise<SendOutcome[]> {
-    const { log } = this.#options;
-    const outcomes = await Promise.all(lanes.map((lane) => lane.send(alert, signal)));
-    for (const { name, kind, taken, how, advice } of signal.aborted ? [] : outcomes) {
-      if (!taken) log(`"${alert.subject}" did not reach ${name} (${kind}): ${how}.`);
-      if (advice !== undefined) log(`${name} (${kind}): ${advice}.`);
-    }
-    return outcomes;
-  }
-
-  #toAlert(notice: Notice): Alert {
-    const { clock, source = 'baton-watch' } = this.#options;
-    const at = new Date(clock.epochMs()).toISOString();
-    const attributes = Object.entries(getNoticeAttributes(notice)).map(
-      ([name, Value]) => [name, { Type: 'String', Value }] as const,
-    );
-    const message = {
-      MessageId: hashJson([source, at, attributes, notice.message]).slice(0, 32),
-      TopicArn: '',
-      Subject: notice.subject,
-      Message: notice.message,
-      Timestamp: at,
-      MessageAttributes: Object.fromEntries(attributes),
-    };
-    return toAlert(message, source);
-  }
+  deliver(notice: DatedNotice, signal: AbortSignal): Promise<SendOutcome | null>;
 }
+
+export interface Notifier {
+  readonly recipients: readonly Recipient[];
+  /** Absent without a heartbeat URL. Resolves with the cause of a failure, or null. */
+  readonly ping?: (signal: AbortSignal) => Promise<string | null>;
+}
+
+export const createNotifier = (options: NotifierOptions): Notifier => {
+  const { settings, clock, env, hosts = publicHosts } = options;
+  const deps: SendDeps = { clock, hosts, reach: 'any', getAgent: createAgents(env), maxWaitMs };
+  const recipients = settings.destinations.map((destination): Recipient => {
+    const lane = new Lane(destination, deps);
+    return {
+      name: destination.name,
+      deliver: async (notice, signal) => {
+        const alert = toNoticeAlert(notice);
+        return isWanted(destination, alert) ? lane.send(alert, signal) : null;
+      },
+    };
+  });
+  const { heartbeat } = settings;
+  if (heartbeat === undefined) return { recipients };
+  const ping = (signal: AbortSignal): Promise<string | null> =>
+    pingHeartbeat(heartbeat.url, deps, signal).then(
+      () => null,
+      (error: Error) => error.message,
+    );
+  return { recipients, ping };
+};
