@@ -5,6 +5,7 @@ import { registerCost } from './cost/command.ts';
 import { registerDrill } from './drill/command.ts';
 import { registerEject } from './eject/command.ts';
 import { registerLocal } from './local/command.ts';
+import { registerWatch } from './watch/command.ts';
 import { formatFailure, setFailureLog } from '../adapters/os/failure-log.ts';
 import { version } from '../adapters/os/installation.ts';
 import type { Context } from './shared/context.ts';
@@ -32,9 +33,9 @@ Exit codes:
   2  bad input; nothing was written
   3  a drill found two signatures for one duty
   4  refused by the lease, the policy or a person; nothing was changed
-  5  AWS did not answer; the request may or may not have taken effect
+  5  AWS did not answer, and the request may or may not have taken effect; or watch cannot tell
   6  a failover, drill, installation or upgrade did not succeed
-  7  doctor or fence-test found a problem
+  7  doctor, fence-test or watch --once found a problem
   8  verify-bundle found a bundle that was changed or contradicts itself
   9  plan --detailed-exitcode: the file would change something
   10  recover or node add needs a manual step, which it has printed
@@ -77,6 +78,7 @@ export const buildProgram = (
   const run: Run = (action) =>
     runOffline(async (output, ...args) => action(await connect(output), ...args));
 
+  registerWatch(program, runOffline);
   registerDrill(program, runOffline, connect);
   registerLocal(program, runOffline);
   registerEject(program, runOffline);

@@ -79,6 +79,8 @@ export const errorCodes = [
   'WorkflowFailed',
   /** Baton cannot observe the chain. */
   'ProbeFailed',
+  /** An endpoint of the chain did not respond, or is overloaded. */
+  'EndpointUnreachable',
   /** The guard's configuration or state is unsafe. */
   'GuardRefused',
   /**
@@ -129,7 +131,7 @@ export const errorCodes = [
   'SetupFailed',
   /** A validator is unhealthy, or its planned move failed. Later validators were not touched. */
   'UpgradeStopped',
-  /** The node or validator is still in use. */
+  /** The node, validator or state file is still in use. */
   'StillInUse',
   /** The validator is retired. */
   'ValidatorRetired',

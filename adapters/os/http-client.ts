@@ -53,7 +53,7 @@ const withReason = (error: unknown): Error => {
   const { code } = error as { code?: unknown };
   if (typeof code !== 'string') return error as Error;
   const reason = reasons.find(([pattern]) => pattern.test(code))?.[1] ?? 'the connection failed';
-  return new Error(`${reason} (${code})`);
+  return Object.assign(new Error(`${reason} (${code})`), { code });
 };
 
 /** @throws Error if the body is larger than `maxBytes`, or ends early. */

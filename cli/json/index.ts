@@ -21,6 +21,7 @@ import { decisionJson, localDrillJson, moveJson, realDrillJson } from './moves.t
 import { recoverJson } from './recover.ts';
 import { applyJson, costJson, initJson, planJson } from './setup.ts';
 import { upkeepJson } from './upkeep.ts';
+import { watchJson } from './watch.ts';
 
 /**
  * What `--json` prints, by command; `error` is what any command prints when it fails. Published as
@@ -75,6 +76,7 @@ export const cliJson = {
   apply: applyJson,
   /** With --watch: one object per change, and finally the number of polls. */
   status: z.union([statusJson, z.object({ looks: count })]),
+  watch: watchJson,
   doctor: doctorJson,
   failover: moveJson,
   switchover: moveJson,

@@ -3,6 +3,13 @@ import type { Command } from 'commander';
 /** The examples at the end of `baton COMMAND --help`. */
 
 export const examples: Readonly<Record<string, readonly string[]>> = {
+  watch: [
+    'baton watch --rpc http://localhost:26657 --validator "My Validator"',
+    'baton watch --rpc http://localhost:5052 --validator 123456 --save',
+    'baton watch validators.yaml --alerts alerts.yaml --listen 9750',
+    'baton watch validators.yaml --once',
+    'baton watch --alerts alerts.yaml --test-alert',
+  ],
   init: ['baton init', 'baton init --answers answers.json --yes', 'baton init --add'],
   plan: ['baton plan validators.yaml', 'baton plan validators.yaml --detailed-exitcode'],
   cost: ['baton cost validators.yaml', 'baton cost validators.yaml --block-seconds 2'],

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 
 const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Try it:': {
+    watch: 'monitor your validator, without a key or AWS',
     drill: 'run a complete failover on this machine',
     local: 'run a local fleet to practise on',
   },

@@ -9,11 +9,14 @@ export const exitCodes = {
   signedTwice: 3,
   /** Refused by the lease, the policy or an operator; nothing was changed. */
   refused: 4,
-  /** AWS did not respond, so the request may or may not have taken effect. */
+  /**
+   * AWS did not respond, so the request may or may not have taken effect. For `watch`, a chain's
+   * endpoint or an alert destination did not.
+   */
   unreachable: 5,
   /** A failover ended without the candidate signing. */
   notReached: 6,
-  /** `doctor` or `fence-test` found a problem that must be fixed before a failover can succeed. */
+  /** `doctor`, `fence-test` or `watch --once` found a problem that must be fixed. */
   notFit: 7,
   /** `verify-bundle` found that a bundle was changed, or that it contradicts itself. */
   bundleBroken: 8,
@@ -43,6 +46,7 @@ const unreachable: readonly ErrorCode[] = [
   'CommandFailed',
   'PowerFailed',
   'AlertFailed',
+  'EndpointUnreachable',
 ];
 const notReached: readonly ErrorCode[] = [
   'WorkflowFailed',

@@ -37,12 +37,13 @@ const writeViaTempFile = async (
   text: string,
   file: string,
   overwrite: Overwrite,
+  newMode: number,
 ): Promise<void> => {
   // The file may not exist yet. Any other problem makes the write below fail with its cause.
   const target = await realpath(file).catch(() => file);
   const mode = await stat(target).then(
     (stats) => stats.mode & 0o777,
-    () => 0o644,
+    () => newMode,
   );
   const tempFile = join(dirname(target), `.baton-init-${randomHex(8)}`);
   const handle = await open(tempFile, 'wx', mode);
@@ -72,15 +73,17 @@ const writeViaTempFile = async (
 
 /**
  * Writes the whole file or nothing.
+ * @param newMode the permissions of a new file. An existing one keeps its own.
  * @throws BatonError InputInvalid, PlanChanged or ConfigInvalid.
  */
 export const writeAtomically = async (
   text: string,
   file: string,
   overwrite: Overwrite,
+  newMode = 0o644,
 ): Promise<void> => {
   try {
-    await writeViaTempFile(text, file, overwrite);
+    await writeViaTempFile(text, file, overwrite, newMode);
   } catch (cause) {
     if (cause instanceof BatonError) throw cause;
     if ((cause as { code?: unknown }).code === 'EEXIST') throw alreadyExists(file);

@@ -10,6 +10,8 @@ import type { JsonOutput, OutputName } from '../json/index.ts';
  */
 export interface CommandResult<Name extends OutputName = OutputName> {
   readonly lines: readonly string[];
+  /** The lines are already sanitized and laid out, and may contain colour codes. */
+  readonly styled?: true;
   readonly json: JsonOutput<Name>;
   readonly exitCode?: number;
 }
@@ -90,8 +92,9 @@ export const createOutput = (
   options: { json: boolean; verbose: boolean },
   streams: Streams = processStreams,
 ): Output => ({
-  result: ({ lines, json, exitCode }) => {
-    streams.out(options.json ? `${toPrintableJson(json)}\n` : formatLines(lines, streams));
+  result: ({ lines, styled, json, exitCode }) => {
+    if (options.json) streams.out(`${toPrintableJson(json)}\n`);
+    else streams.out(styled ? `${lines.join('\n')}\n` : formatLines(lines, streams));
     streams.setExitCode(exitCode ?? exitCodes.done);
   },
   failure: (error) => {

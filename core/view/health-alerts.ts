@@ -136,6 +136,14 @@ const buildNotice = (
 const findMax = (members: readonly Member[], field: 'severity' | 'notified'): Member | undefined =>
   members.toSorted((a, b) => getRank(b.condition[field]) - getRank(a.condition[field]))[0];
 
+/** The `page` of each alert that operators have received and that is not resolved yet. */
+export const listOpenPages = (fleet: readonly ValidatorHealth[]): Set<string> =>
+  new Set(
+    [...groupByAlert(fleet)]
+      .filter(([, members]) => members.some(({ condition }) => condition.notified !== undefined))
+      .map(([key]) => toPage(key)),
+  );
+
 const planFiring = (key: string, members: readonly Member[], nowMs: number): PlannedAlert[] => {
   const firing = members.filter(
     ({ config, condition }) =>

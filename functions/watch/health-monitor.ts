@@ -70,15 +70,17 @@ export class HealthMonitor {
    * Probes the validators without nodes, and reads duty health where it is due. Never rejects. The
    * next round may start before this resolves, so that a slow vantage delays no other validator.
    * @param fleet the state of any other validator is dropped.
+   * @param isDue selects the validators for this round, if their intervals differ.
    */
   async round(
     fleet: readonly MonitoredConfig[],
     signal: AbortSignal,
     round = new RoundCache(),
+    isDue: (config: MonitoredConfig) => boolean = () => true,
   ): Promise<void> {
     const ids = new Set(fleet.map(({ id }) => id));
     for (const id of this.#entries.keys()) if (!ids.has(id)) this.#entries.delete(id);
-    await Promise.all(fleet.map((config) => this.#update(config, round, signal)));
+    await Promise.all(fleet.filter(isDue).map((config) => this.#update(config, round, signal)));
   }
 
   /** Counts the duties that the failover's own probes saw, for a validator with nodes. */

@@ -1,11 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { cliJson } from '../../../cli/json/index.ts';
 import { loadDeployment } from '../../../local/deployment.ts';
 import { root, version } from '../../../adapters/os/installation.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { closeServer, listen } from '../../../local/loopback.ts';
+import { PlainCometbft } from '../../support/plain-cometbft.ts';
 import { home, installNode, createShell, type Shell } from './installed.ts';
 
 /**
@@ -48,6 +52,16 @@ describe('from the tarball, globally, on Node 22', () => {
   });
   test('the drill runs', async () => {
     expect(await user.runOrThrow('baton drill')).toMatch(drillSucceeded);
+  });
+  test('watch finds a validator, and its unit is where docs/watch.md says', async () => {
+    const chain = new PlainCometbft(systemClock);
+    const server = createServer(chain.handle);
+    onTestFinished(() => closeServer(server));
+    const target = `--rpc ${await listen(server)} --validator ${chain.members[0]?.address}`;
+    expect(await user.runOrThrow(`baton watch ${target} --once`)).toMatch(/ ok +healthy +active /);
+    const manual = readFileSync(join(root, 'docs', 'watch.md'), 'utf8');
+    const [unit] = /"\$\(npm root -g\)\S+"/.exec(manual) ?? [];
+    expect(await user.runOrThrow(`cat ${unit}`)).toContain('baton watch /etc/baton-watch/');
   });
   test('--help loads no library but commander', async () => {
     const loaded = await user.runOrThrow(

@@ -1,0 +1,51 @@
+import { Option } from 'commander';
+import type { Program, RunOffline } from '../program/action.ts';
+
+const collect = (value: string, previous: readonly string[] = []): string[] => [...previous, value];
+
+const onceHelp = `
+Exit codes of --once:
+  0  every validator is healthy
+  7  a validator has a problem
+  5  Baton cannot tell
+`;
+
+export const registerWatch = (program: Program, runOffline: RunOffline): void => {
+  program
+    .command('watch [file]')
+    .description(
+      'monitor validators and send alerts, without a key or AWS (default: validators.yaml)',
+    )
+    .option('--rpc <url>', 'an endpoint of the chain, instead of a file; repeatable', collect)
+    .option('--validator <address>', 'with --rpc: an address, key or name; repeatable', collect)
+    .option('--save [file]', 'with --rpc: add the validators to a file (default: validators.yaml)')
+    .addOption(
+      new Option('--once', 'report as soon as each validator has a verdict, and exit').conflicts([
+        'alerts',
+        'listen',
+        'state',
+      ]),
+    )
+    .option('--timeout <duration>', 'with --once: how long to wait at most (default: 2m)')
+    .option('--alerts <file>', 'send alerts to the destinations in this file')
+    .addOption(
+      new Option('--test-alert', 'with --alerts: send a test to each destination').conflicts([
+        'once',
+        'rpc',
+        'validator',
+        'save',
+        'listen',
+        'state',
+      ]),
+    )
+    .option('--listen <[host:]port>', 'serve live pages, /metrics and /healthz (host: 127.0.0.1)')
+    .option('--state <file>', 'where to keep open alerts and history between runs')
+    .option('--no-state', 'keep nothing between runs')
+    .addHelpText('after', onceHelp)
+    .action(
+      runOffline(async (output, file, options) => {
+        const { watch } = await import('./watch.ts');
+        return watch(output, file, { ...options, ...program.opts() });
+      }),
+    );
+};

@@ -1,0 +1,185 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { root } from '../../../adapters/os/installation.ts';
+import { watchJson } from '../../../cli/json/watch.ts';
+import { closeServer, listen } from '../../../local/loopback.ts';
+import { PlainCometbft } from '../../support/plain-cometbft.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
+
+/** `baton watch` as a real process, against servers on loopback. */
+
+const baton = [process.execPath, join(root, 'cli', 'baton.ts'), 'watch'];
+const patiently = { timeout: 60_000, interval: 50 };
+const webhookSecret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
+
+const serve = (handler: RequestListener): Promise<string> => {
+  const server = createServer(handler);
+  onTestFinished(() => closeServer(server));
+  return listen(server);
+};
+
+const setUp = async () => {
+  const cwd = tempDirForTest('watch-');
+  const chain = new PlainCometbft(systemClock, { blockMs: 100 });
+  const rpc = await serve(chain.handle);
+  const writeFleet = (members: number[], url = rpc): void => {
+    const timing = { probeMs: 200 };
+    const validators = members.map((member) => ({ ...chain.getEntry(member, url), timing }));
+    writeFileSync(join(cwd, 'validators.yaml'), JSON.stringify({ version: 1, validators }));
+  };
+  const start = ([program = '', ...args]: string[], variables: Record<string, string> = {}) => {
+    const env = { PATH: process.env['PATH'], HOME: cwd, TERM: 'xterm', ...variables };
+    const child = spawn(program, args, { cwd, env });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const output = { out: '', err: '' };
+    child.stdout.setEncoding('utf8').on('data', (piece: string) => (output.out += piece));
+    child.stderr.setEncoding('utf8').on('data', (piece: string) => (output.err += piece));
+    const ended = once(child, 'close').then(([code]) => ({ code: code as number, ...output }));
+    const waitFor = (expected: string | RegExp): Promise<void> =>
+      vi.waitFor(() => expect(output.out + output.err).toMatch(expected), patiently);
+    return { child, output, ended, waitFor };
+  };
+  const run = (...args: string[]) => start([...baton, ...args]).ended;
+  return { cwd, chain, rpc, writeFleet, start, run };
+};
+
+const setUpAlerts = async (cwd: string) => {
+  const received: string[] = [];
+  const url = await serve((request, response) => {
+    void readText(request).then((body) => {
+      received.push(`${request.url} ${body}`);
+      response.writeHead(request.url === '/broken' ? 403 : 200).end();
+    });
+  });
+  const writeAlerts = (names: string[]): void => {
+    const destinations = names.map((name) => ({
+      name,
+      kind: 'webhook',
+      url: `${url}/${name}`,
+      secrets: [{ env: 'SECRET' }],
+    }));
+    const heartbeat = { url: `${url}/heartbeat` };
+    writeFileSync(join(cwd, 'alerts.yaml'), JSON.stringify({ destinations, heartbeat }));
+  };
+  const count = (pattern: RegExp): number => received.filter((line) => pattern.test(line)).length;
+  return { writeAlerts, count, env: { SECRET: webhookSecret } };
+};
+
+test('one line finds the validator, saves it and logs it, without the AWS SDK', async () => {
+  const { cwd, chain, rpc, start } = await setUp();
+  const address = chain.members[0]?.address ?? '';
+  const args = ['--rpc', rpc, '--validator', address, '--save', '--listen', '0'];
+  const watch = start([...baton, ...args], { NODE_DEBUG: 'esm' });
+  await watch.waitFor(/UTC cometbft-\w{8}: healthy/);
+  const [url = ''] = /http:\/\/127\.0\.0\.1:\d+\/$/m.exec(watch.output.out) ?? [];
+  expect((await fetch(`${url}healthz`)).status).toBe(200);
+  expect(await (await fetch(`${url}metrics`)).text()).toContain('validator="cometbft-');
+  watch.child.kill('SIGTERM');
+  const { code, out, err } = await watch.ended;
+  expect(code).toBe(0);
+  expect(out).toMatch(/Stopped\.\n$/);
+  expect(out).not.toContain('\u001B');
+  expect(err).toContain('node_modules/zod');
+  expect(err.match(/node_modules\/@(aws-sdk|smithy)\/[\w-]+/)).toBeNull();
+  expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain(chain.members[0]?.publicKey);
+});
+
+test('--once exits with 0, 7 or 5, and keeps no state', async () => {
+  const { cwd, chain, writeFleet, run } = await setUp();
+  const runOnce = async (): Promise<unknown[]> => {
+    const { code, out } = await run('--once', '--json');
+    return [code, (watchJson.parse(JSON.parse(out)) as { result: string }).result];
+  };
+  writeFleet([0, 1]);
+  expect(await runOnce()).toEqual([0, 'healthy']);
+  chain.stop(1);
+  expect(await runOnce()).toEqual([7, 'problem']);
+  writeFleet([0], await serve((_, response) => response.writeHead(503).end()));
+  expect(await runOnce()).toEqual([5, 'unknown']);
+  expect(existsSync(join(cwd, '.local'))).toBe(false);
+});
+
+test('an alert survives SIGKILL, and a second watcher is refused', async () => {
+  const { cwd, chain, writeFleet, start, run } = await setUp();
+  const { writeAlerts, count, env } = await setUpAlerts(cwd);
+  const command = [...baton, '--alerts', 'alerts.yaml', '--json'];
+  writeAlerts(['pager']);
+  writeFleet([0, 1]);
+  chain.stop(0);
+  const first = start(command, env);
+  await first.waitFor('Sent to pager: Baton: hub-0: not signing');
+  expect(await run()).toMatchObject({ code: 4, err: expect.stringContaining('another') as string });
+  first.child.kill('SIGKILL');
+  await first.ended;
+
+  const second = start(command, env);
+  await second.waitFor('"event":"firing"');
+  second.child.kill('SIGTERM');
+  const { code, out } = await second.ended;
+  const events = out
+    .trimEnd()
+    .split('\n')
+    .map((line) => watchJson.parse(JSON.parse(line)));
+  expect([code, events[0], events.at(-1)]).toMatchObject([
+    0,
+    { event: 'started' },
+    { event: 'stopped' },
+  ]);
+  expect(count(/^\/pager .*not signing/)).toBe(1);
+  expect(count(/^\/heartbeat/)).toBeGreaterThan(0);
+
+  writeFleet([1]);
+  await start(command, env).waitFor('Sent to pager: Baton: no longer watched, hub-0: not signing');
+  expect(count(/^\/pager (?=.*not signing).*"over":true/)).toBe(1);
+});
+
+test('--test-alert reports each destination', async () => {
+  const { cwd, start } = await setUp();
+  const { writeAlerts, count, env } = await setUpAlerts(cwd);
+  writeAlerts(['pager', 'broken']);
+  const { code, out } = await start([...baton, '--alerts', 'alerts.yaml', '--test-alert'], env)
+    .ended;
+  expect(out).toMatch(/pager: delivered.*broken: failed.*403.*heartbeat: delivered/s);
+  expect([code, count(/^\/pager .*test/)]).toEqual([5, 1]);
+});
+
+test('a terminal gets the table at once, follows a resize, and is restored by Ctrl-C', async () => {
+  const { cwd, chain, writeFleet, start } = await setUp();
+  writeFleet([0, 1]);
+  const line = `stty cols 120 rows 30; tty > tty; exec ${baton.map((word) => `'${word}'`).join(' ')}`;
+  const terminal = start(['script', '-qfec', line, '/dev/null'], { LANG: 'C.UTF-8' });
+  await terminal.waitFor(/RECENT DUTIES.*probing.*HEAD.*healthy.*▇/s);
+  chain.stop(1);
+  await terminal.waitFor('hub-1: would have failed over');
+  await start(['stty', '-F', readFileSync(join(cwd, 'tty'), 'utf8').trim(), 'cols', '50']).ended;
+  await terminal.waitFor(/VERDICT +RECENT DUTIES/);
+  terminal.child.stdin.write('\u0003');
+  const { code, out } = await terminal.ended;
+  const [, afterwards] = out.split('\u001B[?7h\u001B[?25h\u001B[?1049l');
+  expect(afterwards).toMatch(/hub-1 .*critical.*hub-0 .*ok/s);
+  expect(code).toBe(0);
+});
+
+test('a real gRPC port is named as one', async () => {
+  const { run } = await setUp();
+  const server = createHttp2Server().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { code, err } = await run('--rpc', url, '--validator', 'x');
+  expect([code, err]).toEqual([2, expect.stringContaining('gRPC')]);
+});
+
+test('without a file it shows the one-line form', async () => {
+  const { run } = await setUp();
+  const { code, err } = await run();
+  expect([code, err]).toEqual([2, expect.stringContaining('next: baton watch --rpc URL')]);
+});
