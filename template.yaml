@@ -27,6 +27,7 @@ Metadata:
           - AlertTestEvery
           - AlertTestAnswerHours
           - FenceTestEvery
+      - { Label: { default: Vantages in your network }, Parameters: [ VantageSubnetIds, VantageSecurityGroupIds ] }
       - { Label: { default: Power switches in your network }, Parameters: [ PowerSubnetIds, PowerSecurityGroupIds ] }
       - Label: { default: People }
         Parameters: [ CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled ]
@@ -131,9 +132,21 @@ Parameters:
     Default: ''
     AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of security groups
+  VantageSubnetIds:
+    Type: CommaDelimitedList
+    Description: Comma-separated subnets in which the functions that probe the chain run, for vantages with private addresses (docs/validators.md). If empty, they run outside any VPC.
+    Default: ''
+    AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
+    ConstraintDescription: empty, or ids of subnets
+  VantageSecurityGroupIds:
+    Type: CommaDelimitedList
+    Description: Security groups of the functions that probe. They must allow outbound traffic to the vantages, and HTTPS to DynamoDB, KMS, SNS, SSM and Step Functions.
+    Default: ''
+    AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
+    ConstraintDescription: empty, or ids of security groups
   RelayEnabled:
     Type: String
-    Description: 'true: alerts also go to PagerDuty, Opsgenie, Telegram or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the stack creates no relay.'
+    Description: 'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the stack creates no relay.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   CreateHumanRoles:
@@ -301,6 +314,16 @@ Rules:
             - !Not [ { Fn::EachMemberEquals: [ !Ref PowerSubnetIds, '' ] } ]
             - !Not [ { Fn::EachMemberEquals: [ !Ref PowerSecurityGroupIds, '' ] } ]
         AssertDescription: Give both PowerSubnetIds and PowerSecurityGroupIds, or neither.
+  VantageNetworkIsWhole:
+    Assertions:
+      - Assert: !Or
+          - !And
+            - { Fn::EachMemberEquals: [ !Ref VantageSubnetIds, '' ] }
+            - { Fn::EachMemberEquals: [ !Ref VantageSecurityGroupIds, '' ] }
+          - !And
+            - !Not [ { Fn::EachMemberEquals: [ !Ref VantageSubnetIds, '' ] } ]
+            - !Not [ { Fn::EachMemberEquals: [ !Ref VantageSecurityGroupIds, '' ] } ]
+        AssertDescription: Give both VantageSubnetIds and VantageSecurityGroupIds, or neither.
   VantageKnowsHome:
     RuleCondition: !Equals [ !Ref Mode, vantage ]
     Assertions:
@@ -338,6 +361,7 @@ Conditions:
   CarriesTo: !And [ !Condition Home, !Not [ !Equals [ !Ref CarryToKeyArn, '' ] ] ]
   CarriesFrom: !Not [ !Equals [ !Ref CarryFromRoleArn, '' ] ]
   HasPowerNetwork: !And [ !Condition Home, !Not [ !Equals [ !Join [ '', !Ref PowerSubnetIds ], '' ] ] ]
+  HasVantageNetwork: !Not [ !Equals [ !Join [ '', !Ref VantageSubnetIds ], '' ] ]
   HasAlertTest: !And [ !Condition Home, !Not [ !Equals [ !Ref AlertTestEvery, never ] ] ]
   HasPipeline: !And [ !Condition Home, !Not [ !Equals [ !Ref PipelineRoleArn, '' ] ] ]
   HasDeployer: !Or [ !Condition HumanRoles, !Condition HasPipeline ]
@@ -361,6 +385,7 @@ Globals:
         BATON_REJOIN_DOCUMENT: !If [ Home, !Sub '${AWS::StackName}-rejoin', !Ref AWS::NoValue ]
         BATON_INSPECT_DOCUMENT: !If [ Home, !Sub '${AWS::StackName}-inspect', !Ref AWS::NoValue ]
         BATON_POWER_PATH: !If [ Home, !Sub '/${AWS::StackName}/power/', !Ref AWS::NoValue ]
+        BATON_VANTAGE_PATH: !Sub /${AWS::StackName}/vantage/
         BATON_TOPIC: !Ref Topic
         BATON_HOME_REGION: !If [ Home, !Ref AWS::Region, !Ref HomeRegion ]
         BATON_DRY_RUN: !Ref DryRun
@@ -736,6 +761,10 @@ Resources:
       Description: Probes afresh, reads the lease and the nodes, and makes the plan that people approve.
       Handler: assess.handler
       Role: !GetAtt AssessRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 50
       MemorySize: 512
       LoggingConfig: { LogGroup: !Ref AssessLogs }
@@ -820,11 +849,45 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#*#attempts ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt AssessLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-assess
+          - !Ref AWS::NoValue
 
   WarmAssess:
     Type: AWS::Scheduler::Schedule
@@ -859,6 +922,10 @@ Resources:
       Description: Stores what waits for people and tells them.
       Handler: request-approval.handler
       Role: !GetAtt RequestApprovalRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 30
       MemorySize: 256
       LoggingConfig: { LogGroup: !Ref RequestApprovalLogs }
@@ -922,11 +989,45 @@ Resources:
                 Action: states:DescribeExecution
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
               - { Sid: EndReplaced, Effect: Allow, Action: states:SendTaskFailure, Resource: '*' }
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt RequestApprovalLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-request-approval
+          - !Ref AWS::NoValue
 
   WarmRequestApproval:
     Type: AWS::Scheduler::Schedule
@@ -964,6 +1065,10 @@ Resources:
       Description: Takes exactly the assessed term, after it judged plan and approval again.
       Handler: take-term.handler
       Role: !GetAtt TakeTermRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 30
       MemorySize: 256
       LoggingConfig: { LogGroup: !Ref TakeTermLogs }
@@ -1041,11 +1146,45 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt TakeTermLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-take-term
+          - !Ref AWS::NoValue
 
   WarmTakeTerm:
     Type: AWS::Scheduler::Schedule
@@ -1080,6 +1219,10 @@ Resources:
       Description: Looks for the holder's signatures on the chain, from outside.
       Handler: verify.handler
       Role: !GetAtt VerifyRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 30
       MemorySize: 256
       LoggingConfig: { LogGroup: !Ref VerifyLogs }
@@ -1122,11 +1265,45 @@ Resources:
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, watermark ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
                   StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt VerifyLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-verify
+          - !Ref AWS::NoValue
 
   WarmVerify:
     Type: AWS::Scheduler::Schedule
@@ -2038,6 +2215,10 @@ Resources:
       Description: Seals the key for the new holder and publishes it with the lease, only from FENCED.
       Handler: release-key.handler
       Role: !GetAtt ReleaseKeyRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 30
       MemorySize: 256
       LoggingConfig: { LogGroup: !Ref ReleaseKeyLogs }
@@ -2125,11 +2306,45 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt ReleaseKeyLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-release-key
+          - !Ref AWS::NoValue
 
   WarmReleaseKey:
     Type: AWS::Scheduler::Schedule
@@ -2164,6 +2379,10 @@ Resources:
       Description: Gives a new term to the recorded active itself.
       Handler: reinstate.handler
       Role: !GetAtt ReinstateRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 30
       MemorySize: 256
       LoggingConfig: { LogGroup: !Ref ReinstateLogs }
@@ -2263,11 +2482,45 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt ReinstateLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-reinstate
+          - !Ref AWS::NoValue
 
   WatchFunction:
     Type: AWS::Serverless::Function
@@ -2288,6 +2541,10 @@ Resources:
       Description: Probes every validator every few seconds and starts a failover on a verdict.
       Handler: watch.handler
       Role: !GetAtt WatchRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 120
       MemorySize: !Ref WatchMemoryMb
       EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
@@ -2423,11 +2680,45 @@ Resources:
                   Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
                 - !Ref AWS::NoValue
               - !If [ Home, { Sid: FindPing, Effect: Allow, Action: ssm:ListCommands, Resource: '*' }, !Ref AWS::NoValue ]
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt WatchLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-watch
+          - !Ref AWS::NoValue
 
   WatchSchedule:
     Type: AWS::Scheduler::Schedule
@@ -3270,6 +3561,10 @@ Resources:
       Description: Counts the answer of a person whom API Gateway has identified.
       Handler: answer.handler
       Role: !GetAtt AnswerRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 15
       MemorySize: 256
       Events: { Post: { Type: HttpApi, Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /answers } } }
@@ -3313,11 +3608,45 @@ Resources:
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: WakeExecution, Effect: Allow, Action: states:SendTaskSuccess, Resource: '*' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt AnswerLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-answer
+          - !Ref AWS::NoValue
 
   TakeRequestFunction:
     Type: AWS::Serverless::Function
@@ -3739,6 +4068,10 @@ Resources:
       Description: Counts the answer of a person who pressed a button in Slack or sent its dialog; Slack's signature identifies it.
       Handler: slack.handler
       Role: !GetAtt SlackRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 15
       MemorySize: 512
       Events:
@@ -3791,11 +4124,45 @@ Resources:
                 Resource:
                   - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
                   - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt SlackLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-slack
+          - !Ref AWS::NoValue
 
   WarmSlack:
     Type: AWS::Scheduler::Schedule
@@ -4091,9 +4458,25 @@ Resources:
                   - !GetAtt FenceTestRole.Arn
                   - !GetAtt RejoinRole.Arn
                   - !GetAtt RequestApprovalRole.Arn
+                  - !GetAtt WatchRole.Arn
+                  - !GetAtt AssessRole.Arn
+                  - !GetAtt TakeTermRole.Arn
+                  - !GetAtt ReleaseKeyRole.Arn
+                  - !GetAtt ReinstateRole.Arn
+                  - !GetAtt VerifyRole.Arn
+                  - !GetAtt AnswerRole.Arn
                   - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue ]
                   - !If [ HasRelay, !GetAtt RelayRole.Arn, !Ref AWS::NoValue ]
+          - Sid: OperatorsReadVantages
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:Decrypt
+            Resource: '*'
+            Condition:
+              StringEquals: { kms:ViaService: !Sub 'ssm.${AWS::Region}.${AWS::URLSuffix}' }
+              StringLike:
+                kms:EncryptionContext:PARAMETER_ARN: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
 
   SecretsKeyAlias:
     Type: AWS::KMS::Alias
@@ -4872,6 +5255,14 @@ Resources:
             Action: kms:DescribeKey
             Resource: [ !GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn ]
           - { Sid: SeeParameters, Effect: Allow, Action: ssm:DescribeParameters, Resource: '*' }
+          - Sid: ReadVantageSecrets
+            Effect: Allow
+            Action: ssm:GetParameter
+            Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
+          - Sid: OpenVantageSecrets
+            Effect: Allow
+            Action: kms:Decrypt
+            Resource: !GetAtt SecretsKey.Arn
           - !If
             - HasSigningKeys
             - Sid: SeeSigningKeys

@@ -26,8 +26,10 @@ validators:
           parameter: birch   # names the SSM parameter /STACK/power/birch, which holds the secret
         url: http://10.0.2.10:26657
     vantages:                # at least two chain endpoints, independent of the nodes above
-      - {name: sentry-1, url: 'http://10.0.3.10:26657'}
-      - {name: sentry-2, url: 'http://10.0.4.10:26657'}
+      - {name: public, url: 'https://cosmos-rpc.example.com'}
+      - name: provider       # a private address needs the stack parameter VantageSubnetIds
+        url: https://cosmos.provider.example.net
+        # auth: {headers: {x-api-key: {env: RPC_KEY, parameter: provider}}}   # for baton watch, and /STACK/vantage/provider
     policy:
       mode: approve          # watch | approve | auto
       approvers: ['role/baton-approver']

@@ -1,7 +1,7 @@
 import { systemClock } from '../adapters/os/clock.ts';
 import type { MonitoredConfig, Vantage } from '../core/config/config.ts';
 import { resolveFromEnv } from '../core/config/secret-reference.ts';
-import { toBaseUrl } from '../core/config/vantage.ts';
+import { listDistinct, toBaseUrl } from '../core/config/vantage.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { encodeWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { createConnect, type Connect } from './connect.ts';
@@ -88,12 +88,26 @@ const unknownChainProbe: ChainProbe = {
   getHead: async () => null,
 };
 
+const repeatedVantage = 'It is the same endpoint as another vantage, and does not count.';
+
 const getProbe = ({ chain }: MonitoredConfig): ChainProbe =>
   Object.hasOwn(registry, chain.kind)
     ? (registry[chain.kind]?.probe ?? unknownChainProbe)
     : unknownChainProbe;
 
-export const createChains = (connect: Connect): Chains => {
+/**
+ * @param options.stored the configurations come from the table, where an earlier release may have
+ * stored one endpoint as two vantages. It then counts once.
+ */
+export const createChains = (connect: Connect, { stored = false } = {}): Chains => {
+  // Remembered, because every probe needs it.
+  const distinct = new WeakMap<readonly Vantage[], readonly Vantage[]>();
+  const getVantages = ({ vantages }: MonitoredConfig): readonly Vantage[] => {
+    if (!stored) return vantages;
+    const found = distinct.get(vantages) ?? listDistinct(vantages);
+    distinct.set(vantages, found);
+    return found;
+  };
   const open = (vantage: Vantage, signal: AbortSignal, cache = noCache): Endpoint => ({
     url: toBaseUrl(vantage.url),
     signal,
@@ -106,7 +120,7 @@ export const createChains = (connect: Connect): Chains => {
     signal: AbortSignal,
     round?: RoundCache,
   ): Endpoint | undefined => {
-    const vantage = config.vantages.find((candidate) => candidate.name === name);
+    const vantage = getVantages(config).find((candidate) => candidate.name === name);
     if (vantage === undefined) return undefined;
     // Validators with other credentials must not share a refusal.
     const url = vantage.auth ? JSON.stringify([vantage.url, vantage.auth]) : vantage.url;
@@ -118,16 +132,20 @@ export const createChains = (connect: Connect): Chains => {
     signal: AbortSignal,
     query: (probe: ChainProbe, endpoint: Endpoint) => Promise<T>,
   ): Promise<T[]> =>
-    Promise.all(config.vantages.map((vantage) => query(getProbe(config), open(vantage, signal))));
+    Promise.all(
+      getVantages(config).map((vantage) => query(getProbe(config), open(vantage, signal))),
+    );
 
   return {
     findNetworkMismatch: (config, signal) =>
       findNetworkMismatch(config, (vantage) => open(vantage, signal)),
     probe: async (config, vantage, previous, signal, round) => {
       const endpoint = openByName(config, vantage, signal, round);
-      return endpoint
-        ? getProbe(config).observe(config, endpoint, previous)
-        : unobservable(`There is no vantage ${vantage}.`, previous);
+      if (endpoint) return getProbe(config).observe(config, endpoint, previous);
+      const message = config.vantages.some(({ name }) => name === vantage)
+        ? repeatedVantage
+        : `There is no vantage ${vantage}.`;
+      return unobservable(message, previous);
     },
     openVantage: openByName,
     findSignature: async (config, vantage, above, signal) => {
@@ -191,9 +209,17 @@ export const openEndpoint = (
     readonly round?: RoundCache;
   },
   signal: AbortSignal,
-): Endpoint =>
-  source.openVantage?.(target.config, target.vantage.name, signal, target.round) ??
-  createEndpoint(toBaseUrl(target.vantage.url), signal);
+): Endpoint => {
+  const { config, vantage, round } = target;
+  const plain = createEndpoint(toBaseUrl(vantage.url), signal);
+  if (!source.openVantage) return plain;
+  return (
+    source.openVantage(config, vantage.name, signal, round) ?? {
+      ...plain,
+      request: () => Promise.reject(new Error(repeatedVantage)),
+    }
+  );
+};
 
 /** For the local simulation and for tests: it can read no secret. */
 export const chains: Chains = createChains(

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { BatonError, type ErrorCode, type ErrorReason } from './errors.ts';
 
-const secretField = /(key|token|box|secret|seed|password)/i;
+const secretField = /(key|token|box|secret|seed|password|^auth$)/i;
 const publicField = /^(publicKeys?|kmsKey|keyId|keyDir|babeKey)$/;
 /** A private key that was pasted in the wrong place: 32 bytes in hex, or 64 in base64 or base58. */
 const privateKey = /\b(0x)?[0-9a-f]{64}\b|(?<![a-z0-9+/])[a-z0-9+/]{86,88}(?![a-z0-9+/])/i;
@@ -39,6 +39,11 @@ const describeValue = (value: unknown, path: readonly PropertyKey[]): string => 
   if (current !== null && typeof current === 'object') {
     return Array.isArray(current) ? `a list of ${current.length}` : 'an object';
   }
+  // A malformed URL cannot be taken apart, and anything after its host may be a credential.
+  const isInVantage =
+    path.includes('vantages') && !path.includes('verdict') && path.at(-1) !== 'name';
+  if (isInVantage && typeof current === 'string' && /[@?#=]|[^:/]\/./.test(current))
+    return '(not shown)';
   if (typeof current === 'bigint') return String(current).slice(0, maxShownLength);
   const text = JSON.stringify(current) ?? typeof current;
   return keyFields.length > 0 && privateKey.test(text)

@@ -15,6 +15,21 @@ const cachedMs = 60_000;
 /** The suffix of the copy that functions read while `baton lock-secrets` replaces a parameter. */
 export const movingSuffix = '.moving';
 
+/** The decrypted value, or null if the parameter does not exist. @throws the SDK's error. */
+export const readParameter = async (
+  client: SSMClient,
+  name: string,
+  signal: AbortSignal | undefined,
+): Promise<string | null> => {
+  try {
+    const command = new GetParameterCommand({ Name: name, WithDecryption: true });
+    return String((await client.send(command, withSignal(signal))).Parameter?.Value);
+  } catch (error) {
+    if ((error as Error).name === 'ParameterNotFound') return null;
+    throw error;
+  }
+};
+
 export interface SecretParameterOptions<S extends z.ZodType> {
   readonly client: SSMClient;
   readonly name: string;
@@ -64,15 +79,11 @@ export class SecretParameter<S extends z.ZodType> {
   async #fetch(name: string, signal: AbortSignal | undefined): Promise<z.output<S> | null> {
     const { client, fix, again = fix } = this.#options;
     try {
-      const { Parameter: found } = await client.send(
-        new GetParameterCommand({ Name: name, WithDecryption: true }),
-        withSignal(signal),
-      );
-      return this.#parse(String(found?.Value));
+      const text = await readParameter(client, name, signal);
+      return text === null ? null : this.#parse(text);
     } catch (cause) {
       if (cause instanceof BatonError) throw cause;
       const { name: kind } = cause as Error;
-      if (kind === 'ParameterNotFound') return null;
       throw new BatonError('WorkflowFailed', `parameter ${name} gives no answer: ${kind}`, {
         reason: 'ServiceUnreachable',
         cause,

@@ -15,8 +15,8 @@ import { movingSuffix } from './parameter.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * Re-encrypts the Slack, relay and power parameters under the stack's own key. Overwriting a
- * parameter would leave its earlier versions readable (`NAME:1`), so it is deleted and created
+ * Re-encrypts the Slack, relay, power and vantage parameters under the stack's own key. Overwriting
+ * a parameter would leave its earlier versions readable (`NAME:1`), so it is deleted and created
  * again. Functions read a copy in the meantime.
  *
  *     NAME          open ───────── deleted ┄┄┄┄┄ locked ──────────
@@ -136,7 +136,7 @@ export class StackSecrets {
       ({ NextToken } = page);
     } while (NextToken);
     return parameters.filter(({ Name = '' }) =>
-      /^\/[^/]+\/((slack|relay)(\.moving)?|power\/.+)$/.test(Name),
+      /^\/[^/]+\/((slack|relay)(\.moving)?|(power|vantage)\/.+)$/.test(Name),
     );
   }
 

@@ -49,7 +49,7 @@ const deps: Pick<Deps, WatchDeps> = {
     randomHex: make.randomHex(),
     records: make.fleetRecords(),
     lease: make.fleetLease(),
-    chains: make.chains(),
+    chains: make.watchChains(),
   },
   limits: make.fleetLimits(),
   approvals: make.approvals(),

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Execution, FullEvent, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { redactUrls } from '../../core/config/vantage.ts';
 import { plan as planSchema } from '../../core/failover/plan.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
@@ -177,8 +178,22 @@ const leaseRecord = (lease: Lease): BundleRecord => {
   };
 };
 
-/** These records must still match their hashes, and their schemas have no field for a secret. */
+/** These records must still match their hashes, and hold no secret. */
 const unredactedKinds: readonly string[] = ['plan', 'config'];
+
+/** A URL may hold a credential. Without it, the configuration no longer matches its hash. */
+const configRecord = ({ config, hash }: NonNullable<BundleSources['stored']>): BundleRecord => {
+  const redacted = {
+    ...config,
+    vantages: redactUrls(config.vantages),
+    nodes: redactUrls(config.nodes),
+  };
+  const isChanged = JSON.stringify(redacted) !== JSON.stringify(config);
+  return {
+    kind: 'config',
+    content: { hash, config: redacted, ...(isChanged && { redacted: true }) },
+  };
+};
 
 /** The value as it will be read back, without undefined fields. */
 const roundTrip = (value: unknown): Record<string, unknown> =>
@@ -199,7 +214,7 @@ export const buildRecords = (sources: BundleSources): BundleRecord[] => {
     },
     ...(input ? [{ kind: 'input', content: input }] : []),
     ...planRecords(events),
-    ...(stored ? [{ kind: 'config', content: { hash: stored.hash, config: stored.config } }] : []),
+    ...(stored ? [configRecord(stored)] : []),
     ...preconditionRecords(events),
     ...sources.approvals.map((approval) => ({ kind: 'people', content: { ...approval } })),
     ...evidenceRecords(sources),

@@ -19,8 +19,9 @@ import { createRemoteClients, type Home, parseHome } from '../../adapters/aws/re
 import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { StackSecrets } from '../../adapters/aws/secrets.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
+import { resolveFromParameters } from '../../adapters/aws/vantage-secrets.ts';
 import { Workflow } from '../../adapters/aws/workflow.ts';
-import { chains, type Chains } from '../../chains/index.ts';
+import { createChains, createConnect, type Chains } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type {
@@ -40,7 +41,9 @@ import { createStackReader } from '../doctor/stack-reader-aws.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { Output } from './output.ts';
 import { loadSettings, readStackVariables } from './settings.ts';
+import { createStackNetwork } from './stack-network.ts';
 import { promptAtTerminal, confirmAtTerminal } from './terminal.ts';
+import type { StackNetwork } from './vantage-reach.ts';
 
 /** The dependencies of every command. Tests build their own. */
 export interface Context {
@@ -61,6 +64,8 @@ export interface Context {
   readonly fenceTester: Pick<FenceTester, 'run'>;
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption' | 'adopt'>;
   readonly chains: Chains;
+  /** Absent for the local cloud, which reaches whatever this machine does. */
+  readonly network?: StackNetwork;
   /** Reads the state of the stack and its machines from AWS. */
   readonly stackReader: StackReader;
   readonly keys: Keys;
@@ -201,6 +206,10 @@ export const contextFromEnvironment = (output: Output): Context => {
   const table = parsed.data.BATON_TABLE;
   const identity = sts();
   const home = parseHome(parsed.data.BATON_STATE_MACHINE, parsed.data.BATON_KMS_KEY);
+  const resolveSecret = resolveFromParameters({
+    connect: () => ({ client: ssm(), path: `/${home.stack}/vantage/` }),
+    clock: systemClock,
+  });
   const context: Context = {
     table: { client, table },
     lease: new LeaseStore({ client, table }, (validator, error) => {
@@ -219,7 +228,10 @@ export const contextFromEnvironment = (output: Output): Context => {
       name: `${home.stack}-fence-test`,
     }),
     tableCheck: new TableCheck({ client, table }),
-    chains,
+    chains: createChains(createConnect({ clock: systemClock, resolveSecret, urgent: true }), {
+      stored: true,
+    }),
+    ...(process.env['BATON_LOCAL'] === undefined && { network: createStackNetwork(home.stack) }),
     stackReader: createHomeReader(home, parsed.data.BATON_KMS_KEY),
     keys: new Keys({ client: kms(), keyId: parsed.data.BATON_KMS_KEY }),
     kmsKeys: new KmsKeys({ clientFor: kms }),

@@ -97,6 +97,12 @@ const checkConfig = (
       'The configuration was changed after the plan was made: the bundle does not have the version that the plan used.',
     );
   }
+  if (stored['redacted'] === true) {
+    return unknown(
+      claim,
+      'Its recorded hash is the plan’s, but cannot be recomputed: parts of its URLs were removed, because they may hold credentials.',
+    );
+  }
   return hashJson(stored['config']) === stored['hash']
     ? holds(claim, 'The configuration is the one that the plan was made with.')
     : broken(claim, 'The configuration does not match its recorded hash.');

@@ -98,15 +98,15 @@ describe('is refused', () => {
     [
       'two vantages of one name',
       { vantages: [vantage('east', 1), vantage('east', 2)] },
-      refusal('vantages', 'two vantages share "east"', 'Give each vantage its own name and url.'),
+      refusal('vantages', 'two vantages share "east"', 'Give each vantage its own name.'),
     ],
     [
       'two vantages of one url',
       { vantages: [vantage('east', 1), vantage('west', 1)] },
       refusal(
         'vantages',
-        'two vantages share "http://127.0.0.1:1"',
-        'Give each vantage its own name and url.',
+        'vantages east and west are the same endpoint, http://127.0.0.1:1',
+        'Replace one with an independent endpoint: one that fails must not look like two that agree.',
       ),
     ],
     [

@@ -5,6 +5,7 @@ import { hasNodes, type MonitoredConfig, type ValidatorConfig } from './config.t
 import { windowMs } from './daily-window.ts';
 import { listMachineIds } from './power.ts';
 import { parseSlackUser } from './slack-names.ts';
+import { findSameEndpoint, redactUrl } from './vantage.ts';
 
 /** Cross-field checks of one validator, which its schema cannot express. */
 
@@ -73,15 +74,23 @@ const checkMachines = (config: ValidatorConfig): void => {
 
 const checkVantages = (config: MonitoredConfig): void => {
   const { policy } = config;
-  const duplicate =
-    findDuplicate(config.vantages.map(({ name }) => name)) ??
-    findDuplicate(config.vantages.map(({ url }) => url));
+  const duplicate = findDuplicate(config.vantages.map(({ name }) => name));
   if (duplicate !== undefined) {
     refuse(
       config,
       'vantages',
       `two vantages share "${duplicate}"`,
-      'Give each vantage its own name and url.',
+      'Give each vantage its own name.',
+    );
+  }
+  const same = findSameEndpoint(config.vantages);
+  if (same) {
+    const [first, second] = same;
+    refuse(
+      config,
+      'vantages',
+      `vantages ${first.name} and ${second.name} are the same endpoint, ${redactUrl(first.url)}`,
+      'Replace one with an independent endpoint: one that fails must not look like two that agree.',
     );
   }
   if (policy.verdict.vantages < 2 && hasNodes(config)) {

@@ -56,5 +56,57 @@ export const redactUrl = (url: string): string => {
   if (host === '') return '(not shown)';
   const user = username === '' && password === '' ? '' : '***@';
   const path = pathname.length > 1 ? '/***' : '';
+  if (user === '' && path === '' && search === '' && hash === '') return url;
   return `${protocol}//${user}${host}${path}${search === '' && hash === '' ? '' : '?***'}`;
+};
+
+/** Replaces the URLs of a configuration's vantages and nodes, for a copy that leaves the table. */
+export const redactUrls = <T extends { readonly url?: string | undefined }>(
+  entries: readonly T[],
+): T[] =>
+  entries.map((entry) =>
+    entry.url === undefined ? entry : { ...entry, url: redactUrl(entry.url) },
+  );
+
+/** A guess, for a warning only: a long random string, or a part that says what it is. */
+const tokenPattern = /\/(?=[^/]*\d)[\w-]{20,}|\/[^/]*(token|secret|key)/i;
+
+const findInlineSecret = (url: string): string | undefined => {
+  const { username, password, search, pathname } = new URL(url);
+  if (username !== '' || password !== '') return 'a password in its URL. Move it to auth.basic';
+  if (search !== '') return 'a query in its URL. If it holds a key, move it to auth.query';
+  return tokenPattern.test(pathname)
+    ? 'what looks like a token in its path. Move it to auth.path'
+    : undefined;
+};
+
+/** Credentials in a URL work, but everyone who reads the file or the stack's table has them. */
+export const listVantageWarnings = (config: {
+  readonly vantages: readonly { readonly name: string; readonly url: string }[];
+}): string[] =>
+  config.vantages.flatMap(({ name, url }) => {
+    const problem = findInlineSecret(url);
+    return problem === undefined
+      ? []
+      : `Vantage ${name} has ${problem}, so that it is not stored in clear text (docs/validators.md).`;
+  });
+
+/** The first two vantages that are one endpoint. */
+export const findSameEndpoint = <T extends { readonly url: string }>(
+  vantages: readonly T[],
+): readonly [first: T, second: T] | undefined => {
+  const seen = new Map<string, T>();
+  for (const vantage of vantages) {
+    const id = getEndpointId(vantage.url);
+    const first = seen.get(id);
+    if (first) return [first, vantage];
+    seen.set(id, vantage);
+  }
+  return undefined;
+};
+
+/** The first vantage of each endpoint. */
+export const listDistinct = <T extends { readonly url: string }>(vantages: readonly T[]): T[] => {
+  const ids = vantages.map(({ url }) => getEndpointId(url));
+  return vantages.filter((_, index) => ids.indexOf(ids[index] ?? '') === index);
 };

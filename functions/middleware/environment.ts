@@ -19,6 +19,8 @@ const variables = {
   BATON_INSPECT_DOCUMENT: z.string().prefault(''),
   /** The Parameter Store path of the power switches' secrets. */
   BATON_POWER_PATH: z.string().regex(/^\/[\w.-]{1,128}\/power\/$/),
+  /** The Parameter Store path of the vantages' credentials. */
+  BATON_VANTAGE_PATH: z.string().regex(/^\/[\w.-]{1,128}\/vantage\/$/),
   BATON_TOPIC: arn,
   /** Region of the table and the state machine. */
   BATON_HOME_REGION: z.string().min(4),

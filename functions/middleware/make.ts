@@ -21,6 +21,7 @@ import { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import { Command } from '../../adapters/aws/ssm-command.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
 import { DecisionSender, TaskCanceller } from '../../adapters/aws/task-tokens.ts';
+import { resolveFromParameters } from '../../adapters/aws/vantage-secrets.ts';
 import { Workflow } from '../../adapters/aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -163,7 +164,17 @@ export const slack = (): Slack => new Slack({ settings: slackSettings(), clock: 
 export const slackThreads = (): SlackThreads =>
   new SlackThreads({ table: table(), randomHex: runtime.randomHex });
 export const stateMachine = (): string => readEnv('BATON_STATE_MACHINE');
-export const chains = (): everyChain.Chains => everyChain.chains;
+const createChains = (urgent: boolean): everyChain.Chains => {
+  const connect = () => ({ client: clients.ssm(), path: readEnv('BATON_VANTAGE_PATH') });
+  const resolveSecret = resolveFromParameters({ connect, clock: clock() });
+  return everyChain.createChains(
+    everyChain.createConnect({ clock: clock(), resolveSecret, urgent }),
+    { stored: true },
+  );
+};
+export const chains = (): everyChain.Chains => createChains(true);
+/** For Watch, which backs off for longer from a vantage that answers 429. */
+export const watchChains = (): everyChain.Chains => createChains(false);
 export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const relayLog = (): RelayLog => new RelayLog(table());

@@ -193,7 +193,7 @@ export const handler = createHandler({ name: 'Watch', ...contract }, watch, {
   approvals: make.approvals,
   taskCanceller: make.taskCanceller,
   notify: make.notify,
-  chains: make.chains,
+  chains: make.watchChains,
   inspectCommand: make.localInspectCommand,
   metrics: make.metrics,
   lastHeads: () => lastHeads,

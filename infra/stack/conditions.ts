@@ -36,6 +36,7 @@ export const conditions = {
   CarriesTo: atHome(isSet('CarryToKeyArn')),
   CarriesFrom: isSet('CarryFromRoleArn'),
   HasPowerNetwork: atHome(hasItems('PowerSubnetIds')),
+  HasVantageNetwork: hasItems('VantageSubnetIds'),
   HasAlertTest: atHome(not(is('AlertTestEvery', 'never'))),
   HasPipeline: atHome(isSet('PipelineRoleArn')),
   HasDeployer: or({ Condition: 'HumanRoles' }, { Condition: 'HasPipeline' }),
@@ -77,6 +78,14 @@ export const rules = {
       assert(
         bothOrNeither(isEmptyList('PowerSubnetIds'), isEmptyList('PowerSecurityGroupIds')),
         'Give both PowerSubnetIds and PowerSecurityGroupIds, or neither.',
+      ),
+    ],
+  },
+  VantageNetworkIsWhole: {
+    Assertions: [
+      assert(
+        bothOrNeither(isEmptyList('VantageSubnetIds'), isEmptyList('VantageSecurityGroupIds')),
+        'Give both VantageSubnetIds and VantageSecurityGroupIds, or neither.',
       ),
     ],
   },

@@ -25,6 +25,7 @@ export const globals = {
         BATON_REJOIN_DOCUMENT: when('Home', prefixed('rejoin')),
         BATON_INSPECT_DOCUMENT: when('Home', prefixed('inspect')),
         BATON_POWER_PATH: when('Home', sub(`/${stack}/power/`)),
+        BATON_VANTAGE_PATH: sub(`/${stack}/vantage/`),
         BATON_TOPIC: ref('Topic'),
         BATON_HOME_REGION: when('Home', ref('AWS::Region'), ref('HomeRegion')),
         BATON_DRY_RUN: ref('DryRun'),

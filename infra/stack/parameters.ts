@@ -113,9 +113,25 @@ export const parameters = {
         "nodes' Regions.",
     ),
   ),
+  VantageSubnetIds: list(
+    matching(
+      '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
+      'empty, or ids of subnets',
+      'Comma-separated subnets in which the functions that probe the chain run, for vantages with ' +
+        'private addresses (docs/validators.md). If empty, they run outside any VPC.',
+    ),
+  ),
+  VantageSecurityGroupIds: list(
+    matching(
+      '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$',
+      'empty, or ids of security groups',
+      'Security groups of the functions that probe. They must allow outbound traffic to the ' +
+        'vantages, and HTTPS to DynamoDB, KMS, SNS, SSM and Step Functions.',
+    ),
+  ),
   RelayEnabled: flag(
     false,
-    'true: alerts also go to PagerDuty, Opsgenie, Telegram or webhooks. This needs the SSM ' +
+    'true: alerts also go to pagers, chats or webhooks. This needs the SSM ' +
       'parameter described in docs/alerts.md. false: the stack creates no relay.',
   ),
   CreateHumanRoles: flag(
@@ -253,6 +269,7 @@ export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>>
     'AlertTestAnswerHours',
     'FenceTestEvery',
   ],
+  'Vantages in your network': ['VantageSubnetIds', 'VantageSecurityGroupIds'],
   'Power switches in your network': ['PowerSubnetIds', 'PowerSecurityGroupIds'],
   People: [
     'CreateHumanRoles',

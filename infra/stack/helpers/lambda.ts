@@ -12,6 +12,7 @@ import {
 } from './cloudformation.ts';
 import { allow, deny, inlinePolicy, role, trust, type Statements } from './iam.ts';
 import type { FunctionId } from './logical-ids.ts';
+import { readVantageSecrets } from './statements.ts';
 import type { Intrinsic, Properties } from './values.ts';
 
 interface LambdaOptions {
@@ -30,6 +31,8 @@ interface LambdaOptions {
   readonly onFailure?: Properties;
   /** Runs in PowerSubnetIds, if that parameter is set. */
   readonly inPowerNetwork?: true;
+  /** Sends requests to vantages: reads their credentials, and runs in VantageSubnetIds if set. */
+  readonly probes?: true;
   /** Names the role after the function, so that a key policy can refer to it by name. */
   readonly namedRole?: true;
   readonly roleMetadata?: Properties;
@@ -62,16 +65,19 @@ const esbuild = (entry: string): Properties => ({
   },
 });
 
-const powerNetwork = when('HasPowerNetwork', {
-  SubnetIds: ref('PowerSubnetIds'),
-  SecurityGroupIds: ref('PowerSecurityGroupIds'),
-});
+type Network = 'Power' | 'Vantage';
+
+const vpcConfig = (network: Network): Intrinsic =>
+  when(`Has${network}Network`, {
+    SubnetIds: ref(`${network}SubnetIds`),
+    SecurityGroupIds: ref(`${network}SecurityGroupIds`),
+  });
 
 /**
  * The Lambda service uses the function's role to create its network interfaces, and these actions
  * cannot be limited to resources. They are therefore denied to the function's own code.
  */
-const networkPolicy = (name: string): Intrinsic => {
+const networkPolicy = (name: string, network: Network): Intrinsic => {
   const actions = [
     'ec2:AssignPrivateIpAddresses',
     'ec2:CreateNetworkInterface',
@@ -84,7 +90,7 @@ const networkPolicy = (name: string): Intrinsic => {
     ArnEquals: { 'lambda:SourceFunctionArn': arn('lambda', `function:${stack}-${name}`) },
   };
   const statements = [allow('Attach', actions, '*'), deny('NotByItsCode', actions, '*', fromCode)];
-  return when('HasPowerNetwork', inlinePolicy('network', statements));
+  return when(`Has${network}Network`, inlinePolicy('network', statements));
 };
 
 type LambdaResources<Id extends FunctionId> = Record<
@@ -97,7 +103,8 @@ export const lambda = <Id extends FunctionId>(
   id: Id,
   options: LambdaOptions,
 ): LambdaResources<Id> => {
-  const { condition, entry, route, inPowerNetwork } = options;
+  const { condition, entry, route, inPowerNetwork, probes } = options;
+  const network = (inPowerNetwork && 'Power') ?? (probes && 'Vantage');
   const name = basename(entry, '.ts');
   const handler: Resource = {
     Type: 'AWS::Serverless::Function',
@@ -108,7 +115,7 @@ export const lambda = <Id extends FunctionId>(
       Description: options.description,
       Handler: `${name}.handler`,
       Role: getArn(`${id}Role`),
-      VpcConfig: inPowerNetwork && powerNetwork,
+      VpcConfig: network && vpcConfig(network),
       Timeout: options.timeoutSeconds,
       MemorySize: options.memoryMb,
       Events: route && {
@@ -123,6 +130,7 @@ export const lambda = <Id extends FunctionId>(
   };
   const policy = inlinePolicy('work', [
     ...options.statements,
+    ...(probes ? [readVantageSecrets] : []),
     allow('OwnLog', ['logs:CreateLogStream', 'logs:PutLogEvents'], getArn(`${id}Logs`)),
     // X-Ray has no resource-level permissions.
     allow('Trace', ['xray:PutTraceSegments', 'xray:PutTelemetryRecords'], '*'),
@@ -135,7 +143,7 @@ export const lambda = <Id extends FunctionId>(
       name: options.namedRole && name,
       metadata: options.roleMetadata,
       trust: [trust({ Service: 'lambda.amazonaws.com' })],
-      policies: inPowerNetwork ? [policy, networkPolicy(name)] : [policy],
+      policies: network ? [policy, networkPolicy(name, network)] : [policy],
     }),
   } as LambdaResources<Id>;
 };

@@ -126,6 +126,13 @@ export const parameterArnInAnyRegion = (name: string): Intrinsic =>
 export const readSecret = (sid: string, name: 'slack' | 'relay'): Statement =>
   allow(sid, 'ssm:GetParameter', [parameterArn(name), parameterArn(`${name}.moving`)]);
 
+/** The credentials of RPC providers. A role with this statement also needs SecretsKey. */
+export const readVantageSecrets = allow(
+  'ReadVantageSecrets',
+  'ssm:GetParameter',
+  parameterArn('vantage/*'),
+);
+
 /**
  * With access to these parameters, a caller could approve in Slack under any name, close pages, or
  * fake the confirmation that a machine is off.

@@ -57,6 +57,7 @@ export const approvals = {
   ...lambda('Answer', {
     condition: 'Home',
     entry: 'operators/answer.ts',
+    probes: true,
     description: 'Counts the answer of a person whom API Gateway has identified.',
     timeoutSeconds: 15,
     memoryMb: 256,

@@ -29,6 +29,7 @@ export const failoverSteps = {
   ...lambda('Assess', {
     condition: 'Home',
     entry: 'failover/assess.ts',
+    probes: true,
     description:
       'Probes afresh, reads the lease and the nodes, and makes the plan that people approve.',
     timeoutSeconds: 50,
@@ -60,6 +61,7 @@ export const failoverSteps = {
   ...lambda('RequestApproval', {
     condition: 'Home',
     entry: 'failover/request-approval.ts',
+    probes: true,
     description: 'Stores what waits for people and tells them.',
     timeoutSeconds: 30,
     memoryMb: 256,
@@ -84,6 +86,7 @@ export const failoverSteps = {
   ...lambda('TakeTerm', {
     condition: 'Home',
     entry: 'failover/take-term.ts',
+    probes: true,
     description: 'Takes exactly the assessed term, after it judged plan and approval again.',
     timeoutSeconds: 30,
     memoryMb: 256,
@@ -116,6 +119,7 @@ export const failoverSteps = {
   ...lambda('Verify', {
     condition: 'Home',
     entry: 'failover/verify.ts',
+    probes: true,
     description: "Looks for the holder's signatures on the chain, from outside.",
     timeoutSeconds: 30,
     memoryMb: 256,

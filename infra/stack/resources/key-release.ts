@@ -77,6 +77,7 @@ export const keyRelease = {
   ...lambda('ReleaseKey', {
     condition: 'Home',
     entry: 'failover/release-key.ts',
+    probes: true,
     description:
       'Seals the key for the new holder and publishes it with the lease, only from FENCED.',
     timeoutSeconds: 30,
@@ -104,6 +105,7 @@ export const keyRelease = {
   ...lambda('Reinstate', {
     condition: 'Home',
     entry: 'failover/reinstate.ts',
+    probes: true,
     description: 'Gives a new term to the recorded active itself.',
     timeoutSeconds: 30,
     memoryMb: 256,

@@ -27,6 +27,7 @@ import {
   putItems,
   readApprovals,
   readItems,
+  readVantageSecrets,
   signingKeyArns,
 } from '../helpers/statements.ts';
 import type { Intrinsic } from '../helpers/values.ts';
@@ -195,6 +196,9 @@ export const operators = {
       allow('SeeKey', 'kms:DescribeKey', [getArn('CustodyKey'), getArn('SecretsKey')]),
       // Shows the names and KMS keys of parameters, never their values.
       allow('SeeParameters', 'ssm:DescribeParameters', '*'),
+      // Commands probe the vantages. The key's policy allows decrypting only their parameters.
+      readVantageSecrets,
+      allow('OpenVantageSecrets', 'kms:Decrypt', getArn('SecretsKey')),
       when(
         'HasSigningKeys',
         allow('SeeSigningKeys', ['kms:GetPublicKey', 'kms:GetKeyPolicy'], signingKeyArns),

@@ -1,10 +1,11 @@
 /**
- * The KMS key for the SSM parameters of Slack, the relay and the power switches. The AWS managed
- * key for SSM is not used, because it would decrypt them for every machine in the account.
+ * The KMS key for the SSM parameters of Slack, the relay, the power switches and the vantages. The
+ * AWS managed key for SSM is not used, because it would decrypt them for every machine in the account.
  */
 import { getArn, ref, stack, sub, when, type Resources } from '../helpers/cloudformation.ts';
 import { accountRoot, allowOnKey } from '../helpers/iam.ts';
 import { keyProperties } from '../helpers/kms.ts';
+import { parameterArn } from '../helpers/statements.ts';
 
 const viaSsm = { 'kms:ViaService': sub('ssm.${AWS::Region}.${AWS::URLSuffix}') };
 
@@ -27,11 +28,23 @@ export const secrets = {
             getArn('FenceTestRole'),
             getArn('RejoinRole'),
             getArn('RequestApprovalRole'),
+            getArn('WatchRole'),
+            getArn('AssessRole'),
+            getArn('TakeTermRole'),
+            getArn('ReleaseKeyRole'),
+            getArn('ReinstateRole'),
+            getArn('VerifyRole'),
+            getArn('AnswerRole'),
             when('HasSlack', getArn('SlackRole')),
             when('HasSlack', getArn('AnnounceRole')),
             when('HasRelay', getArn('RelayRole')),
           ],
         },
+      }),
+      // Commands probe too. DoctorPolicy grants this to the operators.
+      allowOnKey('OperatorsReadVantages', accountRoot, 'kms:Decrypt', {
+        StringEquals: viaSsm,
+        StringLike: { 'kms:EncryptionContext:PARAMETER_ARN': parameterArn('vantage/*') },
       }),
     ]),
   },

@@ -30,6 +30,7 @@ export const slack = {
   ...lambda('Slack', {
     condition: 'HasSlack',
     entry: 'operators/slack.ts',
+    probes: true,
     description:
       "Counts the answer of a person who pressed a button in Slack or sent its dialog; Slack's " +
       'signature identifies it.',

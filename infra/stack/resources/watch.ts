@@ -109,6 +109,7 @@ export const watch = {
   // The only function of a vantage stack. It starts failovers in the home stack.
   ...lambda('Watch', {
     entry: 'watch/watch.ts',
+    probes: true,
     description: 'Probes every validator every few seconds and starts a failover on a verdict.',
     timeoutSeconds: 120,
     memoryMb: ref('WatchMemoryMb'),

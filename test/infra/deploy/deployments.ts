@@ -52,11 +52,13 @@ export const deployments: readonly Deployment[] = [
     },
   },
   {
-    name: 'home with power switches in a network of its own',
+    name: 'home with power switches and vantages in a network of its own',
     region: 'eu-central-1',
     parameters: {
       PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
       PowerSecurityGroupIds: 'sg-0123456789abcdef0',
+      VantageSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
+      VantageSecurityGroupIds: 'sg-0123456789abcdef1',
     },
   },
 ];

@@ -1,4 +1,5 @@
-import { join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { deployments, resolved } from './deployments.ts';
@@ -50,4 +51,35 @@ test("only the functions that call power switches join the operator's network, a
       new RegExp(`"Effect":"Deny".*function:baton-${name}"`),
     );
   }
+});
+
+test('every function that probes joins the network of the vantages and may read their secrets, and no other does', () => {
+  const network = {
+    VantageSubnetIds: 'subnet-0123456789abcdef0',
+    VantageSecurityGroupIds: 'sg-0123456789abcdef0',
+  };
+  const listWith = (stack: ReturnType<typeof resolve>, suffix: string, text: string): string[] =>
+    Object.entries(stack.resources)
+      .filter(([id, resource]) => id.endsWith(suffix) && JSON.stringify(resource).includes(text))
+      .map(([id]) => id.slice(0, -suffix.length))
+      .sort();
+  const root = join(import.meta.dirname, '..', '..', '..', 'functions');
+  const probing = readdirSync(root, { recursive: true, encoding: 'utf8' })
+    .filter((file) => /(?<!\.test)\.ts$/.test(file))
+    .filter((file) => /chains: make\./.test(readFileSync(join(root, file), 'utf8')))
+    .map((file) =>
+      basename(file, '.ts').replaceAll(/(?:^|-)(.)/g, (_, c: string) => c.toUpperCase()),
+    )
+    .sort();
+  expect(probing).toContain('Watch');
+  const made = resolve(home, { ...network, SlackEnabled: 'true' });
+  expect(listWith(made, 'Function', 'VpcConfig')).toEqual(probing);
+  expect(listWith(made, 'Role', 'CreateNetworkInterface')).toEqual(probing);
+  expect(listWith(made, 'Role', 'parameter/baton/vantage/*')).toEqual(probing);
+  for (const id of probing) {
+    expect(JSON.stringify(made.resources['SecretsKey'])).toContain(
+      made.attribute(`${id}Role`, 'Arn'),
+    );
+  }
+  expect(listWith(resolve(vantage, network), 'Function', 'VpcConfig')).toEqual(['Watch']);
 });

@@ -33,7 +33,7 @@ export const checkovSkips: readonly Skip[] = [
     resources: functions,
     reason:
       "They call AWS and the vantages' public RPC endpoints. In a VPC they would need a NAT gateway, which is one more thing that can fail while a validator " +
-      'is down, and they serve no client inside a VPC.',
+      'is down, and they serve no client inside a VPC. VantageSubnetIds puts those that probe into one.',
   },
   {
     check: 'CKV_AWS_173',

@@ -18,6 +18,7 @@ import { recordSharedMachineCalls } from './power.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
 import { recordSlackCalls } from './slack.ts';
+import { recordVantageCalls } from './vantages.ts';
 import { resolveStack, vantageParameters, type Stack } from './stack.ts';
 
 /**
@@ -410,6 +411,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordSlackCalls(recorder.onCall);
   await recordConsoleCalls(recorder.onCall);
   await recordRelayCalls(recorder.onCall);
+  await recordVantageCalls(recorder.onCall);
   await recordFenceCalls(recorder.onCall);
   await recordSharedMachineCalls(recorder.onCall);
   recorder.addServices();

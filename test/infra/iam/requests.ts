@@ -32,11 +32,12 @@ export const through = (
 };
 
 /** SSM decrypts a parameter on the caller's behalf. */
-export const openSecret = ({ resolved }: Stack): AnonymousRequest => ({
+export const openSecret = ({ resolved }: Stack, parameterArn = ''): AnonymousRequest => ({
   action: 'kms:Decrypt',
   resource: resolved.attribute('SecretsKey', 'Arn'),
   context: {
     'kms:ViaService': `ssm.${resolved.region}.${resolved.suffix}`,
+    'kms:EncryptionContext:PARAMETER_ARN': parameterArn,
     'kms:CallerAccount': account,
   },
 });
@@ -151,13 +152,8 @@ export const instanceArn = (stack: Stack, id: string): string =>
 
 const ssm = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   if (action === 'GetParameter') {
-    return [
-      {
-        action: 'ssm:GetParameter',
-        resource: buildArn(stack, 'ssm', `parameter${String(input['Name'])}`),
-      },
-      openSecret(stack),
-    ];
+    const resource = buildArn(stack, 'ssm', `parameter${String(input['Name'])}`);
+    return [{ action: 'ssm:GetParameter', resource }, openSecret(stack, resource)];
   }
   if (action === 'GetDocument') {
     return [

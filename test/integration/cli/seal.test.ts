@@ -47,7 +47,7 @@ const expectRefused = async (reason: string, key: string, ...more: string[]): Pr
 const startVantages = async (response: unknown): Promise<object[]> => {
   const server = await serveRpc(() => response);
   onTestFinished(() => server.close());
-  return ['a', 'b'].map((name) => ({ name, url: `${server.url}/?${name}` }));
+  return ['a', 'b'].map((name) => ({ name, url: `${server.url}/${name}` }));
 };
 
 describe.each(savedForms)('saved as %s', (_, save) => {

@@ -23,7 +23,7 @@ const server = createServer((request, response) => {
   if (request.url === '/start') chainState.counting = true;
   if (request.url === '/stop' && !chainState.deaf) chainState.counting = false;
   const body =
-    request.url === '/tally'
+    request.url?.endsWith('/tally') === true
       ? { head: chainState.head, accounts: { me: chainState.own } }
       : { counting: chainState.counting, last: chainState.own, head: chainState.head };
   response.end(JSON.stringify(body));
@@ -45,7 +45,7 @@ const makeFile = (overrides: object = {}, more: object = {}): unknown => ({
       ],
       vantages: [
         { name: 'one', url },
-        { name: 'two', url: `${url}/` },
+        { name: 'two', url: `${url}/two` },
       ],
       policy: { approvers: ['role/a'], ...overrides },
     },

@@ -1,0 +1,84 @@
+import { createServer, type RequestListener, type Server } from 'node:http';
+import { gzipSync } from 'node:zlib';
+import { afterEach, expect, test } from 'vitest';
+import { closeServer, listen } from '../../local/loopback.ts';
+import { createSender, type OutgoingRequest, type Send } from './http-client.ts';
+
+const servers: Server[] = [];
+afterEach(async () => {
+  await Promise.all(servers.splice(0).map(closeServer));
+});
+const serve = async (listener: RequestListener): Promise<{ url: string; server: Server }> => {
+  const server = createServer(listener);
+  servers.push(server);
+  return { url: await listen(server), server };
+};
+const get = (send: Send, url: string, change: Partial<OutgoingRequest> = {}) =>
+  send(
+    { url: new URL(url), headers: {}, timeoutMs: 5_000, maxBytes: 1_000, ...change },
+    new AbortController().signal,
+  );
+
+test('reuses its connection, and replaces one that the server has dropped', async () => {
+  const ports: unknown[] = [];
+  const { url } = await serve(({ socket }, response) => {
+    if (ports.push(socket.remotePort) === 3) socket.resetAndDestroy();
+    else response.end('{}');
+  });
+  const send = createSender({});
+  for (let count = 0; count < 3; count += 1) expect((await get(send, url)).text).toBe('{}');
+  expect([ports.length, new Set(ports).size]).toEqual([4, 2]);
+});
+
+test('limits the size after decompression', async () => {
+  const { url } = await serve((request, response) => {
+    response.setHeader('content-encoding', 'gzip');
+    response.end(gzipSync('x'.repeat(Number(request.url?.slice(1)))));
+  });
+  expect((await get(createSender({}), `${url}/1000`)).text).toHaveLength(1_000);
+  await expect(get(createSender({}), `${url}/1001`)).rejects.toThrow('larger than 1000 bytes');
+});
+
+test('reports Retry-After, and follows no redirect', async () => {
+  const { url } = await serve((request, response) => {
+    response
+      .writeHead(Number(request.url?.slice(1)), { 'retry-after': '7', location: '/200' })
+      .end();
+  });
+  expect(await get(createSender({}), `${url}/429`)).toMatchObject({ status: 429, retryAfter: '7' });
+  expect(await get(createSender({}), `${url}/302`)).toMatchObject({ status: 302 });
+});
+
+test('times out in the middle of a body', async () => {
+  const { url } = await serve((_, response) => response.write('{'));
+  await expect(get(createSender({}), url, { timeoutMs: 50 })).rejects.toThrow(
+    'no response within 50 ms',
+  );
+});
+
+test('does not quote a header that it cannot send', async () => {
+  const { url } = await serve((_, response) => response.end());
+  await expect(get(createSender({}), url, { headers: { key: 'SECRET\n1' } })).rejects.toThrow(
+    /^a header contains an invalid character \(ERR_INVALID_CHAR\)$/,
+  );
+});
+
+test('uses the proxies for other machines, and never for this one', async () => {
+  const proxy = await serve((request, response) => response.end(`proxied ${request.url}`));
+  const tunnels: unknown[] = [];
+  proxy.server.on('connect', (request, socket) => {
+    tunnels.push([request.url, request.headers['proxy-authorization']]);
+    socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+  });
+  const own = await serve((_, response) => response.end('direct'));
+  const send = createSender({
+    HTTP_PROXY: proxy.url,
+    https_proxy: proxy.url.replace('//', '//ops:SECRET@'),
+  });
+  expect((await get(send, 'http://rpc.test/status')).text).toBe('proxied http://rpc.test/status');
+  expect((await get(send, own.url)).text).toBe('direct');
+  await expect(get(send, 'https://rpc.test/token')).rejects.toThrow(
+    /^the proxy did not connect to it \(ERR_PROXY_TUNNEL\)$/,
+  );
+  expect(tunnels).toEqual([['rpc.test:443', `Basic ${btoa('ops:SECRET')}`]]);
+});

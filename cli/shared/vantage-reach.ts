@@ -1,0 +1,87 @@
+import { isIP } from 'node:net';
+import { isPublic } from '../../adapters/alerts/public-address.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { isLoopback } from '../../adapters/os/proxy.ts';
+import type { MonitoredConfig, Vantage } from '../../core/config/config.ts';
+import { listReferences, listVantageWarnings } from '../../core/config/vantage.ts';
+import { BatonError } from '../../core/errors.ts';
+
+/** Whether the stack can use a vantage. A command's own probes succeed from a laptop on the VPN. */
+
+export interface StackNetwork {
+  /** Whether the functions that probe run in the operator's VPC. */
+  readonly hasSubnets: () => Promise<boolean>;
+  /** The addresses of a host name, as this machine resolves it. */
+  readonly resolve: (host: string) => Promise<readonly string[]>;
+}
+
+/** @throws BatonError ConfigInvalid if a secret is only in an environment variable. */
+export const requireParameters = ({ id, vantages }: MonitoredConfig): void => {
+  for (const { name, auth } of vantages) {
+    const env = listReferences(auth).find(({ parameter }) => parameter === undefined)?.env;
+    if (env === undefined) continue;
+    throw new BatonError(
+      'ConfigInvalid',
+      `${id}: vantage ${name} takes a secret from the variable ${env}, which only baton watch can read`,
+      {
+        field: `${id}.vantages`,
+        fix: `Store the secret as the SSM parameter /STACK/vantage/NAME, and write {env: ${env}, parameter: NAME} (docs/validators.md).`,
+      },
+    );
+  }
+};
+
+const privateNamePattern = /^[^.]+$|\.(local|internal|lan|home\.arpa)$/;
+
+const findProblem = async (
+  network: StackNetwork,
+  { name, url }: Vantage,
+): Promise<string | null> => {
+  const { hostname } = new URL(url);
+  if (isLoopback(hostname)) {
+    return `Vantage ${name} is at ${hostname}, which the stack can never reach. Use the machine's network address.`;
+  }
+  const host = hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
+  const isName = isIP(host) === 0;
+  const addresses = isName
+    ? await network.resolve(host).catch(logAndReturn<string[]>(`Resolving ${host}`, []))
+    : [host];
+  const isPrivate =
+    addresses.length === 0 ? privateNamePattern.test(host) : !addresses.some(isPublic);
+  if (!isPrivate) return null;
+  if (await network.hasSubnets().catch(logAndReturn("Reading the stack's subnets", false))) {
+    return null;
+  }
+  return `Vantage ${name} has the private address ${host}, which the stack reaches only from your VPC. Set the stack parameters VantageSubnetIds and VantageSecurityGroupIds, or use a public endpoint.`;
+};
+
+/** @param network undefined in the local cloud, which runs on this machine. */
+export const listUnreachable = async (
+  network: StackNetwork | undefined,
+  { vantages }: MonitoredConfig,
+): Promise<string[]> => {
+  if (network === undefined) return [];
+  const problems = await Promise.all(vantages.map((vantage) => findProblem(network, vantage)));
+  return problems.filter((problem) => problem !== null);
+};
+
+/** For `plan` and `apply`: each warning once, with the validators that it concerns. */
+export const listFileWarnings = async (
+  network: StackNetwork | undefined,
+  configs: readonly MonitoredConfig[],
+): Promise<string[]> => {
+  const results = await Promise.all(
+    configs.map(async (config) => ({
+      id: config.id,
+      warnings: [...(await listUnreachable(network, config)), ...listVantageWarnings(config)],
+    })),
+  );
+  const affected = new Map<string, string[]>();
+  for (const { id, warnings } of results) {
+    for (const warning of warnings) affected.set(warning, [...(affected.get(warning) ?? []), id]);
+  }
+  return [...affected].map(
+    ([warning, [id, ...others]]) =>
+      `! ${id}${others.length === 0 ? '' : ` and ${others.length} more`}: ${warning}`,
+  );
+};
