@@ -1,4 +1,3 @@
-import type { MonitoredConfig } from '../config/config.ts';
 import type { Condition, Conditions } from './reading.ts';
 import {
   applyConditions,
@@ -14,8 +13,9 @@ const unobservableWarningMs = 5 * 60_000;
 const unobservableCriticalMs = 20 * 60_000;
 const maxShadowFailovers = 10;
 
-const describeFailing = ({ vantages }: MonitoredConfig, { details }: ProbeState): Condition => {
-  const caveat = vantages.length < 2 ? ', once a second vantage had agreed' : '';
+const describeFailing = ({ details, vantages }: ProbeState): Condition => {
+  const isConfirmed = Object.values(vantages).filter(Boolean).length >= 2;
+  const caveat = isConfirmed ? '' : ', once a second vantage had agreed';
   return {
     severity: 'critical',
     message: `It has stopped signing. ${details}\nWith a standby, Baton would have started a failover now${caveat}. It moves nothing.`,
@@ -41,11 +41,7 @@ const describeUnobservable = (record: HealthRecord, { details, atMs }: ProbeStat
 };
 
 /** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
-const toConditions = (
-  config: MonitoredConfig,
-  record: HealthRecord,
-  probe: ProbeState,
-): Conditions => {
+const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
   const advancing = { ChainHalted: null, Unobservable: null };
   switch (probe.state) {
     case 'healthy':
@@ -54,11 +50,11 @@ const toConditions = (
     case 'suspect':
       return advancing;
     case 'failing':
-      return { ...advancing, NotSigning: describeFailing(config, probe) };
+      return { ...advancing, NotSigning: describeFailing(probe) };
     case 'halted':
       return { ChainHalted: describeHalt(probe), Unobservable: null };
     case 'unobservable':
-      return { Unobservable: describeUnobservable(record, probe) };
+      return { Unobservable: describeUnobservable(record, probe), HealthUnknown: null };
   }
 };
 
@@ -74,14 +70,10 @@ const updateShadowFailovers = (
   return isOver ? failovers.with(-1, { ...last, endedMs: atMs }) : null;
 };
 
-export const applyVerdict = (
-  config: MonitoredConfig,
-  record: HealthRecord,
-  probe: ProbeState,
-): HealthRecord => {
+export const applyVerdict = (record: HealthRecord, probe: ProbeState): HealthRecord => {
   const shadowFailovers = updateShadowFailovers(record.shadowFailovers ?? [], probe);
   return {
-    ...applyConditions(record, toConditions(config, record, probe), probe.atMs),
+    ...applyConditions(record, toConditions(record, probe), probe.atMs),
     ...(shadowFailovers && { shadowFailovers }),
     probe,
   };

@@ -17,6 +17,8 @@ export interface VantageView {
   readonly noDuty?: NoDuty;
   /** Null if the vantage could not evaluate the validator. */
   readonly head: number | null;
+  /** The head at its last successful probe. */
+  readonly lastHead?: number | null;
   /** The newest block, on chains where `head` is the last finalized one. */
   readonly tip?: number;
   /** How long `head` has been unchanged. */
@@ -82,7 +84,7 @@ const toBlind = ({ name }: VantageView, sentence: string): VantageView => ({
 
 /** One block of difference proves nothing: a node can commit a block just before it is cut off. */
 const discardIfHung = (view: VantageView, views: readonly VantageView[]): VantageView => {
-  const newest = Math.max(...views.map(({ head }) => head ?? 0));
+  const newest = Math.max(...views.map(({ head, lastHead }) => head ?? lastHead ?? 0));
   return isStalled(view) && view.head !== null && newest > view.head + 1
     ? toBlind(view, `It is stuck at ${view.head}, while another vantage is at ${newest}.`)
     : view;
@@ -180,6 +182,18 @@ const addHolderReport = (
     sentence: `${blind.sentence} The holder's guard counts in its place, and reports: ${guards.holder?.distress ?? 'it does not sign.'}`,
   };
   return views.map((view) => (view === blind ? replacement : view));
+};
+
+/**
+ * For a validator that no failover acts on. One vantage that sees its misses is enough for an alert,
+ * so each blind vantage adopts that one's observation, and keeps its own message.
+ */
+export const fillInForBlind = (views: readonly VantageView[]): readonly VantageView[] => {
+  const witness = views.find(({ observation }) => observation === 'failing') ?? views.find(isIdle);
+  if (!witness) return views;
+  return views.map((view) =>
+    view.head === null ? { ...witness, name: view.name, sentence: view.sentence } : view,
+  );
 };
 
 export interface CheckedViews {

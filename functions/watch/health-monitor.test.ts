@@ -32,7 +32,7 @@ type Reading = keyof typeof readings;
 /** Restarts the monitor every `restartSeconds`, from its saved record. */
 const watchFor = async (
   seconds: number,
-  observe: (second: number) => Reading,
+  observe: (second: number, vantage: number) => Reading,
   { vantages = 2, restartSeconds = 20 } = {},
 ) => {
   const base = makeConfig();
@@ -44,7 +44,13 @@ const watchFor = async (
   const deps: HealthMonitorDeps = {
     clock,
     chains: {
-      probe: async (_, __, previous) => readings[observe(getSecond())](getSecond(), previous),
+      probe: async (_, vantage, previous) =>
+        readings[
+          observe(
+            getSecond(),
+            config.vantages.findIndex(({ name }) => name === vantage),
+          )
+        ](getSecond(), previous),
     } as Pick<Chains, 'probe'> as Chains,
     notify: { send: async (notice) => sent.push({ ...notice, second: getSecond() }) > 0 },
     load: async () => record && healthRecord.parse(JSON.parse(JSON.stringify(record))),
@@ -104,4 +110,18 @@ test('a halt is found although no watcher lives as long as it takes', async () =
 test('a validator out of the set is inactive, and not unobservable', async () => {
   const { lines, record } = await watchFor(1_500, () => 'jailed');
   expect([lines, record?.probe?.state]).toEqual([[], 'inactive']);
+});
+
+test('misses alert although the other vantage is down', async () => {
+  const { sent } = await watchFor(600, (_, vantage) => (vantage === 0 ? 'failing' : 'blind'));
+  expect(sent).toMatchObject([{ second: 10, severity: 'critical' }]);
+  expect(sent[0]?.message).toContain('a second vantage');
+});
+
+test('a stuck vantage is no halt, even while a request to the other one fails', async () => {
+  const { lines } = await watchFor(300, (second, vantage) => {
+    if (vantage === 0) return second < 30 ? 'signing' : 'still';
+    return second === 200 ? 'blind' : 'signing';
+  });
+  expect(lines).toEqual([]);
 });

@@ -187,7 +187,7 @@ export class HealthMonitor {
     const before = entry.record.probe?.state ?? verdict.state;
     if ((before === 'inactive') !== (verdict.state === 'inactive')) entry.readMs = 0;
     entry.probedMs = probedMs;
-    entry.record = applyVerdict(config, entry.record, probe);
+    entry.record = applyVerdict(entry.record, probe);
     this.addDuties(config.id, result.duties);
   }
 

@@ -6,6 +6,7 @@ import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import {
   crossCheck,
+  fillInForBlind,
   findNoDuty,
   isIdle,
   needsReports,
@@ -104,13 +105,15 @@ export const probeAll = async (
     ...result,
     name,
     stillMs: memory.stillMs,
+    lastHead: memory.head,
   }));
   const guards = needsReports(seen)
     ? await readGuardReports(deps, config, signal).catch(
         logAndReturn(`Reading the reports of ${config.id}`, noReports),
       )
     : noReports;
-  const { views, upgradeHeight } = crossCheck(seen, guards, config.policy);
+  const { views: checked, upgradeHeight } = crossCheck(seen, guards, config.policy);
+  const views = hasNodes(config) ? checked : fillInForBlind(checked);
   const heads = views.flatMap(({ head }) => head ?? []);
   const signed = probes.flatMap(({ result }) => result.lastSigned ?? []);
   // A lagging vantage, which knows only the old offences, must not hide a new one.
@@ -127,7 +130,7 @@ export const probeAll = async (
     idle: views.filter(isIdle).map(({ name }) => name),
     noDuty: findNoDuty(views),
     duties: probes.flatMap(({ result }) => result.duties ?? []),
-    responsive: Object.fromEntries(views.map(({ name, head }) => [name, head !== null])),
+    responsive: Object.fromEntries(checked.map(({ name, head }) => [name, head !== null])),
     memories: Object.fromEntries(probes.map(({ name, memory }) => [name, memory])),
     head: heads.length === 0 ? null : Math.max(...heads),
     waitsFor: findAgreedCause(

@@ -40,7 +40,7 @@ export const makeWatched = (id: string, options: WatchedOptions = {}): Validator
     mainDuty: 'vote',
     nowMs: atMs,
   });
-  const record = applyVerdict(config, read, {
+  const record = applyVerdict(read, {
     atMs,
     state: 'healthy',
     details: 'Its signatures reach the chain.',
