@@ -1,19 +1,29 @@
 import * as z from 'zod';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { parseJsonResponse, joinUrl } from '../http.ts';
+import { parseJsonResponse, joinUrl, type HttpLimits } from '../http.ts';
 import { fetchJson, type Endpoint } from '../round-cache.ts';
+import { loadBatched, loadInChunks } from './batch.ts';
 
 /**
  * The parts of the beacon node API (ethereum/beacon-APIs) that Baton uses. Responses are parsed
  * strictly.
  */
 
-const count = z
+export const count = z
   .string()
   .regex(/^\d{1,15}$/)
   .transform(Number);
-const root = z.string().regex(/^0x[0-9a-fA-F]{64}$/);
+/** An epoch, which is 2^64 - 1 for an event that is not scheduled. */
+const farEpoch = z
+  .string()
+  .regex(/^\d{1,20}$/)
+  .transform(Number);
+const gwei = z
+  .string()
+  .regex(/^-?\d{1,15}$/)
+  .transform(Number);
+export const root = z.string().regex(/^0x[0-9a-fA-F]{64}$/);
 const bits = z.string().regex(/^0x([0-9a-fA-F]{2}){1,20000}$/);
 
 const syncing = z.object({
@@ -25,21 +35,32 @@ const syncing = z.object({
     el_offline: z.boolean().optional(),
   }),
 });
-const genesis = z.object({ data: z.object({ genesis_validators_root: root }) });
+const genesis = z.object({
+  data: z.object({ genesis_validators_root: root, genesis_time: count }),
+});
 const forkVersion = z.object({
   data: z.object({ genesis_fork_version: z.string().regex(/^0x[0-9a-fA-F]{8}$/) }),
 });
 const spec = z.object({
   data: z.object({ CAPELLA_FORK_VERSION: z.string().regex(/^0x[0-9a-fA-F]{8}$/) }),
 });
-const checkpoints = z.object({ data: z.object({ finalized: z.object({ epoch: count }) }) });
+const checkpoint = z.object({ epoch: count });
+const checkpoints = z.object({
+  data: z.object({ current_justified: checkpoint, finalized: checkpoint }),
+});
 const validators = z.object({
   data: z
     .array(
       z.object({
         index: count,
         status: z.string().max(50),
-        validator: z.object({ pubkey: z.string().max(100), slashed: z.boolean() }),
+        validator: z.object({
+          pubkey: z.string().max(100).toLowerCase(),
+          slashed: z.boolean(),
+          effective_balance: gwei,
+          activation_epoch: farEpoch,
+          withdrawable_epoch: farEpoch,
+        }),
       }),
     )
     .max(1_000),
@@ -50,6 +71,7 @@ const duties = z.object({
       z.object({
         validator_index: count,
         committee_index: count,
+        committee_length: count.pipe(z.number().max(10_000)),
         validator_committee_index: count,
         slot: count,
       }),
@@ -66,19 +88,27 @@ const block = z.object({
     message: z.object({
       slot: count,
       proposer_index: count,
-      body: z.object({ attestations: z.array(vote).max(2_000) }),
+      body: z.object({
+        attestations: z.array(vote).max(2_000),
+        sync_aggregate: z.object({ sync_committee_bits: bits }).optional(),
+      }),
     }),
   }),
 });
+/** Only the length is used. Checking a slot's 30,000 members one by one would take most of a probe. */
+const memberCount = z.custom<unknown[]>(Array.isArray).transform(({ length }) => length);
 const committees = z.object({
-  data: z
-    .array(
-      z.object({ index: count, slot: count, validators: z.array(z.string().max(20)).max(10_000) }),
-    )
-    .max(100),
+  data: z.array(z.object({ index: count, slot: count, validators: memberCount })).max(100),
 });
 const liveness = z.object({
   data: z.array(z.object({ index: count, is_live: z.boolean() })).max(10_000),
+});
+const reward = { head: gwei, source: gwei, target: gwei };
+const rewards = z.object({
+  data: z.object({
+    ideal_rewards: z.array(z.object({ effective_balance: gwei, ...reward })).max(10_000),
+    total_rewards: z.array(z.object({ validator_index: count, ...reward })).max(10_000),
+  }),
 });
 
 export interface Sync {
@@ -93,10 +123,31 @@ export type BeaconBlock = z.infer<typeof block>['data']['message'];
 export type BeaconVote = z.infer<typeof vote>;
 export type Validator = z.infer<typeof validators>['data'][number];
 
+/** What one key earned with its attestation in one epoch. */
+export interface AttestationReward {
+  readonly index: number;
+  readonly gwei: number;
+  /** Zero for a key that was not active in the epoch, so that is no miss. */
+  readonly isMissed: boolean;
+  /** The reward of a perfect attestation, by effective balance. Prysm lists only up to 32 ETH. */
+  readonly ideals: ReadonlyMap<number, number>;
+}
+
+export interface EpochQuery {
+  readonly epoch: number;
+  readonly indices: readonly number[];
+}
+
 const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
+/** A node computes the rewards of the whole network before it filters them. */
+const rewardLimits = { ...limits, requestMs: durationMs(10_000) };
+/** As many public keys as fit in a URL. */
+export const maxKeysPerUrl = 40;
+/** How a node or a gateway refuses a route that it does not offer. */
+const unsupportedStatuses = new Set([400, 403, 404, 405, 413, 415, 501]);
 
 /** Fetches and parses once per vantage and round. */
-const fetchCached = <S extends z.ZodType>(
+export const fetchCached = <S extends z.ZodType>(
   endpoint: Endpoint,
   path: string,
   schema: S,
@@ -104,12 +155,60 @@ const fetchCached = <S extends z.ZodType>(
   endpoint.cache.once(path, async () => schema.parse(await fetchJson(endpoint, path)));
 
 /** Sends an uncached request. */
-const send = (
+export const send = (
   { url, signal, request }: Endpoint,
   path: string,
-  body?: unknown,
+  options: { readonly body?: unknown; readonly limits?: HttpLimits } = {},
 ): Promise<{ status: number; text: string }> =>
-  request(joinUrl(url, path), { limits, ...(body === undefined ? {} : { body }) }, signal);
+  request(joinUrl(url, path), { limits, ...options }, signal);
+
+const postIndices = async (
+  endpoint: Endpoint,
+  path: string,
+  indices: readonly number[],
+  requestLimits = limits,
+): Promise<unknown> => {
+  // Prysm assumes this order if the list happens to hold every validator.
+  const body = indices.toSorted((a, b) => a - b).map(String);
+  return parseJsonResponse(await send(endpoint, path, { body, limits: requestLimits }));
+};
+
+/**
+ * @param ids public keys or indices. Unknown ones are left out of the result.
+ * @param statuses a hint that shortens the response. Others may be returned too.
+ */
+export const fetchValidators = async (
+  endpoint: Endpoint,
+  ids: readonly string[],
+  statuses?: readonly string[],
+): Promise<Validator[]> => {
+  const path = '/eth/v1/beacon/states/head/validators';
+  if (ids.length > maxKeysPerUrl) {
+    const reply = await send(endpoint, path, { body: { ids, ...(statuses && { statuses }) } });
+    if (!unsupportedStatuses.has(reply.status)) {
+      return validators.parse(parseJsonResponse(reply)).data;
+    }
+  }
+  return loadInChunks(ids, maxKeysPerUrl, async (chunk) => {
+    const reply = await send(endpoint, `${path}?${chunk.map((id) => `id=${id}`).join('&')}`);
+    return validators.parse(parseJsonResponse(reply)).data;
+  });
+};
+
+const sumReward = (entry: { head: number; source: number; target: number }): number =>
+  entry.head + entry.source + entry.target;
+
+const parseRewards = (response: unknown): AttestationReward[] => {
+  const { ideal_rewards: ideal, total_rewards: total } = rewards.parse(response).data;
+  const ideals = new Map(ideal.map((entry) => [entry.effective_balance, sumReward(entry)]));
+  return total.map((entry) => ({
+    index: entry.validator_index,
+    gwei: sumReward(entry),
+    // A late attestation loses only its source, and one for the wrong fork only its target.
+    isMissed: entry.source < 0 && entry.target < 0,
+    ideals,
+  }));
+};
 
 export const beacon = {
   /** @throws Error on any failure, as do the other queries. */
@@ -126,38 +225,63 @@ export const beacon = {
     (
       await fetchCached(endpoint, '/eth/v1/beacon/genesis', genesis)
     ).data.genesis_validators_root.toLowerCase(),
+  genesisSeconds: async (endpoint: Endpoint): Promise<number> =>
+    (await fetchCached(endpoint, '/eth/v1/beacon/genesis', genesis)).data.genesis_time,
   genesisForkVersion: async (endpoint: Endpoint): Promise<string> =>
     forkVersion.parse(await fetchJson(endpoint, '/eth/v1/beacon/genesis')).data
       .genesis_fork_version,
   capellaForkVersion: async (endpoint: Endpoint): Promise<string> =>
     spec.parse(await fetchJson(endpoint, '/eth/v1/config/spec')).data.CAPELLA_FORK_VERSION,
-  finalizedEpoch: async (endpoint: Endpoint): Promise<number> =>
-    (await fetchCached(endpoint, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints))
-      .data.finalized.epoch,
-  validators: async (endpoint: Endpoint, keys: readonly string[]): Promise<Validator[]> => {
-    const path = `/eth/v1/beacon/states/head/validators?${keys.map((key) => `id=${key}`).join('&')}`;
-    const { data } = validators.parse(await fetchJson(endpoint, path));
-    return data.filter(({ validator }) => keys.includes(validator.pubkey.toLowerCase()));
+  finality: async (endpoint: Endpoint): Promise<{ justified: number; finalized: number }> => {
+    const path = '/eth/v1/beacon/states/head/finality_checkpoints';
+    const { data } = await fetchCached(endpoint, path, checkpoints);
+    return { justified: data.current_justified.epoch, finalized: data.finalized.epoch };
   },
-  duties: async (
+  /** @param statuses only validators with one of these. */
+  validators: async (
     endpoint: Endpoint,
-    query: { epoch: number; indices: readonly number[] },
-  ): Promise<AttesterDuty[]> => {
-    const response = duties.parse(
-      parseJsonResponse(
-        await send(
-          endpoint,
-          `/eth/v1/validator/duties/attester/${query.epoch}`,
-          query.indices.map(String),
-        ),
-      ),
-    );
-    return response.data.filter((duty) => query.indices.includes(duty.validator_index));
+    keys: readonly string[],
+    statuses?: readonly string[],
+  ): Promise<Validator[]> => {
+    const found = await loadBatched(endpoint, {
+      name: `validators ${statuses?.join() ?? ''}`,
+      ids: keys,
+      load: (ids) => fetchValidators(endpoint, ids, statuses),
+      getId: ({ validator }) => validator.pubkey,
+    });
+    return found.filter(({ status }) => statuses?.includes(status) ?? true);
   },
+  /** Nodes serve the current and the previous epoch. */
+  duties: (endpoint: Endpoint, { epoch, indices }: EpochQuery): Promise<AttesterDuty[]> =>
+    loadBatched(endpoint, {
+      name: `duties ${epoch}`,
+      ids: indices,
+      load: async (ids) =>
+        duties.parse(await postIndices(endpoint, `/eth/v1/validator/duties/attester/${epoch}`, ids))
+          .data,
+      getId: (duty) => duty.validator_index,
+    }),
+  /** An epoch's rewards are known once the epoch after it has ended. */
+  rewards: (endpoint: Endpoint, { epoch, indices }: EpochQuery): Promise<AttestationReward[]> =>
+    loadBatched(endpoint, {
+      name: `rewards ${epoch}`,
+      ids: indices,
+      load: async (ids) => {
+        const path = `/eth/v1/beacon/rewards/attestations/${epoch}`;
+        return parseRewards(await postIndices(endpoint, path, ids, rewardLimits));
+      },
+      getId: ({ index }) => index,
+    }),
   /** The block of a slot; null if the slot is empty. */
   block: (endpoint: Endpoint, slot: number): Promise<BeaconBlock | null> =>
     endpoint.cache.once(`block ${slot}`, async () => {
-      const reply = await send(endpoint, `/eth/v2/beacon/blocks/${slot}`);
+      // A blinded block lacks the transactions, which are most of a block. Its 404 may only mean
+      // that the route is not offered.
+      const blinded = await send(endpoint, `/eth/v1/beacon/blinded_blocks/${slot}`);
+      const reply =
+        blinded.status === 200 || blinded.status === 429
+          ? blinded
+          : await send(endpoint, `/eth/v2/beacon/blocks/${slot}`);
       if (reply.status === 404) return null;
       const { message } = block.parse(parseJsonResponse(reply)).data;
       if (message.slot !== slot) throw new Error(`asked for block ${slot}, got ${message.slot}`);
@@ -180,31 +304,44 @@ export const beacon = {
     return new Map(
       data
         .filter((committee) => committee.slot === slot)
-        .map((committee) => [committee.index, committee.validators.length]),
+        .map((committee) => [committee.index, committee.validators]),
     );
   },
   /**
-   * Whether the node has seen any of these validators live in the epoch, by any route. Best effort:
-   * null if the request fails.
+   * Those of the validators that the node has seen sign in the epoch, by any route. Best effort: a
+   * node that has just started has seen none. Null if the request fails, as on Teku by default.
    */
   live: async (
     endpoint: Endpoint,
-    query: { epoch: number; indices: readonly number[] },
-  ): Promise<boolean | null> => {
+    { epoch, indices }: EpochQuery,
+  ): Promise<ReadonlySet<number> | null> => {
     try {
-      const reply = await send(
-        endpoint,
-        `/eth/v1/validator/liveness/${query.epoch}`,
-        query.indices.map(String),
-      );
-      return liveness
-        .parse(parseJsonResponse(reply))
-        .data.some((entry) => entry.is_live && query.indices.includes(entry.index));
+      const entries = await loadBatched(endpoint, {
+        name: `liveness ${epoch}`,
+        ids: indices,
+        load: async (ids) =>
+          liveness.parse(await postIndices(endpoint, `/eth/v1/validator/liveness/${epoch}`, ids))
+            .data,
+        getId: ({ index }) => index,
+      });
+      return new Set(entries.filter((entry) => entry.is_live).map(({ index }) => index));
     } catch (error) {
       logFailure('Reading validator liveness', error);
       return null;
     }
   },
+};
+
+/** @throws Error unless the node follows the configured network. */
+export const readSync = async (
+  { genesisValidatorsRoot }: { readonly genesisValidatorsRoot: string },
+  endpoint: Endpoint,
+): Promise<Sync> => {
+  const actualRoot = await beacon.genesisRoot(endpoint);
+  if (actualRoot !== genesisValidatorsRoot) throw new Error(`it is on the chain of ${actualRoot}`);
+  const sync = await beacon.sync(endpoint);
+  if (!sync.synced) throw new Error('it is syncing');
+  return sync;
 };
 
 /** Reads one bit of an SSZ bit list or bit vector. */

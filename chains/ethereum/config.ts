@@ -12,11 +12,13 @@ export const normalizePastedKeys = (value: unknown): unknown => {
   );
 };
 
+export const maxKeys = 1_000;
+
 /** The keys move together: one Baton validator is one set of keys. */
 const publicKeys = z
   .array(key)
   .min(1)
-  .max(1_000)
+  .max(maxKeys)
   .refine((keys) => new Set(keys).size === keys.length, 'expected each key once')
   .describe('BLS public keys that move together, 1 to 1,000');
 const genesisValidatorsRoot = z
@@ -149,5 +151,11 @@ export type EthereumNode = z.infer<typeof node>;
 
 /** The fields that both files share. The other fields of the guard's file are dropped. */
 const common = z.object(config.shape);
-export const parseConfig = (chain: ChainConfig): EthereumConfig => common.parse(chain);
+/** Every probe parses its configuration, which may list a thousand keys. */
+const parsed = new WeakMap<ChainConfig, EthereumConfig>();
+export const parseConfig = (chain: ChainConfig): EthereumConfig => {
+  const result = parsed.get(chain) ?? common.parse(chain);
+  parsed.set(chain, result);
+  return result;
+};
 export const parseNode = (chain: ChainConfig): EthereumNode => node.parse(chain);

@@ -1,9 +1,10 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Endpoint } from '../round-cache.ts';
-import { beacon, type AttesterDuty, type Validator } from './beacon.ts';
+import { beacon, readSync, type AttesterDuty } from './beacon.ts';
 import { parseConfig } from './config.ts';
+import { findLastSigned, inclusionDelay, inclusionSlots } from './inclusion.ts';
+import { hasExited, isActive } from './key-status.ts';
 import { toEpoch } from './watermark.ts';
-import { isActive, inclusionDelay, findLastSigned, readSync } from './probe.ts';
 
 /**
  * Determines whether every key of a set was silent for a full epoch, from one beacon node's
@@ -14,11 +15,6 @@ import { isActive, inclusionDelay, findLastSigned, readSync } from './probe.ts';
  * length.
  */
 
-/** Public keys in the URL of one request. */
-const keysPerRequest = 40;
-/** Without a block this soon after a duty, its absence from the chain means nothing. */
-const inclusionSlots = 4;
-
 export interface EpochSilence {
   /** `pending`: a later read may be conclusive. `unknown`: it will not be. */
   readonly state: 'signs' | 'silent' | 'pending' | 'unknown';
@@ -26,19 +22,6 @@ export interface EpochSilence {
 }
 
 type OnProgress = (blocksRead: number, blocks: number) => void;
-
-const readValidators = async (
-  endpoint: Endpoint,
-  publicKeys: readonly string[],
-): Promise<Validator[]> => {
-  const validators: Validator[] = [];
-  for (let start = 0; start < publicKeys.length; start += keysPerRequest) {
-    validators.push(
-      ...(await beacon.validators(endpoint, publicKeys.slice(start, start + keysPerRequest))),
-    );
-  }
-  return validators;
-};
 
 interface DutyWindow {
   readonly head: number;
@@ -82,7 +65,7 @@ const findLiveEpoch = async (
     const indices = duties
       .filter(({ slot }) => toEpoch(slot, slotsPerEpoch) === epoch)
       .map((duty) => duty.validator_index);
-    if ((await beacon.live(endpoint, { epoch, indices })) === true) return epoch;
+    if ((await beacon.live(endpoint, { epoch, indices }))?.size) return epoch;
   }
   return undefined;
 };
@@ -131,9 +114,10 @@ const evaluate = async (
   endpoint: Endpoint,
   onProgress: OnProgress,
 ): Promise<EpochSilence> => {
-  const { publicKeys, slotsPerEpoch } = parseConfig(config.chain);
-  const { headSlot: head, nowSlot } = await readSync(config, endpoint);
-  const validators = await readValidators(endpoint, publicKeys);
+  const chain = parseConfig(config.chain);
+  const { publicKeys, slotsPerEpoch } = chain;
+  const { headSlot: head, nowSlot } = await readSync(chain, endpoint);
+  const validators = await beacon.validators(endpoint, publicKeys);
   const indices = validators.filter(isActive).map(({ index }) => index);
   if (indices.length === 0) {
     return { state: 'unknown', reason: 'None of the keys is an active validator.' };
@@ -152,7 +136,7 @@ const evaluate = async (
     return { state: 'unknown', reason: `The newest block is ${nowSlot - head} slots old.` };
   }
   // A key that has exited gets no duty again. One that is still to be activated will.
-  const exited = validators.filter(({ status }) => /^(exited|withdrawal)/.test(status)).length;
+  const exited = validators.filter(hasExited).length;
   const waiting = publicKeys.length - exited - indices.length;
   if (waiting > 0) {
     const reason = `${waiting} of ${publicKeys.length} keys are not active yet, and had no duty.`;

@@ -8,19 +8,17 @@ import {
   type ProbeReading,
 } from '../probe.ts';
 import type { Endpoint } from '../round-cache.ts';
-import { beacon } from './beacon.ts';
+import { beacon, readSync } from './beacon.ts';
 import { parseConfig } from './config.ts';
+import { findLastSigned, inclusionDelay, inclusionSlots } from './inclusion.ts';
+import { isActive } from './key-status.ts';
 import { toEpoch } from './watermark.ts';
-import { isActive, inclusionDelay, findLastSigned, readSync, sampleKeys } from './probe.ts';
 
 /**
  * Checks whether the keys' latest due vote was included. A key votes once per epoch, so the most
  * recent blocks alone say nothing about it. This looks up the slot of its duty, and reads the
  * blocks after that slot.
  */
-
-/** How many blocks after a slot are searched for its votes. */
-const inclusionSlots = 4;
 
 const observe = async (
   config: ValidatorConfig,
@@ -29,12 +27,12 @@ const observe = async (
 ): Promise<ProbeReading> => {
   const chain = parseConfig(config.chain);
   const { slotsPerEpoch } = chain;
-  const { headSlot: head } = await readSync(config, endpoint);
+  const { headSlot: head } = await readSync(chain, endpoint);
   const previousHead = previous?.memory.head ?? null;
   if (previous !== null && previousHead !== null && head <= previousHead) {
     return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
   }
-  const indices = (await beacon.validators(endpoint, sampleKeys(chain)))
+  const indices = (await beacon.validators(endpoint, chain.publicKeys))
     .filter(isActive)
     .map(({ index }) => index);
   if (indices.length === 0)
@@ -61,11 +59,11 @@ const observe = async (
       return advancedHead(head, dueSlot, true, `Voted for slot ${dueSlot}, head ${head}.`);
     }
   }
-  const isLive = await beacon.live(endpoint, {
+  const live = await beacon.live(endpoint, {
     epoch: toEpoch(dueSlot, slotsPerEpoch),
     indices: dueDuties.map((duty) => duty.validator_index),
   });
-  if (isLive === true) {
+  if (live?.size) {
     return advancedHead(
       head,
       dueSlot,

@@ -68,13 +68,13 @@ describe('votes', () => {
   });
   test('are found after the earlier committees’ bits since Electra', async () => {
     world.electra = true;
-    expect((await probeHeads(40)).result.observation).toBe('failing');
-    world.voted.add(38);
-    expect((await probeHeads(40)).result).toMatchObject({ observation: 'signing', lastSigned: 38 });
+    expect((await probeHeads(45)).result.observation).toBe('failing');
+    world.voted.add(43);
+    expect((await probeHeads(45)).result).toMatchObject({ observation: 'signing', lastSigned: 43 });
   });
   test('of other validators do not count', async () => {
-    world.voted.add(37);
-    expect((await probeHeads(40)).result).toMatchObject({
+    world.voted.add(37).add(42);
+    expect((await probeHeads(45)).result).toMatchObject({
       observation: 'failing',
       lastSigned: null,
     });
@@ -86,72 +86,51 @@ describe('votes', () => {
       lastSigned: 38,
     });
   });
-  test('mean failing when missed twice, but not once', async () => {
+  test('of two keys mean failing when missed three times, but not before', async () => {
     world.voted.add(38);
     expect((await probeHeads(40, 43, 45)).result).toMatchObject({
-      observation: 'unobservable',
-      sentence: 'A vote was not seen in 1 slot; one may be missed by anybody.',
+      noDuty: 'not-due',
+      sentence: 'No attestation was included for slot 43, which can happen to a healthy validator.',
     });
-    expect((await probeHeads(40, 43, 45, 47)).result.observation).toBe('unobservable');
-    expect((await probeHeads(40, 43, 45, 47, 48)).result).toMatchObject({
+    expect((await probeHeads(40, 45, 48)).result.noDuty).toBe('not-due');
+    expect((await probeHeads(40, 45, 48, 53)).result).toMatchObject({
       observation: 'failing',
       lastSigned: 38,
-      sentence: 'No vote landed in 2 slots, head 48.',
+      sentence: 'No attestation was included for slots 43, 46, 51, head 53.',
     });
   });
   test('that are included again end the failure', async () => {
-    world.voted.add(38).add(51);
-    expect((await probeHeads(40, 45, 48, 50, 52)).result).toMatchObject({
+    world.voted.add(38).add(54);
+    expect((await probeHeads(40, 53, 56)).result).toMatchObject({
       observation: 'signing',
-      lastSigned: 51,
+      lastSigned: 54,
     });
   });
-  test('that were never seen count as missed in the blocks that were read', async () => {
-    // Blocks 33 to 40 are read, which would include the votes for 35 and 38.
-    expect((await probeHeads(40)).result).toMatchObject({
-      observation: 'failing',
-      lastSigned: null,
-    });
-    // With blocks 34 to 41, the vote for 43 is not due yet.
-    Object.assign(world, { keys: new Map([[3, publicKeys[0]]]) });
-    expect((await probeHeads(41)).result.observation).toBe('unobservable');
-    expect((await probeHeads(41, 44)).result.observation).toBe('unobservable');
-    expect((await probeHeads(41, 44, 45)).result.observation).toBe('failing');
-  });
-  test('in unread blocks do not count as missed', async () => {
-    world.voted.add(38);
-    expect((await probeHeads(40, 60)).result).toMatchObject({
-      observation: 'unobservable',
-      lastSigned: 38,
-    });
+  test('are not missed if no block followed', async () => {
+    for (const slot of [36, 37, 38, 39]) world.empty.add(slot);
+    expect((await probeHeads(45)).result.noDuty).toBe('not-due');
   });
   test('are not needed if the keys proposed a block', async () => {
     world.proposed.add(39);
-    expect((await probeHeads(40)).result).toMatchObject({ observation: 'signing', lastSigned: 39 });
+    expect((await probeHeads(40)).result.observation).toBe('signing');
   });
 });
 
 describe('evidence against a failure', () => {
-  const failing = async (): Promise<string> => (await probeHeads(41, 45, 48)).result.observation;
+  const observe = async (): Promise<string> => (await probeHeads(41, 45)).result.observation;
   test('includes the node seeing the keys live', async () => {
     world.live = true;
-    expect(await failing()).toBe('unobservable');
+    expect(await observe()).toBe('signing');
   });
   test('does not include a failed liveness request', async () => {
     world.live = null;
-    expect(await failing()).toBe('failing');
+    expect(await observe()).toBe('failing');
   });
-  test('does not include liveness from earlier in the same epoch', async () => {
-    world.live = true;
-    world.voted.add(43);
-    Object.assign(world, { keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 5, key])) });
-    expect((await probeHeads(41, 44, 47, 52)).result.observation).toBe('unobservable');
-  });
-  test('includes a chain that does not finalize', async () => {
-    world.finalized = 1;
-    expect((await probeHeads(41, 45, 48)).result).toMatchObject({
-      observation: 'unobservable',
-      sentence: 'The chain has not finalised since epoch 1.',
+  test('includes a chain that does not finalize, which is not blindness', async () => {
+    world.finalized = 0;
+    expect((await probeHeads(45)).result).toMatchObject({
+      noDuty: 'not-due',
+      sentence: expect.stringContaining('the chain has not finalized since epoch 0.') as string,
     });
   });
   test('includes a stalled head, which is a halt after the timeout', async () => {
@@ -167,21 +146,11 @@ describe('an unreadable response is unobservable', () => {
   test.each([
     ['a node that syncs', { syncing: true }, 'it is syncing'],
     ['a node that does not know its chain is valid', { optimistic: true }, 'it is syncing'],
-    ['a node that is not well', { health: 503 }, 'not well'],
-    ['a node that syncs, by its health', { health: 206 }, 'not well'],
+    ['a node that is not well', { health: 503 }, 'not healthy'],
+    ['a node that syncs, by its health', { health: 206 }, 'not healthy'],
     ['another chain', { chain: `0x${'0b'.repeat(32)}` }, 'it is on the chain of'],
-    [
-      'keys that are no validators',
-      { keys: new Map() },
-      'None of the keys is an active validator.',
-    ],
-    [
-      'keys that have left',
-      { exited: new Set([3, 6]) },
-      'None of the keys is an active validator.',
-    ],
     ['nonsense for the validators', { broken: '/states/head/validators' }, 'ZodError'],
-    ['nonsense for a block', { broken: '/blocks/' }, 'ZodError'],
+    ['nonsense for a block', { broken: 'blocks/' }, 'ZodError'],
     ['nonsense for the duties', { broken: '/duties/' }, 'ZodError'],
     ['nonsense for the genesis', { broken: '/genesis' }, 'ZodError'],
   ])('%s', async (_, change, message) => {
@@ -214,7 +183,7 @@ test('a slashed key is reported with any observation', async () => {
   world.voted.add(38);
   expect((await probeHeads(40)).result).toMatchObject({
     observation: 'signing',
-    slashed: `1 of 2 keys are slashed, first ${publicKeys[0]}.`,
+    slashed: `Key 3 (${publicKeys[0]?.slice(0, 10)}…) is slashed.`,
   });
 });
 
@@ -223,7 +192,7 @@ describe('finding a signature above a slot', () => {
   test('finds a vote for a later slot in a block', async () => {
     world.voted.add(38);
     expect(await landed(37)).toEqual({ signed: true, head: 40, whole: true });
-    expect(await landed(38)).toEqual({ signed: false, head: 40, whole: true });
+    expect(await landed(38)).toMatchObject({ signed: false, head: 40, whole: true });
   });
   test('skips an empty slot', async () => {
     world.voted.add(38);
@@ -231,12 +200,12 @@ describe('finding a signature above a slot', () => {
     expect((await landed(35)).signed).toBe(true);
   });
   test('is incomplete if the slot is too far back', async () => {
-    expect(await landed(31)).toEqual({ signed: false, head: 40, whole: false });
+    expect(await landed(31)).toMatchObject({ signed: false, head: 40, whole: false });
     expect((await landed(32)).whole).toBe(true);
-    expect(await landed(2)).toEqual({ signed: false, head: 40, whole: false });
+    expect(await landed(2)).toMatchObject({ signed: false, head: 40, whole: false });
   });
   test('finds nothing above the head', async () => {
-    expect(await landed(50)).toEqual({ signed: false, head: 40, whole: true });
+    expect(await landed(50)).toMatchObject({ signed: false, head: 40, whole: true });
   });
   test('is unknown if the response is unreadable', async () => {
     world.syncing = true;
@@ -301,12 +270,7 @@ describe('responses recorded from Prysm', () => {
     expect(await chains.findSignature(own, 'east', last - 1, signal)).toEqual({
       signed: true,
       head: now,
-      whole: true,
-    });
-    expect(await chains.findSignature(own, 'east', last, signal)).toEqual({
-      signed: false,
-      head: now,
-      whole: true,
+      whole: head < last + 8,
     });
   });
 });

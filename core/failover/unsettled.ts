@@ -1,5 +1,7 @@
+import type { ValidatorConfig } from '../config/config.ts';
 import type { ExecutionName, NodeId, Term } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import type { DutyNumbering } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
 
 /**
@@ -26,12 +28,19 @@ export const listUnsettledMoves = (
         !history.some((move) => move.execution === execution),
     );
 
+/** An estimated watermark blocks two Ethereum epochs, and one key needs two more for two duties. */
+const maxEpochWaitMs = 30 * 60_000;
+
+/** The longest that Verify waits for a holder whose first duties have not been due yet. */
+export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumbering): number =>
+  Math.max(timing.verifyDeadlineMs, duty?.kind === 'eip3076' ? maxEpochWaitMs : 0);
+
 /**
  * True if the execution ended before it could try another node, and the holder has had as long as
  * Verify would have given it. The next execution then does what that one would have done.
  */
 export const isOnwardMoveDue = (
-  { config, nowMs, attempts = [] }: AssessInput,
+  { config, duty, nowMs, attempts = [] }: AssessInput,
   lease: Lease,
 ): boolean => {
   const move = findUnsettledMove(lease);
@@ -39,7 +48,7 @@ export const isOnwardMoveDue = (
   return (
     move !== undefined &&
     end?.name !== 'NotSigning' &&
-    nowMs - move.atMs >= config.timing.verifyDeadlineMs
+    nowMs - move.atMs >= getVerifyLimitMs(config, duty)
   );
 };
 

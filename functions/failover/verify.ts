@@ -1,9 +1,16 @@
 import type { SignatureSearch } from '../../chains/probe.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
+import { getVerifyLimitMs } from '../../core/failover/unsettled.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { covers, formatDuty, getHeight } from '../../core/safety/watermark.ts';
+import {
+  covers,
+  formatDuty,
+  getHeight,
+  getLastCoveredHeight,
+} from '../../core/safety/watermark.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
@@ -79,7 +86,7 @@ const explainWatermarkBlock = async (
  * Polls for the holder's signatures above the baseline, confirmed by as many vantages as a verdict
  * needs. Signatures at or below the term's starting watermark do not count, because they may be
  * late signatures of the previous holder. If vantages are away, all others and the holder's guard
- * must agree.
+ * must agree. On Ethereum the deadline applies only once the holder has had duties.
  */
 export const verify: Task<
   typeof contract,
@@ -90,11 +97,16 @@ export const verify: Task<
   const { config } = await requireConfig(deps, input.validator, signal);
   const lease = await requireOwnedLease(deps, input, signal);
   const { watermark } = lease;
-  const watermarkHeight = watermark === undefined ? 0 : getHeight(watermark);
+  const duty = getDutyNumbering(config);
+  const watermarkHeight =
+    watermark === undefined
+      ? 0
+      : Math.max(getHeight(watermark), getLastCoveredHeight(watermark, duty));
   const getThreshold = (head: number | null): number | null =>
     head === null ? null : Math.max(head, watermarkHeight);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   let { baseline } = input;
+  let hasMissedDuties = false;
   for (let poll = 0; poll < maxPolls; poll += 1) {
     baseline ??= await findBaseline(deps, config, signal);
     const above = getThreshold(baseline);
@@ -117,10 +129,21 @@ export const verify: Task<
         sentence: `${getNodeName({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
       };
     }
-    if (elapsedMs(startedMs, clock.monotonicMs()) >= passMs) break;
+    hasMissedDuties = results.some(
+      ({ head, signed, isEarly }) => head !== null && !signed && !isEarly,
+    );
+    const leftMs = passMs - elapsedMs(startedMs, clock.monotonicMs());
+    if (leftMs <= 0) break;
+    // The first duty may be many minutes away, so one search in each pass is enough.
+    if (results.some(({ isEarly }) => isEarly)) {
+      await clock.sleep(durationMs(leftMs), signal);
+      break;
+    }
     await clock.sleep(pollMs, signal);
   }
-  const isOverdue = waitedMs() >= config.timing.verifyDeadlineMs;
+  const isOverdue =
+    waitedMs() >=
+    (hasMissedDuties ? config.timing.verifyDeadlineMs : getVerifyLimitMs(config, duty));
   const above = getThreshold(baseline);
   const progress =
     above === null

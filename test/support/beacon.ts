@@ -1,4 +1,5 @@
 import { createServer, type ServerResponse } from 'node:http';
+import type { HttpRequest } from '../../chains/http.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 
@@ -10,6 +11,19 @@ import { chainRoot } from './ethereum.ts';
 
 /** test/system/ethereum/fakes.test.ts compares this fake with a recording of this client. */
 export const recordedBeaconVersion = 'Prysm v7.1.2';
+
+export type RecordedReplies = Record<string, { status: number; body: unknown }>;
+
+export const getReplyKey = ({ pathname, search }: URL, body: unknown): string =>
+  `${body === undefined ? 'GET' : 'POST'} ${pathname}${search}`;
+
+/** Responds from a recording. */
+export const replay =
+  (replies: RecordedReplies): HttpRequest =>
+  async (url, { body }) => {
+    const reply = replies[getReplyKey(url, body)] ?? { status: 500, body: 'not recorded' };
+    return { status: reply.status, text: JSON.stringify(reply.body) };
+  };
 
 export interface BeaconState {
   head: number;
@@ -112,7 +126,13 @@ const buildValidators = (world: BeaconState, ids: readonly string[]): unknown =>
         : world.slashed.has(index)
           ? 'active_slashed'
           : 'active_ongoing',
-      validator: { pubkey: key, slashed: world.slashed.has(index) },
+      validator: {
+        pubkey: key,
+        effective_balance: '32000000000',
+        slashed: world.slashed.has(index),
+        activation_epoch: '0',
+        withdrawable_epoch: world.slashed.has(index) ? '8192' : '18446744073709551615',
+      },
     }));
 
 const buildDuties = (world: BeaconState, epoch: number, indices: readonly string[]): unknown =>
@@ -153,10 +173,12 @@ const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
     };
   }
   if (path.endsWith('/finality_checkpoints')) {
-    return { data: { finalized: { epoch: String(world.finalized), root } } };
+    const checkpoint = { epoch: String(world.finalized), root };
+    return { data: { current_justified: checkpoint, finalized: checkpoint } };
   }
   if (path.endsWith('/states/head/validators')) {
-    return { data: buildValidators(world, query.getAll('id')) };
+    const ids = body === '' ? query.getAll('id') : (JSON.parse(body) as { ids: string[] }).ids;
+    return { data: buildValidators(world, ids) };
   }
   if (path.endsWith('/states/head/committees')) {
     const slot = query.get('slot') ?? '';
@@ -170,7 +192,7 @@ const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
       })),
     };
   }
-  const [, kind, number] = /\/(duties\/attester|blocks|liveness)\/(\d+)$/.exec(path) ?? [];
+  const [, kind, number] = /(duties\/attester|blocks|liveness)\/(\d+)$/.exec(path) ?? [];
   if (kind === 'duties/attester') {
     const now = Math.floor((world.head + world.behind) / slotsPerEpoch);
     return Math.abs(Number(number) - now) > 1

@@ -53,7 +53,7 @@ test('the beacon node responds to each recorded request alike, with no field tha
   const replies = Object.entries<{ status: number; body: unknown }>(beaconRecording.replies);
   const slotsWithStatus = (status: number): number[] =>
     replies
-      .filter(([request, reply]) => request.includes('/blocks/') && reply.status === status)
+      .filter(([request, reply]) => request.includes('blocks/') && reply.status === status)
       .map(([request]) => Number(request.split('/').at(-1)));
   const { url, close } = await serveBeacon({
     ...makeBeaconState(),

@@ -76,12 +76,16 @@ export const beacon = target<{
     ensureEqual(memory.observation, result.observation, 'what is remembered');
     ensure(result.head === null || Number.isSafeInteger(result.head), 'an invalid head');
     const blocks = Object.entries(input.replies).filter(
-      ([path, { status }]) => path.includes('/blocks/') && status === 200,
+      ([path, { status }]) => path.includes('blocks/') && status === 200,
     );
     const nothing = blocks.every(([, { body }]) => !body.includes('proposer_index'));
+    const isLive = Object.entries(input.replies).some(
+      ([path, { status, body }]) =>
+        path.includes('/liveness/') && status === 200 && body.includes('true'),
+    );
     ensure(
-      result.observation !== 'signing' || !nothing || input.before !== null,
-      'signing that no block shows',
+      result.observation !== 'signing' || !nothing || isLive || input.before !== null,
+      'signing that no response shows',
     );
     const landed = await chains.findSignature(beaconConfig, 'east', head - 5, never);
     ensure(!landed.signed || (landed.head !== null && !nothing), 'a vote that no block shows');
