@@ -1,4 +1,5 @@
 import { cometbftMonitor } from './cometbft/monitor.ts';
+import { ethereumMonitor } from './ethereum/monitor.ts';
 import type { ChainMonitor } from './monitor.ts';
 import { nearMonitor } from './near/monitor.ts';
 import { polkadotMonitor } from './polkadot/monitor.ts';
@@ -10,6 +11,7 @@ import { solanaMonitor } from './solana/monitor.ts';
  */
 export const monitors: Readonly<Record<string, ChainMonitor>> = {
   cometbft: cometbftMonitor,
+  ethereum: ethereumMonitor,
   near: nearMonitor,
   polkadot: polkadotMonitor,
   solana: solanaMonitor,

@@ -51,7 +51,7 @@ export const readHealth = async (
           `it is at ${reading.height}, behind the last reading at ${previous.height}`,
         );
       }
-      const conditions = { ...reading.conditions, HealthUnknown: null };
+      const conditions = { HealthUnknown: null, ...reading.conditions };
       const options = { vantage, mainDuty: monitor.mainDuty, nowMs };
       return (current) => applyReading(current, { ...reading, conditions }, options);
     } catch (error) {

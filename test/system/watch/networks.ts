@@ -1,4 +1,5 @@
 import { createCosmosNetwork, createFastCosmosNetwork } from './cosmos-network.ts';
+import { createEthereumNetwork } from './ethereum-network.ts';
 import type { SimulatedNetwork } from './network.ts';
 import { createPolkadotNetwork } from './polkadot-network.ts';
 
@@ -6,5 +7,6 @@ import { createPolkadotNetwork } from './polkadot-network.ts';
 export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {
   cosmos: createCosmosNetwork,
   'cosmos-fast': createFastCosmosNetwork,
+  ethereum: createEthereumNetwork,
   polkadot: createPolkadotNetwork,
 };
