@@ -1,22 +1,18 @@
-import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import type { KeymanagerEndpoint } from '../../../chains/ethereum/keymanager-api.ts';
-import { chains, type PreviousProbe } from '../../../chains/index.ts';
-import { closeServer, listen } from '../../../local/loopback.ts';
+import { chains, createChains, type PreviousProbe } from '../../../chains/index.ts';
 import { ethereumClients } from './prysm/install.ts';
 import type { PrysmNet } from './prysm/net.ts';
-import { root } from '../../../adapters/os/installation.ts';
 import { makeConfig } from '../../support/core.ts';
 import { keymanagerExchanges } from '../../support/keymanager-exchanges.ts';
+import { createRecorder, writeFixture } from './recording.ts';
 import { derivePublicKeys } from './team.ts';
 
 /** Runs the probe against the real beacon node, and records both APIs. */
 
 const never = new AbortController().signal;
 
-const source = `${ethereumClients}: npm run chains:ethereum -- --record`;
+export const describeSource = (script: string): string =>
+  `${ethereumClients}: npm run ${script} -- --record`;
 
 const watched = async (net: PrysmNet, indices: readonly number[], url: string) => {
   const { genesisValidatorsRoot, slotsPerEpoch } = net;
@@ -48,7 +44,7 @@ export const observedUntil = async (net: PrysmNet, indices: readonly number[], e
 };
 
 /**
- * Records the replies to one probe, for the quick tests and the fuzzer.
+ * Records the replies to one probe and one search, for the quick tests and the fuzzer.
  * @param duties the slots of what the keys published, according to the recorders and not the probe.
  */
 export const recordProbe = async (
@@ -56,33 +52,21 @@ export const recordProbe = async (
   indices: readonly number[],
   duties: () => number[],
 ) => {
-  const replies: Record<string, { status: number; body: unknown }> = {};
-  const server = createServer((request, response) => {
-    const { method = 'GET', url = '' } = request;
-    void text(request).then(async (body) => {
-      const reply = await fetch(net.url + url, {
-        method,
-        body: body || null,
-        headers: { accept: 'application/json', 'content-type': 'application/json' },
-      });
-      const text = await reply.text();
-      replies[`${method} ${url}`] = { status: reply.status, body: text ? JSON.parse(text) : null };
-      response.writeHead(reply.status).end(text);
-    });
+  const { replies, request } = createRecorder();
+  const recording = createChains(() => request);
+  const config = await watched(net, indices, net.url);
+  const { lastSigned, sentence } = (await recording.probe(config, 'east', null, never)).result;
+  if (lastSigned === null) throw new Error(`the recorded keys do not sign: ${sentence}`);
+  await recording.findSignature(config, 'east', lastSigned - 1, never);
+  writeFixture('prysm.json', {
+    source: describeSource('chains:ethereum-watch'),
+    duties: duties(),
+    replies,
   });
-  await chains.probe(await watched(net, indices, await listen(server)), 'east', null, never);
-  await closeServer(server);
-  writeFileSync(
-    join(root, 'chains/ethereum/fixtures/prysm.json'),
-    `${JSON.stringify({ source, duties: duties(), replies }, null, 2)}\n`,
-  );
 };
 
 /** Records a real client's responses, for the test of its fake. */
 export const recordKeymanager = async (net: PrysmNet, api: KeymanagerEndpoint): Promise<void> => {
   const exchanges = await keymanagerExchanges(api, net.genesisValidatorsRoot);
-  writeFileSync(
-    join(root, 'chains/ethereum/fixtures/prysm-keymanager.json'),
-    `${JSON.stringify({ source, exchanges }, null, 2)}\n`,
-  );
+  writeFixture('prysm-keymanager.json', { source: describeSource('chains:ethereum'), exchanges });
 };

@@ -16,7 +16,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runActiveActive } from './gate.ts';
 import { runNoFinality } from './no-finality.ts';
 import { runOlderHistory } from './older-history.ts';
-import { observedUntil, recordKeymanager, recordProbe } from './probe.ts';
+import { observedUntil, recordKeymanager } from './probe.ts';
 import {
   countBlocked,
   graffiti,
@@ -41,7 +41,7 @@ import {
  * - `-- --gate`: active-active, three machines with the same keys.
  * - `-- --slot-seconds N`: for a busy machine.
  * - `-- --fulu`: Fulu instead of Electra.
- * - `-- --record`: rewrites the recordings of the beacon and keymanager APIs.
+ * - `-- --record`: rewrites the recording of the keymanager API.
  */
 
 const { values } = parseArgs({
@@ -317,9 +317,6 @@ const run = async (net: PrysmNet): Promise<unknown> => {
   await net.untilSlot(end * slotsPerEpoch + 2);
   if (values.record) {
     await recordKeymanager(net, (await keymanagerMachine({ net, indices: sets.dead }, 'gum')).api);
-    await recordProbe(net, sets.signer, () =>
-      signer.machines[0].proxy.published.map(({ slot }) => slot),
-    );
   }
   return {
     chain: {
