@@ -69,6 +69,15 @@ const refine = (
     // It owes no bitfields, or the chain includes few. Its next block may be hours away.
     return { result: { ...result, head: null }, memory };
   }
+  if (
+    kind === 'near' &&
+    result.noDuty === 'not-due' &&
+    previous?.memory.observation === 'signing'
+  ) {
+    // Only a missed duty outweighs its last signature.
+    const observation = 'signing';
+    return { result: { ...result, observation }, memory: { ...memory, observation } };
+  }
   const compare = comparators[kind];
   if (!compare || previous === null || result.observation !== 'failing') return reading;
   const observation = observations[compare(memory, previous.memory)];

@@ -207,6 +207,7 @@ describe('a probe', () => {
     ownValidator().is_slashed = true;
     expect((await probe()).result).toMatchObject({
       slashed: 'The validator is marked as slashed.',
+      offences: ['epoch 3400'],
     });
   });
   test.each<[unknown, string, string | undefined]>([
@@ -223,6 +224,7 @@ describe('a probe', () => {
       sentence: `amber.poolv1.near was kicked out in the last epoch: ${name}.`,
     });
     expect(result.slashed).toBe(slashed);
+    expect(result.offences).toEqual(slashed && ['epoch 3399']);
   });
   test.each<[string, () => void, string]>([
     ['on another chain', () => (replies.status.chain_id = 'mainnet'), 'it is on chain mainnet'],

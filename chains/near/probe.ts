@@ -109,8 +109,12 @@ const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null):
   return withCounts({ result: { ...result, ...(isRecent && { duties: [duty] }) }, memory }, counts);
 };
 
-const withSlashing = ({ result, memory }: ProbeReading, slashed: string): ProbeReading => ({
-  result: { ...result, slashed },
+const withSlashing = (
+  { result, memory }: ProbeReading,
+  slashed: string,
+  epoch: number,
+): ProbeReading => ({
+  result: { ...result, slashed, offences: [`epoch ${epoch}`] },
   memory,
 });
 
@@ -122,7 +126,7 @@ const observeInactive = (account: string, set: ValidatorSet, head: number): Prob
   // nearcore calls the reason `_UnusedSlashed` while slashing is off, and may keep that name once
   // it is on.
   return /^(_Unused)?Slashed$/.test(reason)
-    ? withSlashing(reading, `Kicked out: ${reason}.`)
+    ? withSlashing(reading, `Kicked out: ${reason}.`, set.epoch - 1)
     : reading;
 };
 
@@ -147,7 +151,7 @@ const probe = {
       if (!member) return observeInactive(accountId, set, head);
       const reading = evaluate(head, toCounts(member, set), previous);
       return member.slashed
-        ? withSlashing(reading, 'The validator is marked as slashed.')
+        ? withSlashing(reading, 'The validator is marked as slashed.', set.epoch)
         : reading;
     } catch (error) {
       // Without the counters, the next probe would take the epoch's earlier work for a signature.

@@ -39,6 +39,7 @@ const response = z.object({
   current_validators: z.array(validator).max(10_000),
   next_validators: accounts.optional(),
   current_proposals: accounts.prefault([]),
+  epoch_height: count,
   epoch_start_height: height,
   prev_epoch_kickout: z.array(kickout).max(10_000).prefault([]),
 });
@@ -59,6 +60,7 @@ export interface Kickout {
 }
 
 export interface ValidatorSet {
+  readonly epoch: number;
   readonly epochStart: number;
   readonly current: readonly Member[];
   /** The work of all current validators. */
@@ -110,6 +112,7 @@ export const fetchValidatorSet = ({
     const current = reply.current_validators.map(toMember);
     const sum = (kind: WorkKind): Tally => sumTallies(current.map(({ work }) => work[kind]));
     return {
+      epoch: reply.epoch_height,
       epochStart: reply.epoch_start_height,
       current,
       total: { block: sum('block'), chunk: sum('chunk'), endorsement: sum('endorsement') },

@@ -60,7 +60,7 @@ const projectDuties = ({ expected }: Tally, { protocol, elapsed }: EpochInput): 
 
 interface Forecast {
   readonly kind: WorkKind;
-  /** Blocks until the threshold can no longer be met. 0 if that has happened. */
+  /** Blocks until the threshold can no longer be met. 0 if that has happened, and Infinity if the epoch ends first. */
   readonly blocksLeft: number;
   /** The share of the allowed misses that is used. */
   readonly used: number;
@@ -81,11 +81,12 @@ const forecastKickout = (kind: WorkKind, input: EpochInput): Forecast[] => {
   const rate = getMissRate(trend);
   const finalMisses = missed + rate * (duties - total.expected);
   const isHeading = open.has('PenaltyAhead')
-    ? finalMisses > allowed * budgetShares.clear && rate > 0
+    ? finalMisses > allowed * budgetShares.clear
     : finalMisses > allowed &&
       used >= budgetShares.warning &&
       Math.min(missed, trend.missed) >= minMisses;
   if (!isHeading) return [];
+  if (finalMisses <= allowed) return [{ kind, blocksLeft: Infinity, used }];
   const missesPerBlock = (rate * total.expected) / elapsed;
   return [{ kind, blocksLeft: Math.max(1, Math.ceil((allowed - missed) / missesPerBlock)), used }];
 };
@@ -97,7 +98,7 @@ const findNextKickout = (input: EpochInput): Forecast | undefined => {
   const kinds: readonly WorkKind[] = onlyEndorses ? ['endorsement'] : producedKinds;
   return kinds
     .flatMap((kind) => forecastKickout(kind, input))
-    .sort((left, right) => left.blocksLeft - right.blocksLeft)[0];
+    .sort((left, right) => left.blocksLeft - right.blocksLeft || right.used - left.used)[0];
 };
 
 const describeKickout = ({ kind, blocksLeft, used }: Forecast, input: EpochInput): Condition => {
@@ -110,6 +111,13 @@ const describeKickout = ({ kind, blocksLeft, used }: Forecast, input: EpochInput
       message: `${facts} It can no longer reach that. Expect a kick-out when the epoch ends in ${epochEnd}.`,
       action:
         'Repair the node. Call ping on the pool in the next epoch, to apply for a seat again.',
+    };
+  }
+  if (blocksLeft === Infinity) {
+    return {
+      severity: 'warning',
+      message: `${facts} It has used ${formatPercent(used)} of the misses that the epoch allows.`,
+      action: `Avoid any downtime until the epoch ends in ${epochEnd}.`,
     };
   }
   const leftMs = blocksLeft * blockMs;
@@ -188,10 +196,11 @@ export const checkWork = (
     gauges: {
       ...gauges,
       rewardsRatio: +reward.toFixed(3),
-      ...(kickout && {
-        penaltyInSeconds: Math.round((kickout.blocksLeft * blockMs) / 1_000),
-        penaltyHeight: head + kickout.blocksLeft,
-      }),
+      ...(kickout &&
+        Number.isFinite(kickout.blocksLeft) && {
+          penaltyInSeconds: Math.round((kickout.blocksLeft * blockMs) / 1_000),
+          penaltyHeight: head + kickout.blocksLeft,
+        }),
     },
   };
 };

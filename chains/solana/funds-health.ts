@@ -13,7 +13,8 @@ const voteFeeLamports = 5_000;
 /** The rent-exempt minimum of an account without data, which fees cannot touch. */
 const reserveLamports = 890_880;
 const minSampleSlots = 100;
-const samples = { min: 3, max: 5 };
+/** The balance must have fallen in `min` of the last `max` intervals, so that no hourly sweep counts. */
+const samples = { min: 3, max: 8 };
 /** Block rewards move the balance up and down, so the alert clears well above where it starts. */
 const lastsMs = { critical: 12 * hourMs, warning: 48 * hourMs, clear: 72 * hourMs };
 const ticketCriticalMs = 12 * hourMs;
@@ -32,12 +33,12 @@ export const checkBalance = (
   const [knownSlot = slot, knownLamports = lamports] = readNumbers(memory, 'balance');
   const slots = slot - knownSlot;
   // Without votes, anything that leaves the account is a withdrawal.
-  const isSample = slots >= minSampleSlots && lamports < knownLamports && !account.delinquent;
-  const added = isSample ? [Math.ceil((knownLamports - lamports) / slots)] : [];
+  const isSample = slots >= minSampleSlots && !account.delinquent;
+  const added = isSample ? [Math.max(0, Math.ceil((knownLamports - lamports) / slots))] : [];
   const spending = [...readNumbers(memory, 'spent'), ...added].slice(-samples.max);
-  const measured = spending.length >= samples.min ? median(spending) : undefined;
-  // A validator whose blocks fall into every interval is measured only when rewards are swept out.
-  const perSlot = Math.min(Math.max(measured ?? 0, voteFeeLamports), 4 * voteFeeLamports);
+  const drops = spending.filter((spent) => spent > 0);
+  const measured = drops.length >= samples.min ? median(drops) : undefined;
+  const perSlot = Math.max(measured ?? 0, voteFeeLamports);
   const leftMs = (Math.max(0, lamports - reserveLamports) / perSlot) * slotMs;
   const isCritical = leftMs < lastsMs.critical || lamports < chain.minBalanceLamports;
   const isLow = isCritical || leftMs < lastsMs[open.has('LowBalance') ? 'clear' : 'warning'];

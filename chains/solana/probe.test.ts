@@ -141,6 +141,12 @@ describe('a probe', () => {
     expect(second.result.observation).toBe('signing');
     expect((await probe(after(second, 1))).result.observation).toBe('halted');
   });
+  test('reports a halt that begins a few slots after the last vote', async () => {
+    const first = await probe();
+    replies.getSlot += 1;
+    const second = await probe(after(first));
+    expect((await probe(after(second, 60_000))).result.observation).toBe('halted');
+  });
   test.each([
     [99, 'network'],
     [2, undefined],

@@ -4,9 +4,9 @@ import type { DurationMs } from '../../core/safety/time.ts';
 import {
   advancedHead,
   attributeHalt,
+  noDutyDue,
   notInSet,
   unchangedHead,
-  unobservable,
   probeFailed,
   withParsedConfig,
   type PreviousProbe,
@@ -105,15 +105,17 @@ const evaluate = async (
     const message = `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admissionHint}`;
     return withCounts(notInSet(head, account.lastVote, message));
   }
-  const previousHead = previous?.memory.head ?? null;
-  if (previousHead !== null && head - previousHead < minConclusiveSlots) {
-    // The memory keeps the earlier head, so that the slots add up.
-    const { result, memory } = unobservable(
-      `Only ${head - previousHead} slots since ${previousHead}.`,
-      previous,
+  const since = previous?.memory.counts?.['since'] ?? previous?.memory.head ?? null;
+  if (since !== null && head - since < minConclusiveSlots) {
+    // The slots add up over several probes. The memory has the true head, so that a halt is seen.
+    const report = previous?.memory.noDuty === 'inactive' ? notInSet : noDutyDue;
+    const lastSigned = previous?.memory.lastSigned ?? null;
+    const { result, memory } = report(
+      head,
+      lastSigned,
+      `Only ${head - since} slots since ${since}.`,
     );
-    const noDuty = previous?.memory.noDuty ?? 'not-due';
-    return withCounts({ result: { ...result, head, noDuty }, memory: { ...memory, noDuty } });
+    return { result, memory: { ...memory, counts: { ...counts, since } } };
   }
   const lamports = await fetchBalance(
     cachedRpc(endpoint),

@@ -113,6 +113,7 @@ export const createSolanaChain = (
   /** Slots are counted from the start of the first epoch. */
   const toSlot = (atMs: number): number => slotsBeforeDay + clock.toBlocks(atMs);
   const getTrouble = ({ troubles }: Validator, slot: number): Partial<Trouble> => {
+    if (troubles.length === 0) return {};
     const atMs = clock.toTime(slot - slotsBeforeDay);
     return Object.assign({}, ...troubles.filter((entry) => isWithin(entry, atMs))) as Trouble;
   };

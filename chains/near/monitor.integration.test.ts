@@ -1,0 +1,192 @@
+import { describe, expect, test } from 'vitest';
+import { HealthReader } from '../../test/support/health-reader.ts';
+import {
+  createNearChain,
+  getEpochStartMs,
+  type NearScript,
+  type Outage,
+  type Pool,
+} from '../../test/system/watch/near-chain.ts';
+import { during, hours, minutes } from '../../test/system/watch/rpc-network.ts';
+import { nearMonitor } from './monitor.ts';
+import { formatKickout } from './seat-health.ts';
+
+/** NEAR's monitor against a simulated mainnet. Minute 0 is one hour into an epoch of 7.2 hours. */
+
+const watch = (pool: Partial<Pool>, script: Partial<NearScript> = {}): HealthReader =>
+  new HealthReader(
+    nearMonitor,
+    createNearChain({ pools: [{ name: 'amber', share: 0.01, ...pool }], ...script }),
+  );
+const miss = (share: number, from: number, length: number, kinds?: Outage['kinds']): Outage[] => [
+  { ...during(minutes(from), minutes(length)), share, ...(kinds && { kinds }) },
+];
+const epochStart = (epoch: number): number => getEpochStartMs(epoch) / 60_000;
+
+describe('work', () => {
+  test('a healthy pool raises nothing across an epoch’s end, with a restart just after it', async () => {
+    const reader = watch({ outages: miss(1, epochStart(1), 2) });
+    const reading = await reader.follow(epochStart(1) - 5, epochStart(1) + 15);
+    expect(reader.changes).toEqual([]);
+    expect(reading).toMatchObject({ status: 'active', gauges: { inNextSet: 1 } });
+    expect(reading.summary).toMatch(/^blocks \d+ %, chunks \d+ %, endorsements \d+ %$/);
+    expect(JSON.stringify(reading.memory).length).toBeLessThan(300);
+    expect(reader.calls.filter((method) => method.endsWith('protocol_config'))).toHaveLength(2);
+  });
+
+  test('half of the duties is a finding at the first reading', async () => {
+    const { conditions } = await watch({ outages: miss(0.5, -60, 600) }).read(0);
+    expect(conditions.MissingDuties?.message).toMatch(
+      /^It has recently missed \d+ % of its blocks/,
+    );
+    expect(conditions.PenaltyAhead?.message).toMatch(/and needs 80 %.*unavoidable in 1 h/);
+  });
+
+  test('endorsements do not hide missing chunks, and the forecast is within 10 %', async () => {
+    const reader = watch({ share: 0.04, outages: miss(1, 0, 300, ['chunk']) });
+    const { gauges, duties } = await reader.follow(0, 40, 2);
+    expect(gauges.endorsementRatio).toBeGreaterThan(0.95);
+    expect(duties).toContainEqual(expect.objectContaining({ kind: 'chunk', done: 0 }));
+    // A fifth of the epoch is 86 minutes.
+    expect((gauges.penaltyInSeconds ?? 0) / (46 * 60)).toBeCloseTo(1, 1);
+    expect((await reader.read(80)).gauges.penaltyInSeconds).toBeGreaterThan(0);
+    expect((await reader.read(92)).conditions.PenaltyAhead?.message).toContain('no longer reach');
+  });
+
+  test.each([
+    [80, true],
+    [40, false],
+  ])('the threshold of %i %% comes from the chain', async (percent, isAhead) => {
+    const kickout = { block: percent, chunk: percent, endorsement: 70 };
+    const reader = watch({ outages: miss(0.4, -60, 600) }, { kickout });
+    expect((await reader.read(60)).conditions.PenaltyAhead !== null).toBe(isAhead);
+  });
+
+  test.each([
+    ['only endorses', 0, true],
+    ['also produces', 0.01, false],
+  ])(
+    'missing endorsements remove a pool only if it only endorses: it %s',
+    async (_, share, isAhead) => {
+      const reader = watch({ share, outages: miss(0.6, -60, 600, ['endorsement']) });
+      const { conditions } = await reader.read(200);
+      expect(conditions.PenaltyAhead !== null).toBe(isAhead);
+      expect(conditions.LowRewards?.message).toContain('lost about 100 %');
+    },
+  );
+
+  test('an outage raises each condition once, and only the lost reward outlasts it', async () => {
+    const reader = watch({ outages: miss(1, 2, 20) });
+    await reader.follow(0, 60);
+    expect(reader.changes.map((change) => change.replace(/^\d+ amber /, ''))).toEqual([
+      'MissingDuties warning',
+      'PenaltyAhead warning',
+      'LowRewards warning',
+      'MissingDuties over',
+      'PenaltyAhead over',
+    ]);
+  });
+
+  test('a sick network is not the pool’s fault, but a dead pool in it is', async () => {
+    const pools = [
+      { name: 'amber', share: 0.01 },
+      { name: 'dead', share: 0.01, outages: miss(1, 0, 12) },
+    ];
+    const reader = watch({}, { pools, incidents: miss(0.4, 0, 12) });
+    const { duties } = await reader.follow(0, 12);
+    expect(duties).toContainEqual(expect.objectContaining({ kind: 'chunk', chainWide: true }));
+    expect(reader.changes.filter((change) => change.includes('amber'))).toEqual([
+      expect.stringContaining('ChainDegraded warning'),
+    ]);
+    expect(reader.changes).toContainEqual(expect.stringContaining('dead MissingDuties'));
+  });
+
+  test('without the thresholds, the penalty is unknown and the rest stands', async () => {
+    const reader = watch({ outages: miss(0.5, -60, 600) });
+    reader.limited = ['EXPERIMENTAL_protocol_config'];
+    const { conditions } = await reader.read(0);
+    expect(conditions).not.toHaveProperty('PenaltyAhead');
+    expect(conditions.MissingDuties).not.toBeNull();
+  });
+
+  test('100 pools need three requests', async () => {
+    const chain = createNearChain({ pools: [] });
+    const validators = Array.from({ length: 100 }, (_, index) => ({
+      id: `pool-${index}`,
+      chain: { kind: 'near', chainId: 'mainnet', accountId: `validator-${index}.poolv1.near` },
+    }));
+    const reader = new HealthReader(nearMonitor, { ...chain, validators });
+    await reader.read(0);
+    expect(reader.calls).toHaveLength(3);
+    expect(reader.changes).toEqual([]);
+  });
+});
+
+describe('the seat', () => {
+  test('a kick-out is announced an epoch ahead, and its reason is remembered', async () => {
+    const reader = watch({ outages: [{ ...during(0, hours(3)), share: 1, kinds: ['chunk'] }] });
+    const leaving = await reader.read(epochStart(1) + 12);
+    expect(leaving.gauges.inNextSet).toBe(0);
+    expect(leaving.conditions.LeavingSet?.message).toMatch(
+      /^It has no seat in the next epoch, which begins in 6 h 59 min.* NotEnoughChunks, \d+ of \d+\.$/,
+    );
+    const out = await reader.read(epochStart(2) + 1);
+    expect(out).toMatchObject({ status: 'pending', conditions: { LeavingSet: null } });
+    expect(out.conditions.NotInSet?.message).toContain('kicked out: NotEnoughChunks');
+    const back = await reader.read(epochStart(3) + 1);
+    expect(back).toMatchObject({ status: 'active', conditions: { NotInSet: null } });
+  });
+
+  test.each<[string, unknown, string]>([
+    ['Unstaked', null, 'Unstaked'],
+    [
+      'NotEnoughStake',
+      { stake_u128: `9${'0'.repeat(27)}`, threshold_u128: `11${'0'.repeat(27)}` },
+      'NotEnoughStake, 9000 of 11000 NEAR',
+    ],
+    [
+      'ProtocolVersionTooOld',
+      { version: 84, network_version: 85 },
+      'ProtocolVersionTooOld, 84 instead of 85',
+    ],
+    ['New\nReason', { unknown: 1 }, 'New Reason'],
+  ])('the reason %j is shown with its figures', (reason, details, expected) => {
+    expect(formatKickout({ account: 'amber.near', reason, details })).toBe(expected);
+  });
+});
+
+describe('finding a pool', () => {
+  const pools = ['amber', 'amber-two', 'beryl'].map((name) => ({ name, share: 0 }));
+  const reader = watch({}, { pools });
+  const find = (query: string) => nearMonitor.findValidator(reader.connect(0), query);
+
+  test.each([
+    ['amber.poolv1.near', 'amber'],
+    [' @Amber ', 'amber'],
+    ['r-tw', 'amber-two'],
+  ])('%j is %s', async (query, name) => {
+    const chain = { kind: 'near', chainId: 'mainnet', accountId: `${name}.poolv1.near` };
+    expect(await find(query)).toEqual({ chain, name });
+  });
+
+  test.each([
+    ['amb', 'matches 2 pools of NEAR mainnet: amber.poolv1.near, amber-two.poolv1.near'],
+    ['berryl.poolv1.near', 'the closest are beryl.poolv1.near'],
+    ['', 'no current, next or proposed validator'],
+  ])('%j is refused', async (query, message) => {
+    await expect(find(query)).rejects.toMatchObject({
+      code: 'InputInvalid',
+      message: expect.stringContaining(message) as unknown,
+    });
+  });
+
+  test('a 404 is another chain, and a 429 is an error', async () => {
+    const findAt = (status: number) =>
+      nearMonitor.findValidator(
+        { ...reader.connect(0), request: async () => ({ status, text: '' }) },
+        'amber',
+      );
+    expect(await findAt(404)).toBeNull();
+    await expect(findAt(429)).rejects.toThrow('429');
+  });
+});
