@@ -428,7 +428,7 @@ describe('each deployment', () => {
       Object.keys(resolved.resources)
         .filter((id) => id.includes('Slack'))
         .sort(),
-      JSON.stringify(resolved.resources['RequestApprovalRole'] ?? '').includes('ssm:GetParameter'),
+      JSON.stringify(resolved.resources['RequestApprovalRole'] ?? '').includes('/baton/slack'),
       treeAt(resolved.resources, 'WatchFunction', 'Properties', 'Environment', 'Variables')[
         'BATON_SLACK_PARAMETER'
       ],
