@@ -10,7 +10,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { watchJson } from '../../../cli/json/watch.ts';
-import { closeServer, listen } from '../../../local/loopback.ts';
+import { closeServer, freePort, listen } from '../../../local/loopback.ts';
 import { PlainCometbft } from '../../support/plain-cometbft.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 
@@ -90,6 +90,32 @@ test('one line finds the validator, saves it and logs it, without the AWS SDK', 
   expect(err).toContain('node_modules/zod');
   expect(err.match(/node_modules\/@(aws-sdk|smithy)\/[\w-]+/)).toBeNull();
   expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain(chain.members[0]?.publicKey);
+});
+
+test('--listen shows why a vantage fails, but neither its address nor its secrets', async () => {
+  const { cwd, start } = await setUp();
+  const echo = await serve(({ url, headers }, response) => {
+    const message = `refused ${url} ${String(headers['x-api-key'])}`;
+    response.end(
+      JSON.stringify({ jsonrpc: '2.0', id: 'baton', error: { code: -32_000, message } }),
+    );
+  });
+  const closed = `http://127.0.0.1:${await freePort()}`;
+  const auth = { headers: { 'x-api-key': { env: 'KEY' } } };
+  const vantages = [
+    { name: 'echo', url: `${echo}/hunter2-in-the-path?key=hunter2-in-the-query`, auth },
+    { name: 'closed', url: closed.replace('//', '//user:hunter2-password@') },
+  ];
+  const chain = { kind: 'near', chainId: 'testnet', accountId: 'pool.near' };
+  const validators = [{ id: 'pool', chain, vantages, timing: { probeMs: 200 } }];
+  writeFileSync(join(cwd, 'validators.yaml'), JSON.stringify({ version: 1, validators }));
+  const watch = start([...baton, '--listen', '0'], { KEY: 'hunter2-in-a-header' });
+  await watch.waitFor('unobservable');
+  const [url = ''] = /http:\/\/127\.0\.0\.1:\d+\/$/m.exec(watch.output.out) ?? [];
+  const read = async (path: string): Promise<string> => (await fetch(url + path)).text();
+  const served = (await Promise.all(['', 'validator/pool', 'metrics'].map(read))).join('');
+  expect(served).toContain('refused');
+  expect(served.match(/.*(?:hunter2|127\.0\.0\.1).*/g)).toBeNull();
 });
 
 test('--once exits with 0, 7 or 5, and keeps no state', async () => {
