@@ -8,13 +8,12 @@ import {
   type Metric,
 } from '../../core/prometheus.ts';
 import { healthLevels, type HealthSummary } from '../../core/view/duty-health.ts';
-import { planAlerts } from '../../core/view/health-alerts.ts';
 import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { isProbeOutdated, summarizeCurrent, type WatchView } from './view.ts';
 
 /** The metrics of `baton watch`. Their names and labels are public. */
 
-export const watcherMetrics: readonly Metric<WatchView & { nowMs: number }>[] = [
+export const watcherMetrics: readonly Metric<WatchView>[] = [
   {
     name: 'baton_watch_start_timestamp_seconds',
     help: 'When the watcher started.',
@@ -40,9 +39,8 @@ export const watcherMetrics: readonly Metric<WatchView & { nowMs: number }>[] = 
   },
   {
     name: 'baton_alerts_pending',
-    help: 'Alerts that are due and have not been delivered.',
-    read: ({ validators, nowMs }) =>
-      planAlerts(validators, nowMs).filter(({ notice }) => notice !== null).length,
+    help: 'Alerts that a destination has not received yet.',
+    read: ({ alerts }) => alerts.pending,
   },
 ];
 
@@ -133,7 +131,7 @@ export const formatWatchMetrics = (view: WatchView, nowMs: number, version: stri
   });
   return [
     formatMetrics([buildInfo], [{ subject: { component: 'watch', version }, labels: {} }]),
-    formatMetrics(watcherMetrics, [{ subject: { ...view, nowMs }, labels: {} }]),
+    formatMetrics(watcherMetrics, [{ subject: view, labels: {} }]),
     formatMetrics(validatorMetrics, validators),
   ].join('');
 };

@@ -86,6 +86,12 @@ export class Outbox {
     return [...this.#alerts.values()];
   }
 
+  /** The messages that a destination of this run has not received yet. */
+  countPending(): number {
+    const names = this.#listNames();
+    return this.list().filter(({ pending }) => pending.some((name) => names.includes(name))).length;
+  }
+
   /** True while every destination fails, so that no alert can reach anyone. */
   isStuck(): boolean {
     return this.#routes.length > 0 && this.#routes.every(({ failures }) => failures > 0);

@@ -47,7 +47,7 @@ const describeFleet = (rows: readonly HealthSummary[]): string => {
   if (!first) return 'Waiting for the first probe.';
   if (rows.length === 1) return describeValidator(first);
   const count = (level: HealthLevel): number => rows.filter((row) => row.level === level).length;
-  if (rows.every(isHealthy)) return `All ${rows.length} validators are healthy.`;
+  if (count('ok') === rows.length) return `All ${rows.length} validators are ok.`;
   const counts = [
     [count('critical'), 'critical'],
     [count('warning'), 'with a warning'],

@@ -328,3 +328,14 @@ describe('the heartbeat', () => {
     expect(counts.pings).toBeGreaterThan(0);
   });
 });
+
+test('the view counts an alert as pending until it is delivered', async () => {
+  const { run, chain, pager } = await setUp();
+  pager.refuses = () => true;
+  chain.stop(0);
+  const { alerts } = (await run(60)).getView();
+  expect(alerts).toMatchObject({ sent: 0, pending: 1 });
+  expect(alerts.failed).toBeGreaterThan(0);
+  pager.refuses = () => false;
+  expect((await run(60)).getView().alerts).toEqual({ sent: 1, failed: 0, pending: 0 });
+});

@@ -73,7 +73,8 @@ export class WatchSession {
   }
 
   getView(): WatchView {
-    return { ...this.#watcher.getView(), alerts: this.#outbox.counts };
+    const alerts = { ...this.#outbox.counts, pending: this.#outbox.countPending() };
+    return { ...this.#watcher.getView(), alerts };
   }
 
   summarize({ validators }: FleetView = this.#watcher.getView()): HealthSummary[] {

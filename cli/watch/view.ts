@@ -8,8 +8,8 @@ export interface WatchView {
   readonly startedMs: number;
   /** When a round last finished, or null before the first has. */
   readonly lastRoundMs: number | null;
-  /** Deliveries to alert destinations since the start. */
-  readonly alerts: { readonly sent: number; readonly failed: number };
+  /** Deliveries to alert destinations since the start, and the alerts that one of them still lacks. */
+  readonly alerts: { readonly sent: number; readonly failed: number; readonly pending: number };
 }
 
 /** Twice the longest `timing.probeMs`. */

@@ -49,8 +49,8 @@ groups:
           description: Its validators are unwatched. Read its log, and restart it.
 
       - alert: BatonAlertDeliveryFailing
-        expr: increase(baton_alert_deliveries_total{outcome="failed"}[15m]) > 0
-        for: 20m
+        expr: baton_alerts_pending > 0
+        for: 10m
         labels:
           severity: warning
         annotations:

@@ -141,5 +141,5 @@ export const makeWatchView = (
   validators,
   startedMs: atMs - 3_600_000,
   lastRoundMs: atMs,
-  alerts: { sent: 3, failed: 1 },
+  alerts: { sent: 3, failed: 1, pending: 1 },
 });

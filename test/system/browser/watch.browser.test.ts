@@ -72,7 +72,7 @@ test('a live update is announced, and keeps the filter, the focus and the other 
   const healthy = ['hub-1', 'hub-2', 'osmo-1'].map((id) => makeWatched(id));
   const { page, pageErrors, state } = await openWatcher(healthy);
   await page.goto('/');
-  expect(await page.locator('h1').innerText()).toContain('All 3 validators are healthy.');
+  expect(await page.locator('h1').innerText()).toContain('All 3 validators are ok.');
   await page.getByLabel('Sort by').selectOption('name');
   await page.getByLabel('Find').fill('hub-');
   const field = await page.getByLabel('Find').elementHandle();

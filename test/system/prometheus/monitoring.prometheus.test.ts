@@ -87,8 +87,9 @@ describe('with real Prometheus and Alertmanager', () => {
       listen: { host: '127.0.0.1', port: 0 },
       getView: () => {
         const atMs = systemClock.epochMs();
-        const full = makeWatched('full', { atMs, config: { chain }, reading: { gauges } });
-        return makeWatchView([full, ...makeEveryState(atMs)], atMs);
+        const full = makeWatched('full', { atMs, reading: { gauges } });
+        const escaped = makeWatched('escaped', { atMs, config: { chain } });
+        return makeWatchView([full, escaped, ...makeEveryState(atMs)], atMs);
       },
     });
     cleanups.push(() => server.close());

@@ -94,15 +94,13 @@ tests:
   - name: deliveries that keep failing alert, and one failure does not
     interval: 1m
     input_series:
-      - { series: 'baton_alert_deliveries_total{instance="a", outcome="failed"}', values: 0+1x25 }
-      - { series: 'baton_alert_deliveries_total{instance="b", outcome="failed"}', values: 0 1x24 }
-      - { series: 'baton_alert_deliveries_total{instance="b", outcome="sent"}', values: 0+1x25 }
+      - { series: 'baton_alerts_pending{instance="a"}', values: 1x12 }
+      - { series: 'baton_alerts_pending{instance="b"}', values: 1 0x10 1 }
     alert_rule_test:
-      - { alertname: BatonAlertDeliveryFailing, eval_time: 10m }
       - alertname: BatonAlertDeliveryFailing
-        eval_time: 25m
+        eval_time: 12m
         exp_alerts:
-          - exp_labels: { instance: a, outcome: failed, severity: warning }
+          - exp_labels: { instance: a, severity: warning }
             exp_annotations:
               summary: The watcher at a cannot deliver its alerts
               description: Its log names the destination. Check it with baton watch --test-alert.
