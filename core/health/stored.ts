@@ -66,7 +66,8 @@ export const deriveVerdict = (
   nowMs: number,
 ): VerdictState => {
   const verdict = stored ?? 'healthy';
-  if (verdict === 'healthy' && health?.inactive) return 'inactive';
+  const isCurrent = health !== undefined && nowMs - health.savedMs < maxHealthAgeMs;
+  if (verdict === 'healthy' && isCurrent && health.inactive) return 'inactive';
   const reading = health?.record.reading;
   const isOutOfSet =
     reading !== undefined &&

@@ -4,7 +4,7 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ConditionType } from '../../core/config/health.ts';
 import { severities } from '../../core/health/reading.ts';
-import { isActive, type TrackedCondition } from '../../core/health/record.ts';
+import { resolveAfterMs, type TrackedCondition } from '../../core/health/record.ts';
 import { maxHealthAgeMs } from '../../core/health/stored.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { PlannedAlert } from '../../core/view/health-alerts.ts';
@@ -57,7 +57,9 @@ const isRedundant = async (
     if (sent.over) return true;
     // The watcher of the last validator to recover resolves a shared alert.
     const others = sent.validators.filter((id) => !alert.validators.includes(id));
-    return (await readNotified(deps, { validators: others, type }, signal)).some(isActive);
+    const conditions = await readNotified(deps, { validators: others, type }, signal);
+    const nowMs = deps.clock.epochMs();
+    return conditions.some(({ clearedMs = nowMs }) => nowMs - clearedMs < resolveAfterMs);
   }
   const isWorse = severities.indexOf(notice.severity ?? 'info') > severities.indexOf(sent.severity);
   if (sent.over || isWorse) return false;

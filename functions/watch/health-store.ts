@@ -3,14 +3,25 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { emptyHealthRecord, listFiring, type HealthRecord } from '../../core/health/record.ts';
-import { hashChain, restoreRecord } from '../../core/health/stored.ts';
+import {
+  hashChain,
+  maxHealthAgeMs,
+  restoreRecord,
+  type StoredHealth,
+} from '../../core/health/stored.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readDutyHealth } from '../queries/reading.ts';
 
 /** Few, so that the failover's own calls never wait for a connection. */
 const maxConcurrentWrites = 10;
+
+/** The previous watcher of a large fleet needs a while to save all of its records. */
+export const maxSaveMs = durationMs(20_000);
+const rereadMs = durationMs(3_000);
+const clockSkewMs = 1_000;
 
 interface Saved {
   readonly record: HealthRecord;
@@ -34,16 +45,32 @@ export class HealthStore {
   readonly #deps: Pick<Deps, 'records' | 'clock'>;
   readonly #saved = new Map<ValidatorId, Saved>();
   readonly #inactive = new Map<ValidatorId, boolean>();
+  readonly #startedMs: number;
+  /** Shared, so that the next reads go into the same batches. */
+  #delay: Promise<void> | null = null;
 
   constructor(deps: Pick<Deps, 'records' | 'clock'>) {
     this.#deps = deps;
+    this.#startedMs = deps.clock.epochMs();
+  }
+
+  /** Waits a little for a record that the previous watcher has yet to save for the last time. */
+  async #readFinal(id: ValidatorId, signal: AbortSignal): Promise<StoredHealth | undefined> {
+    const { clock } = this.#deps;
+    for (;;) {
+      const stored = await readDutyHealth(this.#deps, id, signal);
+      const ageMs = this.#startedMs - (stored?.savedMs ?? 0);
+      const isAwaited = ageMs > clockSkewMs && ageMs < maxHealthAgeMs;
+      if (!isAwaited || clock.epochMs() - this.#startedMs >= maxSaveMs) return stored;
+      this.#delay ??= clock.sleep(rereadMs, signal).finally(() => (this.#delay = null));
+      await this.#delay;
+    }
   }
 
   /** A malformed record is replaced. @throws BatonError LeaseUnreachable. */
   async load(config: MonitoredConfig, signal: AbortSignal): Promise<HealthRecord> {
-    const { records, clock } = this.#deps;
-    const stored = await readDutyHealth({ records }, config.id, signal);
-    const nowMs = clock.epochMs();
+    const stored = await this.#readFinal(config.id, signal);
+    const nowMs = this.#deps.clock.epochMs();
     const record = stored?.record ?? emptyHealthRecord;
     const inactive = stored?.inactive ?? false;
     this.#saved.set(config.id, { record, inactive, state: describeState(record, inactive, nowMs) });
@@ -74,10 +101,10 @@ export class HealthStore {
       const savedMs = clock.epochMs();
       const inactive = this.#inactive.get(id) ?? saved.inactive;
       const state = describeState(record, inactive, savedMs);
-      const isDue =
-        state !== saved.state ||
-        (which === 'changed' && canonicalJson(record) !== canonicalJson(saved.record));
-      if (!isDue) return;
+      // Readers believe `inactive` only while the record is recent.
+      const hasChanged = (): boolean =>
+        inactive || canonicalJson(record) !== canonicalJson(saved.record);
+      if (state === saved.state && !(which === 'changed' && hasChanged())) return;
       const health = { record, savedMs, chain: hashChain(config), ...(inactive && { inactive }) };
       await records.health
         .write(id, health, signal)

@@ -150,7 +150,6 @@ describe('an alert is sent once', () => {
     stack.world.observe = () => 'signing';
     await stack.finish();
     await stack.records.health.delete(solo.id);
-    stack.notices.length = 1;
     await stack.run(6);
     stack.world.observe = () => 'failing';
     await stack.run(1);
@@ -182,7 +181,9 @@ describe('an alert is sent once', () => {
     stack.watchers = [0, 1].map((shard) => ({ shard, shards: 2 }));
     await stack.add(solo, makeMonitored('other', 'west'));
     await stack.run(8);
-    expect(stack.notices).toMatchObject([{ subject: /chain halted/, over: false }]);
+    expect(stack.notices).toMatchObject([
+      { subject: expect.stringContaining('chain halted') as string, over: false },
+    ]);
     halted.delete('solo');
     await stack.run(4);
     expect(stack.notices).toHaveLength(1);
@@ -198,6 +199,22 @@ describe('an alert is sent once', () => {
     expect(stack.notices).toEqual([]);
     expect(stack.calls.flatMap(({ input }) => keysIn(input)).filter(isHealthKey)).toEqual([]);
   });
+});
+
+test('the next watcher waits for a record that its predecessor is slow to save', async () => {
+  const stack = new WatchedStack({ network: createCosmosNetwork() });
+  await stack.add(makeConfig({ chain: createCosmosNetwork().validators[0]?.chain }));
+  await stack.run(1);
+  stack.beforeCall = async (action, [key]) => {
+    if (action === 'PutItem' && key === itemKeys.health('hub-1')) {
+      await stack.clock.sleep(durationMs(12_000));
+    }
+  };
+  await stack.run(4);
+  const { done = 0, missed = 0 } =
+    (await stack.records.health.read(hub.id))?.record.duties.vote ?? {};
+  // Four minutes are saved, with a block every six seconds.
+  expect(done + missed).toBeGreaterThanOrEqual(38);
 });
 
 describe('a held alert', () => {

@@ -16,7 +16,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { listMonitored } from '../queries/monitored.ts';
 import { deliverAlert, type DeliveryDeps } from './deliver-alert.ts';
 import { HealthMonitor } from './health-monitor.ts';
-import { HealthStore } from './health-store.ts';
+import { HealthStore, maxSaveMs } from './health-store.ts';
 import { cleanUpRemoved } from './removed-validators.ts';
 import type { Shards } from './shards.ts';
 import type { WatchState } from './watch-state.ts';
@@ -119,7 +119,9 @@ export class HealthWatcher {
     this.#stopController.abort();
     await Promise.all(this.#tasks);
     this.#applyProbed();
-    await this.#store.save(this.#monitor.list(), 'changed', this.#invocationSignal);
+    // A later write could replace what the next watcher has saved.
+    const signal = AbortSignal.any([this.#invocationSignal, this.#deps.clock.timeout(maxSaveMs)]);
+    await this.#store.save(this.#monitor.list(), 'changed', signal);
   }
 
   /** A short `timing.probeMs` of a validator with nodes must not speed up the public endpoints. */
