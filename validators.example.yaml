@@ -38,3 +38,12 @@ validators:
       onControlPlaneLoss: hold   # keep signing while AWS is down; the same value goes into each guard's file
       powerOn: true          # start a machine again after Baton has cut its power
       # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; needs the stack parameter DrillsEnabled
+  # Without nodes, Baton only monitors a validator. Add holder and nodes to protect it.
+  - id: osmosis-1
+    chain:
+      kind: cometbft
+      chainId: osmosis-1
+      publicKey: YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=
+    vantages:
+      - {name: public, url: 'https://osmosis-rpc.example.com'}
+    # health: {mute: [NearSetEdge]}   # shown, but sends no alert

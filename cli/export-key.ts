@@ -13,6 +13,7 @@ import {
   watermark as watermarkSchema,
   type Watermark,
 } from '../core/safety/watermark.ts';
+import { rejectMonitored } from '../functions/queries/validator.ts';
 import { readAllVotes } from '../functions/queries/recorded-votes.ts';
 import {
   checkExistingKeys,
@@ -107,6 +108,7 @@ export const exportKey = async (
   const keyArn = parseWith(kmsKeyArn, options.to, { what: '--to', code: 'InputInvalid', fix });
   const retired = await records.past.retirement(validator);
   if (!retired) {
+    await rejectMonitored(context, validator);
     throw new BatonError(
       'StillInUse',
       `${validator} is not retired, and two stacks with one key would be two signers`,

@@ -8,6 +8,7 @@ import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.t
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { loadAssessState } from '../explain/policy.ts';
+import { rejectMonitored } from '../../functions/queries/validator.ts';
 import type { Context } from '../shared/context.ts';
 import { observedValue } from '../doctor/finding.ts';
 import { suggestPolicyChanges, predictEvidence } from '../doctor/proof-outlook.ts';
@@ -32,6 +33,7 @@ const executionInput = z.looseObject({ to: nodeId.optional(), notBefore: z.strin
 export const requireLease = async (context: Context, validator: ValidatorId): Promise<Lease> => {
   const lease = await context.lease.read(validator);
   if (lease) return lease;
+  await rejectMonitored(context, validator);
   throw new BatonError('LeaseMissing', `${validator} is not enrolled`, {
     fix: 'baton apply validators.yaml',
   });

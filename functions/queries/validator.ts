@@ -29,6 +29,18 @@ export const requireAnyConfig = async (
   throw unknownValidator(validator);
 };
 
+/**
+ * Call this where a validator has no lease or key, before reporting that.
+ * @throws BatonError ValidatorUnknown with the reason NoNodes if that is because it is only monitored.
+ */
+export const rejectMonitored = async (
+  { records }: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  signal?: AbortSignal,
+): Promise<void> => {
+  if (await records.monitored.read(validator, signal)) throw noNodesError(validator);
+};
+
 /** @throws BatonError ValidatorUnknown, with the reason NoNodes if it is only monitored. */
 export const requireConfig = async (
   deps: Pick<Sources, 'records'>,
@@ -37,8 +49,8 @@ export const requireConfig = async (
 ): Promise<StoredConfig> => {
   const stored = await deps.records.readConfig(validator, signal);
   if (stored) return stored;
-  const monitored = await deps.records.monitored.read(validator, signal);
-  throw monitored ? noNodesError(validator) : unknownValidator(validator);
+  await rejectMonitored(deps, validator, signal);
+  throw unknownValidator(validator);
 };
 
 /**

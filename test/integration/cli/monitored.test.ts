@@ -53,11 +53,11 @@ const startWatcher = async (owner = `${healthOwnerPrefix}1`): Promise<void> => {
   await records().keepWatcher('home', { owner, atMs: nowMs });
 };
 
-const storeSoloVerdict = async (state: 'healthy' | 'failing', atMs = nowMs): Promise<void> => {
+const storeSoloVerdict = async (state: 'healthy' | 'failing', atMs: number = nowMs): Promise<void> => {
   const config = toMonitored(makeConfig({ id: solo, chain: soloEntry.chain }));
   const history = { samples: [], uncounted: [], vantages: { east: true }, memories: {} };
   const probe = { ...history, atMs, state, details: 'From the probe.', head: 100 };
-  const record = applyVerdict(config, { ...emptyHealthRecord, recent: '++x' }, probe);
+  const record = applyVerdict({ ...emptyHealthRecord, recent: '++x' }, probe);
   await records().health.write(solo, { record, savedMs: atMs, chain: hashChain(config) });
 };
 

@@ -3,6 +3,26 @@ import { edit, test, type Bug } from '../bug.ts';
 /** The delivery of alerts. */
 export const alertBugs: readonly Bug[] = [
   {
+    name: 'health-alert-ignores-claim',
+    story: 'The next watcher publishes an alert that its predecessor is still publishing.',
+    edits: [
+      edit('functions/watch/deliver-alert.ts', 'const claimMs = 30_000;', 'const claimMs = 0;'),
+    ],
+    catchers: [test('functions/watch/health-watcher.integration.test.ts')],
+  },
+  {
+    name: 'protected-validator-loses-its-nodes',
+    story: 'A validator whose nodes were deleted from the file is stored as a monitored one.',
+    edits: [
+      edit(
+        'cli/plan/monitored-changes.ts',
+        '  await requireUnprotected(context, config.id);\n',
+        '',
+      ),
+    ],
+    catchers: [test('test/integration/cli/monitored.test.ts')],
+  },
+  {
     name: 'relay-response-in-the-error',
     story: 'The error quotes the response body, in which a service may echo the secret key.',
     edits: [
