@@ -1,7 +1,9 @@
 import { createCosmosNetwork, createFastCosmosNetwork } from './cosmos-network.ts';
 import { createEthereumNetwork } from './ethereum-network.ts';
+import { createNearNetwork } from './near-network.ts';
 import type { SimulatedNetwork } from './network.ts';
 import { createPolkadotNetwork } from './polkadot-network.ts';
+import { createSolanaNetwork } from './solana-network.ts';
 
 /** Every simulated network, by name. */
 export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {
@@ -9,4 +11,7 @@ export const networks: Readonly<Record<string, () => SimulatedNetwork>> = {
   'cosmos-fast': createFastCosmosNetwork,
   ethereum: createEthereumNetwork,
   polkadot: createPolkadotNetwork,
+  near: createNearNetwork,
+  solana: () => createSolanaNetwork('tower'),
+  'solana-alpenglow': () => createSolanaNetwork('alpenglow'),
 };
