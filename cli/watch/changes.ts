@@ -14,7 +14,8 @@ const vantageDownAfterMs = 30_000;
 const listStateChanges = (before: HealthSummary | undefined, now: HealthSummary): Change[] => {
   const changes: Change[] = [];
   if (now.verdict !== null && now.verdict !== before?.verdict) {
-    changes.push({ event: 'verdict', message: `${now.verdict}. ${now.details}` });
+    const evidence = now.details?.replace(/^(Suspect|Failing): /, '');
+    changes.push({ event: 'verdict', message: `${now.verdict}. ${evidence}` });
   }
   if (now.status !== null && now.status !== before?.status) {
     changes.push({ event: 'status', message: `status ${now.status} (${now.summary})` });
@@ -52,8 +53,10 @@ const listFailoverChanges = (
   const known = before?.wouldHaveFailedOver.at(-1);
   if (last === undefined || (last.atMs === known?.atMs && last.endedMs === known.endedMs))
     return [];
-  const event = last.endedMs === null ? 'would-fail-over' : 'outage-ended';
-  return [{ event, message: describeShadowFailover(last, nowMs) }];
+  const message = describeShadowFailover(last, nowMs);
+  return last.endedMs === null
+    ? [{ event: 'would-fail-over', message }]
+    : [{ event: 'outage-ended', message: `the outage is over. ${message}` }];
 };
 
 export class ChangeLog {

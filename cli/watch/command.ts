@@ -7,8 +7,7 @@ const onceHelp = `
 Exit codes of --once:
   0  every validator is healthy
   7  a validator has a problem
-  5  Baton cannot tell
-`;
+  5  Baton cannot tell`;
 
 export const registerWatch = (program: Program, runOffline: RunOffline): void => {
   program
@@ -23,7 +22,6 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
       new Option('--once', 'report as soon as each validator has a verdict, and exit').conflicts([
         'alerts',
         'listen',
-        'state',
       ]),
     )
     .option('--timeout <duration>', 'with --once: how long to wait at most (default: 2m)')
@@ -35,7 +33,6 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
         'validator',
         'save',
         'listen',
-        'state',
       ]),
     )
     .option('--listen <[host:]port>', 'serve live pages, /metrics and /healthz (host: 127.0.0.1)')

@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { isLoopback } from '../../adapters/os/proxy.ts';
 import { joinUrl } from '../../chains/http.ts';
 import type { Endpoint } from '../../chains/round-cache.ts';
 import type { Vantage } from '../../core/config/config.ts';
@@ -54,10 +55,11 @@ export const toUniqueName = (text: string, taken: readonly string[], fallback: s
 };
 
 /** The name appears in alerts. Some providers put a token in a subdomain, so those are left out. */
-const getProvider = ({ hostname, port }: URL): string =>
-  /^[\d.]+$|^\[|^[^.]+$/.test(hostname)
-    ? `${hostname}-${port}`
-    : hostname.split('.').slice(-2).join('-');
+const getProvider = ({ hostname, port }: URL): string => {
+  if (isLoopback(hostname)) return `localhost-${port}`;
+  const isDomain = hostname.includes('.') && !/^[\d.]+$|^\[/.test(hostname);
+  return isDomain ? hostname.split('.').slice(-2).join('-') : `${hostname}-${port}`;
+};
 
 /** @throws BatonError InputInvalid. */
 export const toVantages = (urls: readonly string[]): Vantage[] => {
@@ -178,5 +180,8 @@ export const explainEndpoint = async (
       fix: 'Try again in a minute, or use another endpoint.',
     });
   }
-  return invalid(`${name} serves no chain that Baton knows (${seen})`, `Use ${usualPorts}.`);
+  return invalid(
+    `${name} serves no chain that Baton knows (${seen})`,
+    `Give the base URL, without a path such as /status, of ${usualPorts}.`,
+  );
 };

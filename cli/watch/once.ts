@@ -15,6 +15,8 @@ import { Watcher } from './watcher.ts';
  */
 
 const maxBlindProbes = 3;
+/** Long enough for a second attempt to read duty health. */
+const maxUnreadMs = 20_000;
 /** The first new block may still carry a signature from before the run. */
 const minAdvances = 2;
 
@@ -35,10 +37,12 @@ const hasSigned = ({ config, record: { probe, recent } }: ValidatorHealth): bool
   return recent.endsWith(dutySymbols.done) || recent.endsWith(dutySymbols.partial);
 };
 
-const hasReadHealth = ({ config, record }: ValidatorHealth): boolean =>
+const hasReadHealth = ({ config, record }: ValidatorHealth, nowMs: number): boolean =>
   record.reading !== undefined ||
   getMainDuty(config) === undefined ||
-  record.conditions.some(({ type }) => type === 'HealthUnknown');
+  record.conditions.some(
+    ({ type, sinceMs }) => type === 'HealthUnknown' && nowMs - sinceMs >= maxUnreadMs,
+  );
 
 interface Progress {
   head: number | null;
@@ -66,7 +70,7 @@ const isVerdictFinal = (health: ValidatorHealth, { advances }: Progress): boolea
 const isFinal = (health: ValidatorHealth, progress: Progress, nowMs: number): boolean => {
   const { record } = health;
   if (progress.blindProbes >= maxBlindProbes) return true;
-  if (!hasReadHealth(health)) return false;
+  if (!hasReadHealth(health, nowMs)) return false;
   const hasProblem = ['warning', 'critical'].includes(summarizeHealth(health, nowMs).level);
   // Where duties are rare, the verdict takes many minutes, and duty health already has the answer.
   const isDutyAwaited = record.probe?.state === 'healthy' && record.probe.samples.length === 0;

@@ -37,6 +37,7 @@ const findMistake = (file: string | undefined, options: WatchOptions): [string, 
   if (save !== undefined && !rpc)
     return ['--save needs --rpc and --validator', `${oneLiner} --save`];
   if (timeout !== undefined && !once) return ['--timeout needs --once', 'Add --once.'];
+  if (once && state) return ['--once keeps no state', 'Leave out --state.'];
   if (testAlert && alerts === undefined) {
     return ['--test-alert needs --alerts', 'baton watch --alerts alerts.yaml --test-alert'];
   }

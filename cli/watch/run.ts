@@ -55,7 +55,7 @@ const openState = async (
   }
 };
 
-/** A second signal ends the process at once, as usual. */
+/** Further signals change nothing: npx passes on a Ctrl-C that this process has received too. */
 const listenForStop = ({ alerts, listen }: RunOptions): { signal: AbortSignal; end(): void } => {
   const controller = new AbortController();
   const signals = ['SIGINT', 'SIGTERM', ...(isTerminal() ? ['SIGHUP'] : [])];
@@ -63,10 +63,7 @@ const listenForStop = ({ alerts, listen }: RunOptions): { signal: AbortSignal; e
     for (const name of signals) process.off(name, stop);
     process.stdout.off('error', stop);
   };
-  const stop = (): void => {
-    end();
-    controller.abort();
-  };
+  const stop = (): void => controller.abort();
   for (const name of signals) process.on(name, stop);
   // `baton watch | head` ends with its reader. Alerts and metrics do not depend on one.
   if (!alerts && !listen) process.stdout.on('error', stop);
@@ -167,9 +164,9 @@ export const runUntilStopped = async (
       ? { lines: formatTable(session.summarize(), stopped.atMs), styled: true, json: stopped }
       : { lines: [formatEvent(stopped)], json: stopped };
   } finally {
-    stop.end();
     reporter?.close();
     await server?.close();
     state?.close();
+    stop.end();
   }
 };

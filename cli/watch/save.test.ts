@@ -21,11 +21,10 @@ test('creates a file that can be watched, and adds each key to it once', async (
     { ...getEntry(0), id: 'renamed' },
     { ...getEntry(1), id: 'hub-0' },
   ];
-  const { fleet, notes, warnings } = await saveEntries(again, file);
+  const { fleet, notes } = await saveEntries(again, file);
   expect(fleet.map(({ id }) => id)).toEqual(['hub-0', 'hub-0-2']);
   expect(await readFleet(file)).toEqual(fleet);
   expect(notes[0]).toBe(`${file} already has hub-0.`);
-  expect(warnings).toEqual([]);
 });
 
 test('keeps the comments and the validators of a file with nodes', async () => {
@@ -56,10 +55,8 @@ test.each([
   'https://user:hunter2@rpc.example',
   'https://rpc.example/?key=hunter2',
   'https://rpc.example/v2/hunter2hunter2hunter2/',
-])('warns of the secret in %s, and keeps the file private', async (url) => {
+])('keeps a file with the secret in %s private', async (url) => {
   const file = getPath();
-  const { warnings } = await saveEntries([getEntry(0, url)], file);
-  expect(warnings).toEqual([expect.stringContaining('seems to include a secret')]);
-  expect(warnings.join()).not.toContain('hunter2');
+  await saveEntries([getEntry(0, url)], file);
   expect(statSync(file).mode & 0o777).toBe(0o600);
 });

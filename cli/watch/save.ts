@@ -1,7 +1,7 @@
 import { Document, isSeq } from 'yaml';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
-import { getEndpointId, redactUrl } from '../../core/config/vantage.ts';
+import { getEndpointId, listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
 import { formatList } from '../../core/view/format.ts';
 import { readOptionalText, writeAtomically } from '../shared/files.ts';
@@ -14,12 +14,6 @@ import { parseFleet } from './fleet.ts';
 
 const header =
   ' `baton watch` monitors these validators. Add nodes to one to protect it by failover.';
-
-/** A user, a query, or a part of the path that is too long for a word. */
-const mayHoldSecret = (url: string): boolean => {
-  const { username, password, search, pathname } = new URL(url);
-  return `${username}${password}${search}` !== '' || /\/(?=[^/]*\d)[^/]{20}/.test(pathname);
-};
 
 const addEntries = (text: string | undefined, entries: readonly Entry[], file: string): string => {
   const document =
@@ -37,7 +31,6 @@ export interface Saved {
   /** All validators of the file. */
   readonly fleet: MonitoredConfig[];
   readonly notes: readonly string[];
-  readonly warnings: readonly string[];
 }
 
 const describeKnown = (entry: Entry, known: MonitoredConfig, file: string): string => {
@@ -57,7 +50,7 @@ const save = async (entries: readonly Entry[], file: string): Promise<Saved> => 
     if (known) notes.push(describeKnown(entry, known, file));
     else added.push({ ...entry, id: toUniqueName(entry.id, taken, entry.id) });
   }
-  if (added.length === 0) return { fleet: before, notes, warnings: [] };
+  if (added.length === 0) return { fleet: before, notes };
 
   const edited = addEntries(text, added, file);
   const fleet = parseFleet(parseYaml(edited, file));
@@ -66,19 +59,10 @@ const save = async (entries: readonly Entry[], file: string): Promise<Saved> => 
     const message = `${file} is structured so that an addition would also change something else`;
     throw new BatonError('ConfigInvalid', message, { fix: 'Save to another file: --save FILE' });
   }
-  const secretUrls = (added[0]?.vantages ?? []).map(({ url }) => url).filter(mayHoldSecret);
-  await writeAtomically(
-    edited,
-    file,
-    { exactly: text ?? null },
-    secretUrls.length > 0 ? 0o600 : 0o644,
-  );
+  const hasSecret = added.some((entry) => listVantageWarnings(entry).length > 0);
+  await writeAtomically(edited, file, { exactly: text ?? null }, hasSecret ? 0o600 : 0o644);
   notes.push(`Saved ${formatList(added.map(({ id }) => id))}. Next time, run: baton watch ${file}`);
-  const warnings = secretUrls.map(
-    (url) =>
-      `${file} now contains ${redactUrl(url)}, which seems to include a secret. Before you share the file, move it to an environment variable with auth: see docs/watch.md.`,
-  );
-  return { fleet, notes, warnings };
+  return { fleet, notes };
 };
 
 /** @throws BatonError if the file is invalid or cannot be written. It is then unchanged. */

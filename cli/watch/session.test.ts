@@ -126,6 +126,14 @@ describe('a running watch', () => {
     for (const event of events) watchJson.parse(event);
   });
 
+  test('reads duty health again when an outage begins', async () => {
+    const { run, chain } = await setUp();
+    chain.stop(0);
+    const [down, up] = (await run(26)).summarize();
+    expect(down?.readAtMs).toBe((down?.wouldHaveFailedOver[0]?.atMs ?? 0) + 5_000);
+    expect(up?.readAtMs).toBeLessThan(down?.readAtMs ?? 0);
+  });
+
   test('probes each validator at its own timing.probeMs', async () => {
     const { run, chain } = await setUp();
     const real = createChains(() => chain.request);

@@ -93,7 +93,11 @@ const planColumns = (
   const fits = available >= (hasRoomBelow ? wanted : Math.min(wanted, summaryWidths.min));
   const summaryWidth = fits ? Math.min(wanted, available) : 0;
   const free = getFree() - (summaryWidth > 0 ? summaryWidth + gap.length : 0);
-  return { cells, stripWidth: Math.max(0, Math.min(stripWidths.max, free)), summaryWidth };
+  // A live strip keeps its width while it fills.
+  const longest = Number.isFinite(layout.rows)
+    ? stripWidths.max
+    : getWidth([stripTitle, ...shown.map(({ recent }) => recent)]);
+  return { cells, stripWidth: Math.max(0, Math.min(longest, free)), summaryWidth };
 };
 
 const pad = (text: string, width: number): string => ' '.repeat(Math.max(0, width - measure(text)));

@@ -4,7 +4,7 @@ import { createChains, createConnect, type Chains } from '../../chains/index.ts'
 import { monitors } from '../../chains/monitors.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { resolveFromEnv } from '../../core/config/secret-reference.ts';
-import { listReferences } from '../../core/config/vantage.ts';
+import { listReferences, listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
@@ -37,6 +37,10 @@ const checkSecrets = async (fleet: readonly MonitoredConfig[]): Promise<void> =>
   }
 };
 
+const listFileWarnings = (fleet: readonly MonitoredConfig[]): string[] => [
+  ...new Set(fleet.flatMap(listVantageWarnings)),
+];
+
 const findTarget = async (
   output: Output,
   file: string | undefined,
@@ -44,9 +48,11 @@ const findTarget = async (
 ): Promise<Target> => {
   if (urls.length === 0) {
     const fleet = await readFleet(file);
-    return { fleet, source: resolve(file ?? defaultFile), notes: [], warnings: [] };
+    const source = resolve(file ?? defaultFile);
+    return { fleet, source, notes: [], warnings: listFileWarnings(fleet) };
   }
-  if (isTerminal() && !json) output.progress('Looking for the validator on the chain...');
+  const isLive = isTerminal() && !json;
+  if (isLive) output.progress('Looking for the validator on the chain...');
   const warnings: string[] = [];
   const connect = createConnect({ clock, resolveSecret, urgent: true });
   const entries = await discover(
@@ -55,13 +61,15 @@ const findTarget = async (
   );
   if (save === undefined) {
     const fleet = parseFleet({ version: 1, validators: entries });
-    return { fleet, source: entries.map(({ chain }) => chain), notes: [], warnings };
+    const notes = isLive ? [`Add --save to keep this in ${defaultFile}.`] : [];
+    return { fleet, source: entries.map(({ chain }) => chain), notes, warnings };
   }
   const savedFile = save === true ? defaultFile : save;
-  const saved = await saveEntries(entries, savedFile);
-  // Shown at once, because the file stays even if the watch cannot start.
-  for (const line of [...saved.notes, ...saved.warnings]) output.progress(line);
-  return { ...saved, source: resolve(savedFile), warnings, notes: isTerminal() ? saved.notes : [] };
+  const { fleet, notes } = await saveEntries(entries, savedFile);
+  // Printed at once, because the file stays even if the watch cannot start.
+  for (const note of notes) output.progress(note);
+  warnings.push(...listFileWarnings(fleet));
+  return { fleet, source: resolve(savedFile), notes: isLive ? notes : [], warnings };
 };
 
 const reportOnce = async (

@@ -103,7 +103,19 @@ export class Watcher {
     const isCurrent = ({ config, record: { probe } }: ValidatorHealth): boolean =>
       probe !== undefined && nowMs - probe.atMs <= config.timing.probeMs + maxProbeDelayMs;
     const view = this.getView();
+    this.#readAfterOutageChanges(view);
     if (view.validators.every(isCurrent)) this.#lastRoundMs = nowMs;
     onRound({ ...view, lastRoundMs: this.#lastRoundMs });
+  }
+
+  /** Otherwise a summary from before the outage would stand beside its verdict for a minute. */
+  #readAfterOutageChanges({ validators }: FleetView): void {
+    for (const { config, record } of validators) {
+      const outage = record.shadowFailovers?.at(-1);
+      const changedMs = outage?.endedMs ?? outage?.atMs;
+      if (changedMs !== undefined && changedMs === record.probe?.atMs) {
+        this.#monitor.readSoon(config.id);
+      }
+    }
   }
 }
