@@ -1,5 +1,10 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import { root } from '../../../adapters/os/installation.ts';
 import { beacon, send } from '../../../chains/ethereum/beacon.ts';
 import { ethereumMonitor } from '../../../chains/ethereum/monitor.ts';
 import { chains, RoundCache } from '../../../chains/index.ts';
@@ -43,8 +48,9 @@ const log = (line: string): void => {
 const singleKey = 0;
 const stoppedKey = 64;
 const sets = { single: '0', many: '1-64' };
-const healthyEpochs = 8;
+const healthyEpochs = 6;
 const restartRounds = 15;
+const problemExitCode = 7;
 
 /** By the clock, so that one slow response does not end the run. */
 const createSlotClock = async ({ url }: PrysmNet): Promise<() => number> => {
@@ -137,6 +143,16 @@ const checkRewards = async (net: PrysmNet) => {
   return { isRight, running, stopped };
 };
 
+/** The command of a new user, who has only a URL and the indices. */
+const runOnce = async ({ url }: PrysmNet): Promise<{ exitCode: number | null; output: string }> => {
+  const args = ['watch', '--rpc', url, '--validator', sets.many, '--once', '--json'];
+  const child = spawn(process.execPath, [join(root, 'cli/baton.ts'), ...args], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);
+  return { exitCode: child.exitCode, output };
+};
+
 const recordReading = async ({ url }: PrysmNet): Promise<void> => {
   const { replies, request } = createRecorder();
   const cache = new RoundCache().forVantage({ kind: 'ethereum', vantage: 'local', url });
@@ -178,6 +194,7 @@ const run = async (net: PrysmNet) => {
   const foundInSlots = await watcher.run(8, () => expected.every((name) => watcher.find(name)));
   const rewards = await checkRewards(net);
   if (values.record) await recordReading(net);
+  const command = await runOnce(net);
   const stopped = { foundInSlots, sets: watcher.summarize() };
 
   log('Starting them again.');
@@ -188,19 +205,21 @@ const run = async (net: PrysmNet) => {
 
   // On so small a chain every key is in the sync committee, and soon has a proposal.
   const [publicKey = ''] = await derivePublicKeys([stoppedKey]);
-  const name = `many: Key ${stoppedKey} (${publicKey.slice(0, 10)}…) `;
+  const keyName = `Key ${stoppedKey} (${publicKey.slice(0, 10)}…) `;
   const falseAlerts = watcher.alerts
     .filter(({ over, validator }) => !over && validator !== 'single')
     .map(({ message }) => message)
-    .filter((message) => !message.startsWith(name));
+    .filter((message) => !message.startsWith(`many: ${keyName}`));
   const ok =
     healthy.alerts.length + falseAlerts.length === 0 &&
     healthy.sets.every(({ level, duties }) => level === 'ok' && duties['attestation']?.done) &&
     foundInSlots !== null &&
     resolvedInSlots !== null &&
+    command.exitCode === problemExitCode &&
+    command.output.includes(keyName) &&
     rewards.isRight;
   const named = watcher.find('many: missing duties')?.message;
-  return { ok, healthy, stopped, named, falseAlerts, resolvedInSlots, rewards };
+  return { ok, healthy, stopped, named, falseAlerts, resolvedInSlots, rewards, command };
 };
 
 const net = new PrysmNet({
