@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { Option } from 'commander';
 import type { Program, RunOffline } from '../program/action.ts';
 
@@ -8,6 +9,15 @@ Exit codes of --once:
   0  every validator is healthy
   7  a validator has a problem
   5  Baton cannot tell`;
+
+/**
+ * V8 sizes its heap by the machine's memory. With 1,000 validators, which need 30 MB of it, the
+ * process would grow to 380 MB.
+ */
+const limitHeapGrowth = (): void => {
+  setFlagsFromString('--semi-space-growth-factor=1');
+  setFlagsFromString('--heap-growing-percent=60');
+};
 
 export const registerWatch = (program: Program, runOffline: RunOffline): void => {
   program
@@ -42,6 +52,7 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
     .action(
       runOffline(async (output, file, options) => {
         const { watch } = await import('./watch.ts');
+        limitHeapGrowth();
         return watch(output, file, { ...options, ...program.opts() });
       }),
     );
