@@ -7,14 +7,22 @@ import { parseArgs } from 'node:util';
 import { nextMessage } from '../next-message.ts';
 import { getRange } from '../figures.ts';
 import { writeSection, writePlot } from '../page.ts';
+import { measureCommand, type CommandRow } from './command.ts';
+import {
+  formatCommandSection,
+  formatCommandTable,
+  listCommandCases,
+  listExceededLimits,
+} from './command-report.ts';
 import { formatSection, plot, slopes, formatTable, type Row } from './report.ts';
 import type { Counted, Ready, FleetOptions } from './servers.ts';
 import type { WatcherResult } from './watcher.ts';
 
 /**
  * Measures the time and memory of one Watch round for 1, 100, 1,000 and 10,000 validators on one
- * core. The baseline is the same round without shared requests, twenty validators at a time. `npm
- * run bench:watch` prints the figures and then one line of JSON.
+ * core. The baseline is the same round without shared requests, twenty validators at a time. It
+ * then measures the command `baton watch`. `npm run bench:watch` prints the figures and then one
+ * line of JSON.
  */
 
 const root = join(import.meta.dirname, '..', '..');
@@ -185,15 +193,27 @@ export const measure = async ({
 
 const limits = { validators: 1_000, roundMs: 5_000, peakRssMb: 256 };
 
-if (import.meta.main) {
-  const options = {
-    quick: { type: 'boolean' },
-    write: { type: 'boolean' },
-    'per-chain': { type: 'string', default: '100' },
-  } as const;
-  const { values } = parseArgs({ options });
-  const quick = values.quick === true;
-  const perChain = Number(values['per-chain']);
+interface Options {
+  readonly quick: boolean;
+  readonly write: boolean;
+  readonly perChain: number;
+}
+
+/** The figures, and whether they are within the limits. */
+type Result = { readonly held: boolean } & Record<string, unknown>;
+
+const describeRun = (pinning: string): string => {
+  const command = [
+    'npm run bench:watch',
+    ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
+  ].join(' ');
+  const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, ${pinning}`;
+  return `${command}, Node ${process.versions.node}, ${machine}`;
+};
+
+const print = (line: string): boolean => process.stdout.write(`${line}\n`);
+
+const benchFunction = async ({ quick, write, perChain }: Options): Promise<Result> => {
   await bundleWatcher();
   const rounds = quick ? 3 : 6;
   const shared = perChain > 1;
@@ -213,26 +233,51 @@ if (import.meta.main) {
   for (const size of sizes) {
     const row = await measure(size);
     rows.push(row);
-    process.stdout.write(`${JSON.stringify(row)}\n`);
+    print(JSON.stringify(row));
   }
-  process.stdout.write(`${formatTable(rows)}\n`);
-  const command = [
-    'npm run bench:watch',
-    ...(process.argv.length > 2 ? ['--', ...process.argv.slice(2)] : []),
-  ].join(' ');
-  const machine = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, ${pinned ? 'one core each' : 'not pinned'}`;
-  const caption = `${command}, Node ${process.versions.node}, ${machine}`;
-  if (values.write === true) {
+  print(formatTable(rows));
+  const caption = describeRun(pinned ? 'one core each' : 'not pinned');
+  if (write) {
     writeSection('watch', formatSection(rows, { caption, heapMb, perChain }));
     writePlot('watch', plot(rows, caption));
   }
   const thousand = rows.find(({ validators }) => validators === limits.validators);
-  const withinLimits =
+  const held =
     thousand !== undefined &&
     thousand.roundMs.median <= limits.roundMs &&
     thousand.peakRssMb <= limits.peakRssMb;
-  process.stdout.write(
-    `${JSON.stringify({ bench: 'watch', held: withinLimits, limits, growth: slopes(rows), rows })}\n`,
-  );
-  if (!withinLimits) process.exitCode = 1;
+  return { held, limits, growth: slopes(rows), rows };
+};
+
+const benchCommand = async ({ quick, write }: Options): Promise<Result> => {
+  const rows: CommandRow[] = [];
+  for (const size of listCommandCases(quick)) {
+    rows.push(await measureCommand(size));
+    print(JSON.stringify(rows.at(-1)));
+  }
+  const exceeded = listExceededLimits(rows);
+  print([formatCommandTable(rows), ...exceeded].join('\n'));
+  if (write) writeSection('watch-command', formatCommandSection(rows, describeRun('not pinned')));
+  return { held: exceeded.length === 0, exceeded, rows };
+};
+
+if (import.meta.main) {
+  const { values } = parseArgs({
+    options: {
+      quick: { type: 'boolean', default: false },
+      write: { type: 'boolean', default: false },
+      only: { type: 'string' },
+      'per-chain': { type: 'string', default: '100' },
+    },
+  });
+  const { only } = values;
+  if (only !== undefined && only !== 'function' && only !== 'command') {
+    throw new Error(`--only is "${only}": expected function or command`);
+  }
+  const options = { ...values, perChain: Number(values['per-chain']) };
+  const lambda = only === 'command' ? undefined : await benchFunction(options);
+  const command = only === 'function' ? undefined : await benchCommand(options);
+  const held = lambda?.held !== false && command?.held !== false;
+  print(JSON.stringify({ bench: 'watch', ...lambda, command, held }));
+  if (!held) process.exitCode = 1;
 }
