@@ -53,7 +53,10 @@ const startWatcher = async (owner = `${healthOwnerPrefix}1`): Promise<void> => {
   await records().keepWatcher('home', { owner, atMs: nowMs });
 };
 
-const storeSoloVerdict = async (state: 'healthy' | 'failing', atMs: number = nowMs): Promise<void> => {
+const storeSoloVerdict = async (
+  state: 'healthy' | 'failing',
+  atMs: number = nowMs,
+): Promise<void> => {
   const config = toMonitored(makeConfig({ id: solo, chain: soloEntry.chain }));
   const history = { samples: [], uncounted: [], vantages: { east: true }, memories: {} };
   const probe = { ...history, atMs, state, details: 'From the probe.', head: 100 };
@@ -256,7 +259,12 @@ describe('the other commands', () => {
       ['gate', 'show', solo],
       ['retire', solo, '--stop', '--yes'],
       ['recover', solo, '--to', 'amber', '--file', path],
-      ['export-key', solo, '--to', 'arn:aws:kms:us-east-1:123456789012:key/1'],
+      [
+        'export-key',
+        solo,
+        '--to',
+        'arn:aws:kms:us-east-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab',
+      ],
       ['seal', solo, '--key-file', file('key', hubKey.file), '--file', path],
       ['node', 'add', '--all', '--file', path],
     ]) {
