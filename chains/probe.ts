@@ -1,6 +1,8 @@
+import { ZodError } from 'zod';
 import { logAndReturn } from '../adapters/os/failure-log.ts';
 import type { MonitoredConfig } from '../core/config/config.ts';
 import type { DutyResult } from '../core/health/reading.ts';
+import { firstIssue } from '../core/parse.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { WaitsFor } from '../core/watch/halted-chain.ts';
@@ -130,9 +132,16 @@ export const noDutyDue = withoutDuty('not-due');
 /** The head has advanced, and the validator is jailed, unstaked or otherwise out of the set. */
 export const notInSet = withoutDuty('inactive');
 
+/** Why a request to a vantage failed, for operators. A schema's own message is a page of JSON. */
+export const describeVantageError = (error: unknown): string => {
+  if (!(error instanceof ZodError)) return (error as Error).message.slice(0, 200);
+  const field = firstIssue(error).path.join('.').slice(0, 100);
+  return `unexpected response${field && ` (at ${field})`}`;
+};
+
 /** The reading when the vantage's request failed. */
 export const probeFailed = (error: unknown, previous: PreviousProbe | null): ProbeReading =>
-  unobservable(`${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`, previous);
+  unobservable(describeVantageError(error), previous);
 
 /**
  * The reading when the head has not advanced. There is no new information until it has been

@@ -111,7 +111,7 @@ test('a validator of another chain does not use this chain’s responses', async
     (await chains.probe(validatorWith(keys[0], 'other'), 'east', null, signal, round)).result,
   ).toMatchObject({
     observation: 'unobservable',
-    sentence: 'Error: it is on chain hub',
+    sentence: 'it is on chain hub',
   });
 });
 

@@ -149,10 +149,10 @@ describe('an unreadable response is unobservable', () => {
     ['a node that is not well', { health: 503 }, 'not healthy'],
     ['a node that syncs, by its health', { health: 206 }, 'not healthy'],
     ['another chain', { chain: `0x${'0b'.repeat(32)}` }, 'it is on the chain of'],
-    ['nonsense for the validators', { broken: '/states/head/validators' }, 'ZodError'],
-    ['nonsense for a block', { broken: 'blocks/' }, 'ZodError'],
-    ['nonsense for the duties', { broken: '/duties/' }, 'ZodError'],
-    ['nonsense for the genesis', { broken: '/genesis' }, 'ZodError'],
+    ['nonsense for the validators', { broken: '/states/head/validators' }, 'unexpected response'],
+    ['nonsense for a block', { broken: 'blocks/' }, 'unexpected response'],
+    ['nonsense for the duties', { broken: '/duties/' }, 'unexpected response'],
+    ['nonsense for the genesis', { broken: '/genesis' }, 'unexpected response'],
   ])('%s', async (_, change, message) => {
     world.voted.add(38);
     Object.assign(world, change);

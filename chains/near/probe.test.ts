@@ -239,11 +239,15 @@ describe('a probe', () => {
       () => (ownValidator().num_produced_blocks = 1_000),
       'It says that 10354 of 9441 was done.',
     ],
-    ['with an invalid count', () => (ownValidator().num_produced_blocks = -1), 'ZodError'],
+    [
+      'with an invalid count',
+      () => (ownValidator().num_produced_blocks = -1),
+      'unexpected response',
+    ],
     [
       'with a height as text',
       () => Object.assign(replies.status.sync_info, { latest_block_height: '5' }),
-      'ZodError',
+      'unexpected response',
     ],
     [
       'that refuses',

@@ -104,9 +104,13 @@ test.each<[string, () => void, string]>([
   [
     'with an invalid digest',
     () => (replies.chain_getHeader.digest.logs = ['0x0642414245fe']),
-    'Error',
+    'no compact number',
   ],
-  ['with an invalid height', () => (replies.chain_getHeader.number = '789629'), 'ZodError'],
+  [
+    'with an invalid height',
+    () => (replies.chain_getHeader.number = '789629'),
+    'unexpected response',
+  ],
 ])('a vantage %s is unobservable', async (_, change, message) => {
   change();
   const { result } = await probe();

@@ -198,11 +198,15 @@ describe('a probe', () => {
     [
       'with an unexpected health response',
       () => Object.assign(replies, { getHealth: 'fine' }),
-      'ZodError',
+      'unexpected response',
     ],
-    ['with an invalid slot', () => (replies.getSlot = -1), 'ZodError'],
-    ['with a slot as text', () => Object.assign(replies, { getSlot: '148' }), 'ZodError'],
-    ['with an invalid vote', () => (account().lastVote = 1.5), 'ZodError'],
+    ['with an invalid slot', () => (replies.getSlot = -1), 'unexpected response'],
+    [
+      'with a slot as text',
+      () => Object.assign(replies, { getSlot: '148' }),
+      'unexpected response',
+    ],
+    ['with an invalid vote', () => (account().lastVote = 1.5), 'unexpected response'],
   ])('a vantage %s is unobservable', async (_, change, message) => {
     change();
     const { result } = await probe();

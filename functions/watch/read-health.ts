@@ -1,6 +1,7 @@
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { Chains, RoundCache } from '../../chains/index.ts';
 import { monitors } from '../../chains/monitors.ts';
+import { describeVantageError } from '../../chains/probe.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import type { DutyKind } from '../../core/health/reading.ts';
 import {
@@ -57,13 +58,13 @@ export const readHealth = async (
     } catch (error) {
       signal.throwIfAborted();
       logFailure(`Reading duty health from ${vantage}`, error);
-      errors.push(`${vantage}: ${toOneLine((error as Error).message).slice(0, 200)}`);
+      errors.push(`${vantage}: ${toOneLine(describeVantageError(error))}`);
     }
   }
   const HealthUnknown = {
     severity: 'warning',
     message: `Its duty health cannot be read (${errors.join('; ')}).`,
-    action: 'Check that a vantage allows the queries that docs/watch.md lists for this chain.',
+    action: 'Check that a vantage allows the queries of duty health: see docs/watch.md.',
     forMs: unknownAfterMs,
   } as const;
   return (current) => {
