@@ -14,6 +14,8 @@ export interface HealthQuery {
   readonly open: ReadonlySet<ConditionType>;
   /** The duties that have been counted so far, including those that the probes saw. */
   readonly duties?: HealthRecord['duties'];
+  /** The latest probes of a validator without nodes. */
+  readonly probe?: HealthRecord['probe'];
   readonly nowMs: number;
 }
 

@@ -18,6 +18,7 @@ import { fetchCached } from './vantage-rpc.ts';
  *
  * - `scanFrom`: the first block whose header has not been seen.
  * - `block N`: how often reading that block has failed.
+ * - `accused`: the block with evidence against the validator, for duty health.
  * - `tombstone`: whether the validator is tombstoned, once it has left the set and that was read.
  */
 
@@ -46,6 +47,7 @@ const maxBacklogBlocks = 2_000;
 const maxFailures = 10;
 const maxBlocksPerProbe = 3;
 const maxUnreadBlocks = 10;
+const keepAccusationBlocks = 3_000;
 
 type Counts = Readonly<Record<string, number>>;
 
@@ -178,6 +180,7 @@ export const checkEvidence = async (
   const tombstone = needsTombstone
     ? (before['tombstone'] ?? (await readTombstone(endpoint, own)))
     : undefined;
+  const accused = accusing ?? before['accused'];
   const left = [...unread].sort(([a], [b]) => a - b).slice(0, maxUnreadBlocks);
   return {
     found: describeOffence(own, accusing, tombstone === 1),
@@ -185,6 +188,7 @@ export const checkEvidence = async (
     counts: {
       ...(skipped && skipped.next < first && { scanFrom: skipped.next }),
       ...Object.fromEntries(left.map(([height, failures]) => [`block ${height}`, failures])),
+      ...(accused !== undefined && final - accused < keepAccusationBlocks && { accused }),
       ...(tombstone !== undefined && { tombstone }),
     },
   };

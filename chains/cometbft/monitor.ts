@@ -5,7 +5,7 @@ import { encodeFacts, getChainFacts, getReadingIntervalMs } from './health/chain
 import { checkDowntime } from './health/downtime.ts';
 import type { Findings } from './health/findings.ts';
 import { checkParticipation, checkUpgrade } from './health/network.ts';
-import { checkSetStatus, maxStateLagBlocks } from './health/set-status.ts';
+import { checkDoubleSigning, checkSetStatus, maxStateLagBlocks } from './health/set-status.ts';
 import { trackMisses } from './health/track-misses.ts';
 import { getIdentity } from './identity.ts';
 import { readSigningInfos } from './sdk/slashing.ts';
@@ -37,13 +37,14 @@ const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
   if (height < head - maxStateLagBlocks) throw new Error(`its state is at ${height}, not ${head}`);
   const info = signing?.infos.get(address);
   const set = await checkSetStatus(query, { facts, final, info });
+  const offence = checkDoubleSigning(query, facts);
   const { isChainSick } = participation;
   const misses =
     set.status === 'active' && (await trackMisses(query, { facts, final, height, info }));
   const downtime = misses
     ? checkDowntime({ facts, height, info, misses, isChainSick, open, nowMs })
     : noDuties;
-  const parts: readonly Findings[] = [downtime, set, participation, upgrade];
+  const parts: readonly Findings[] = [downtime, set, offence, participation, upgrade];
   return {
     height: head,
     status: set.status,

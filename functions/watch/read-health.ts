@@ -44,7 +44,14 @@ export const readHealth = async (
     const endpoint = chains.openVantage(config, vantage, signal, round);
     if (!endpoint) continue;
     try {
-      const query = { config, endpoint, memory: previous?.memory ?? {}, open };
+      const query = {
+        config,
+        endpoint,
+        memory: previous?.memory ?? {},
+        open,
+        duties: record.duties,
+        probe: record.probe,
+      };
       const reading = await monitor.readHealth({ ...query, nowMs: clock.epochMs() });
       const nowMs = clock.epochMs();
       if (previous && reading.height < previous.height && nowMs - previous.atMs < maxLagMs) {

@@ -203,7 +203,26 @@ export const checkSetStatus = async (query: HealthQuery, set: SetQuery): Promise
   return {
     ...found,
     memory,
-    summary: `rank ${setRank} of ${setSeats}`,
+    summary:
+      setRank > setSeats
+        ? `rank ${setRank} for ${setSeats} seats`
+        : `rank ${setRank} of ${setSeats}`,
     gauges: { setRank, setSeats },
   };
+};
+
+/** Only a chain with its own stake tombstones. Elsewhere the evidence in a block is all there is. */
+export const checkDoubleSigning = ({ probe }: HealthQuery, facts: ChainFacts): Findings => {
+  const memories = Object.values(probe?.memories ?? {});
+  const [height] = memories.flatMap((memory) => memory?.counts?.['accused'] ?? []);
+  if (height === undefined || facts.seats > 0) return { conditions: { Slashed: null } };
+  const penalty = facts.isConsumer
+    ? ' The provider chain can slash and tombstone it for that.'
+    : '';
+  const Slashed: Condition = {
+    severity: 'critical',
+    message: `Block ${height} holds evidence that it signed twice.${penalty}`,
+    action: 'Find and stop the second signer, which may hold other keys too.',
+  };
+  return { conditions: { Slashed } };
 };

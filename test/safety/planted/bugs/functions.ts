@@ -504,6 +504,19 @@ export const functionBugs: readonly Bug[] = [
     catchers: [test('chains/cometbft/stalled-head.test.ts')],
   },
   {
+    name: 'unread-evidence-is-forgotten',
+    story: 'One failed read of a block loses its evidence, and the fleet is never frozen.',
+    edits: [edit('chains/cometbft/evidence.ts', 'offenders || failures >= maxFailures', 'true')],
+    catchers: [test('chains/cometbft/evidence.test.ts')],
+  },
+  {
+    name: 'remembered-set-proves-silence',
+    story:
+      'Every probe trusts an earlier validator set, so a key that has only lost its seat counts as stopped.',
+    edits: [edit('chains/cometbft/membership.ts', 'endpoint.cache !== noCache', 'true')],
+    catchers: [test('chains/cometbft/membership.test.ts')],
+  },
+  {
     name: 'halt-forgotten-with-its-watcher',
     story:
       'A new watcher forgets the previous heads, so it never sees a halt that takes over a minute to show.',
