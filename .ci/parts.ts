@@ -202,11 +202,13 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'clients',
-    description: 'real CometBFT and Ethereum clients; simulated Solana, NEAR and Polkadot',
+    description:
+      'real CometBFT, Cosmos SDK and Ethereum clients; simulated Solana, NEAR and Polkadot',
     needs: ['cometbft'],
     jobs: [
       ethereum,
       { command: npm('clients', '--quick --only cometbft') },
+      alone(npm('clients', '--only cosmos')),
       { command: npm('chains', '--only solana,near,polkadot') },
     ],
   },

@@ -16,6 +16,8 @@ import {
   privvalProgram,
   fullNodeVersions,
 } from './cometbft.ts';
+import { buildCosmosApp, cosmosSdkVersion } from './cosmos-net.ts';
+import { cosmosChecks } from './cosmos.ts';
 import { lightningPrograms, lnd } from './lightning-net.ts';
 import { lightningChecks } from './lightning.ts';
 import { testValidator } from './solana-build.ts';
@@ -107,6 +109,16 @@ const [, prysmVersion = '', executionClient = ''] =
 
 export const clientTests: readonly ClientTest[] = [
   ...cometbftVersions.map(cometbft),
+  {
+    chain: 'cosmos',
+    client: 'Cosmos SDK',
+    version: cosmosSdkVersion,
+    real: 'a test app under `baton watch`: time to jail, jail, unjail, upgrade',
+    recorded: 'duty health, names, upgrade height',
+    runsAlone: true,
+    build: ({ say: log }) => buildCosmosApp(log),
+    run: cosmosChecks,
+  },
   {
     chain: 'ethereum',
     client: 'Prysm',

@@ -27,11 +27,12 @@ test('baton doctor lists as tested exactly what the table has run', () => {
   const ofDoctor = Object.entries(testedClients).flatMap(([chain, clients]) =>
     clients.map(({ name, version, standIn = false }) => `${chain} ${name} ${version} ${standIn}`),
   );
-  // lnd runs as chain kind systemd, whose guard knows no client.
+  // lnd runs as chain kind systemd, whose guard knows no client. An SDK node reports its CometBFT.
   const ofTable = clientTests
     .filter(
       (clientTest) =>
-        clientTest.chain !== 'lightning' && findResult(page, clientTest) !== 'not run',
+        !['lightning', 'cosmos'].includes(clientTest.chain) &&
+        findResult(page, clientTest) !== 'not run',
     )
     .map(
       ({ chain, client, version, standIn = false }) =>
