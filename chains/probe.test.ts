@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { after, unsearched } from '../test/support/probe.ts';
 import { closeServer, listen } from '../local/loopback.ts';
-import { toAddress } from './cometbft/probe.ts';
+import { toAddress } from './cometbft/identity.ts';
 import { chains } from './index.ts';
 import type { PreviousProbe, ProbeReading } from './probe.ts';
 import { resolvePointer } from './systemd/probe.ts';

@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
 import { makeConfig } from '../test/support/core.ts';
-import { toAddress } from './cometbft/probe.ts';
+import { toAddress } from './cometbft/identity.ts';
 import { chains, RoundCache } from './index.ts';
 
 /**

@@ -7,7 +7,7 @@ import { closeServer, listen } from '../local/loopback.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { toAddress } from './cometbft/probe.ts';
+import { toAddress } from './cometbft/identity.ts';
 import { chains } from './index.ts';
 
 /**

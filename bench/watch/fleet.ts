@@ -1,4 +1,4 @@
-import { toAddress } from '../../chains/cometbft/probe.ts';
+import { toAddress } from '../../chains/cometbft/identity.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 

@@ -15,7 +15,7 @@ import { NodeHealth } from './node-health.ts';
 import { parseLoweringOrder, OwnVote } from './own-vote.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
-import { toAddress } from './probe.ts';
+import { toAddress } from './identity.ts';
 import { UnappliedBlock } from './unapplied-block.ts';
 import { VoteReplay } from './vote-replay.ts';
 

@@ -8,7 +8,7 @@ import { requireOwnSeed } from './key-file.ts';
 import { NodeHealth } from './node-health.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { MemberSigner } from './privval/member-signer.ts';
-import { toAddress } from './probe.ts';
+import { toAddress } from './identity.ts';
 import { VoteReplay } from './vote-replay.ts';
 
 /**

@@ -34,8 +34,6 @@ import {
   type Status,
 } from './vantage-rpc.ts';
 
-export { toAddress } from './identity.ts';
-
 /**
  * Probes CometBFT: does the head advance, and do the validator's signatures appear in the commits?
  */

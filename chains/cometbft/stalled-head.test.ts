@@ -10,7 +10,7 @@ import { makeConfig } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
-import { toAddress } from './probe.ts';
+import { toAddress } from './identity.ts';
 
 /** A stalled head, as seen from a vantage that shows the current round. */
 

@@ -4,7 +4,7 @@ import { copyFileSync, openSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { toAddress } from '../../chains/cometbft/probe.ts';
+import { toAddress } from '../../chains/cometbft/identity.ts';
 import { getJson } from '../../chains/http.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { freePort } from '../loopback.ts';

@@ -6,7 +6,7 @@ import {
   type ProbeReading,
 } from '../../../chains/probe.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
-import { toAddress } from '../../../chains/cometbft/probe.ts';
+import { toAddress } from '../../../chains/cometbft/identity.ts';
 import type { MonitoredConfig } from '../../../core/config/config.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { consensusState, voterAddresses } from '../../support/cometbft-round.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MissDetector } from '../../../chains/cometbft/miss-detector.ts';
-import { toAddress } from '../../../chains/cometbft/probe.ts';
+import { toAddress } from '../../../chains/cometbft/identity.ts';
 import type { HttpRequest } from '../../../chains/http.ts';
 import { createChains } from '../../../chains/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';

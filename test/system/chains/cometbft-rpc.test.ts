@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
-import { toAddress } from '../../../chains/cometbft/probe.ts';
+import { toAddress } from '../../../chains/cometbft/identity.ts';
 import { getJson } from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';
 import { RoundCache } from '../../../chains/round-cache.ts';

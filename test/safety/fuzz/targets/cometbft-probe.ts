@@ -1,5 +1,5 @@
 import type { PreviousProbe } from '../../../../chains/index.ts';
-import { toAddress } from '../../../../chains/cometbft/probe.ts';
+import { toAddress } from '../../../../chains/cometbft/identity.ts';
 import type { Observation } from '../../../../core/watch/verdict.ts';
 import { makeConfig } from '../../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
