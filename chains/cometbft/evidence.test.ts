@@ -121,7 +121,10 @@ test('the tombstone does not freeze the fleet again after the evidence was clear
   const suspicions =
     addSuspicion({ suspicions: undefined, clearance: undefined }, toSuspicion(evidence)) ??
     undefined;
-  const clearance = { through: 1, by: 'operator', reason: 'checked', atMs: 2 };
+  const clearance = {
+    through: 1,
+    history: [{ through: 1, by: 'operator', reason: 'checked', atMs: 2 }],
+  };
   expect(tombstone?.slashed).toContain('has tombstoned');
   expect(addSuspicion({ suspicions, clearance }, toSuspicion(tombstone))).toBeNull();
 });

@@ -21,7 +21,7 @@ const { publicKey } = chain;
 const address = toAddress(publicKey);
 const keyHex = Buffer.from(publicKey, 'base64').toString('hex');
 
-const byKey = [
+const byKey: [string, string][] = [
   ['consensus address', toBech32('cosmosvalcons', address)],
   ['hex address', address],
   ['hex address in lower case', ` 0x${address.toLowerCase()}\n`],
@@ -35,9 +35,9 @@ const byKey = [
     JSON.stringify({ type: 'tendermint/PubKeyEd25519', value: publicKey }),
   ],
   ['bech32 key', toBech32('cosmosvalconspub', `1624de6420${keyHex}`)],
-] as const;
+];
 
-test.each([
+test.each<[string, string]>([
   ['moniker', 'Validator 117 Staking'],
   ['moniker in another case', 'VALIDATOR  117 staking'],
   ['part of its moniker', '117'],

@@ -40,7 +40,11 @@ describe('time to jail', () => {
   const start = minutes(3);
   test.each<[string, CosmosChainOptions, number]>([
     ['it stops', { missRate: missing([start, Infinity, 1]) }, 0],
-    ['it had stopped before the watcher started', { missRate: missing([-start, Infinity, 1]) }, 0],
+    [
+      'it had stopped before the watcher started',
+      { missRate: missing([-minutes(25), Infinity, 1]) },
+      0,
+    ],
     [
       'it misses three in four of 1 s blocks',
       { blockMs: 1_000, window: 2_000, missRate: missing([start, Infinity, 0.75]) },

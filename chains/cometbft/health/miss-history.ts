@@ -15,6 +15,7 @@ export type MissHistory = readonly Span[];
 const maxSpans = 6;
 /** Two rates differ if they are three standard deviations apart. */
 const minSquaredScore = 9;
+const minOutageRate = 0.5;
 
 export const encodeHistory = (history: MissHistory): string =>
   history.map(({ blocks, missed }) => `${missed}/${blocks}`).join(' ');
@@ -94,15 +95,21 @@ export interface WindowState {
   readonly missed: number;
 }
 
-/** The whole window, oldest first. Misses from before the history count as evenly spread. */
+/**
+ * The whole window, oldest first. Misses from before the history count as evenly spread, unless it
+ * begins in the middle of an outage. They then count as the start of that outage.
+ */
 export const fillWindow = (history: MissHistory, state: WindowState): MissHistory => {
   const known = keepNewest(history, state.filled);
   const sum = joinSpans(known);
   const blocks = state.filled - sum.blocks;
-  const earlier = { blocks, missed: Math.min(blocks, Math.max(0, state.missed - sum.missed)) };
+  const missed = Math.min(blocks, Math.max(0, state.missed - sum.missed));
+  const [first] = known;
+  const outageBlocks = first && getRate(first) > minOutageRate ? missed / getRate(first) : Infinity;
+  const earlier = { blocks: Math.min(blocks, Math.ceil(outageBlocks)), missed };
   const scale = sum.missed > 0 ? (state.missed - earlier.missed) / sum.missed : 0;
   return [
-    { blocks: state.window - state.filled, missed: 0 },
+    { blocks: state.window - sum.blocks - earlier.blocks, missed: 0 },
     earlier,
     ...known.map((span) => ({ ...span, missed: Math.min(span.blocks, span.missed * scale) })),
   ].filter((span) => span.blocks > 0);
