@@ -34,7 +34,7 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
         'listen',
       ]),
     )
-    .option('--timeout <duration>', 'with --once: how long to wait at most (default: 2m)')
+    .option('--timeout <duration>', 'with --once: how long to wait at most (default: about 2m)')
     .option('--alerts <file>', 'send alerts to the destinations in this file')
     .addOption(
       new Option('--test-alert', 'with --alerts: send a test to each destination').conflicts([

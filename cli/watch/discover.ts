@@ -3,7 +3,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import { RoundCache, type Connect } from '../../chains/index.ts';
 import type { ChainMonitor, FoundValidator } from '../../chains/monitor.ts';
-import type { Endpoint } from '../../chains/round-cache.ts';
+import { noCache, type Endpoint } from '../../chains/round-cache.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import { chainLabel, type ChainConfig, type Vantage } from '../../core/config/config.ts';
 import { redactUrl, toBaseUrl } from '../../core/config/vantage.ts';
@@ -48,8 +48,15 @@ const detect = async (
   const match = await new Promise<Match | null>((resolve, reject) => {
     const attempts = Object.entries(monitors).map(async ([kind, monitor]) => {
       try {
-        const found = await monitor.findValidator(endpoint, query);
-        if (found) resolve({ vantage, endpoint, monitor, found });
+        // Each kind parses responses in its own way, so it has its own cache.
+        const cache = new RoundCache().forVantage({
+          kind,
+          vantage: vantage.name,
+          url: vantage.url,
+        });
+        const own = { ...endpoint, cache };
+        const found = await monitor.findValidator(own, query);
+        if (found) resolve({ vantage, endpoint: own, monitor, found });
       } catch (error) {
         if (error instanceof BatonError) reject(error);
         else errors.push(error as Error);
@@ -153,11 +160,9 @@ export const discover = async (
   const done = new AbortController();
   const { signal } = done;
   setMaxListeners(0, signal);
-  const round = new RoundCache();
   const targets = vantages.map((vantage) => {
-    const cache = round.forVantage({ kind: 'unknown', vantage: vantage.name, url: vantage.url });
-    const endpoint = { url: toBaseUrl(vantage.url), signal, cache, request: deps.connect(vantage) };
-    return { vantage, endpoint };
+    const url = toBaseUrl(vantage.url);
+    return { vantage, endpoint: { url, signal, cache: noCache, request: deps.connect(vantage) } };
   });
   try {
     const match = await detectOnAll(deps, targets, { query, waitMs: options.waitMs, signal });

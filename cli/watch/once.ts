@@ -1,7 +1,7 @@
 import type { Chains } from '../../chains/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { dutySymbols, isActive, isFiring, type HealthRecord } from '../../core/health/record.ts';
-import type { Clock, DurationMs } from '../../core/safety/time.ts';
+import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { summarizeHealth, type HealthSummary } from '../../core/view/duty-health.ts';
 import { formatDuration } from '../../core/view/format.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
@@ -90,11 +90,15 @@ const summarizeFinal = (health: ValidatorHealth, nowMs: number): HealthSummary =
   return summarizeHealth({ config, record: { ...record, conditions } }, nowMs);
 };
 
+/** Long enough to recognize a halt. */
+const getDefaultTimeoutMs = (fleet: readonly MonitoredConfig[]): DurationMs =>
+  durationMs(Math.max(...fleet.map(({ policy }) => policy.haltAfterMs)) + 60_000);
+
 /** Resolves with each validator's summary. One without a final verdict in time is `unknown`. */
 export const watchOnce = async (
   { clock, chains }: { readonly clock: Clock; readonly chains: Chains },
   fleet: readonly MonitoredConfig[],
-  timeoutMs: DurationMs,
+  timeoutMs = getDefaultTimeoutMs(fleet),
 ): Promise<HealthSummary[]> => {
   const progress = new Map<string, Progress>();
   const track = ({ config: { id }, record: { probe } }: ValidatorHealth): Progress => {

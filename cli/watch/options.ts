@@ -19,8 +19,6 @@ export interface WatchOptions {
   readonly verbose: boolean;
 }
 
-/** Long enough for a halt, which takes a minute to recognize. */
-const defaultTimeout = '2m';
 /** Node's timers overflow after 24 days. */
 const maxTimeoutMs = 86_400_000;
 
@@ -49,12 +47,12 @@ const findMistake = (file: string | undefined, options: WatchOptions): [string, 
 export const parseOptions = (
   file: string | undefined,
   options: WatchOptions,
-): { readonly listen: ListenAddress | undefined; readonly timeoutMs: DurationMs } => {
+): { readonly listen: ListenAddress | undefined; readonly timeoutMs: DurationMs | undefined } => {
   const mistake = findMistake(file, options);
   if (mistake) throw new BatonError('InputInvalid', mistake[0], { fix: mistake[1] });
-  const { listen, timeout = defaultTimeout } = options;
-  const timeoutMs = parseDuration(timeout, '--timeout');
-  if (timeoutMs > maxTimeoutMs) {
+  const { listen, timeout } = options;
+  const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, '--timeout');
+  if (timeoutMs !== undefined && timeoutMs > maxTimeoutMs) {
     throw new BatonError('InputInvalid', `--timeout is ${timeout}: expected at most 1d`, {
       field: '--timeout',
       fix: 'To keep watching, leave out --once.',

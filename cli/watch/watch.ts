@@ -75,7 +75,7 @@ const findTarget = async (
 const reportOnce = async (
   chains: Chains,
   fleet: readonly MonitoredConfig[],
-  timeoutMs: DurationMs,
+  timeoutMs: DurationMs | undefined,
 ): Promise<CommandResult<'watch'>> => {
   const validators = await watchOnce({ clock, chains }, fleet, timeoutMs);
   const levels = new Set(validators.map(({ level }) => level));

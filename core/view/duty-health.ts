@@ -128,9 +128,10 @@ export const describeShadowFailover = (
   nowMs: number,
 ): string => {
   const height = head === null ? '' : `, at height ${head}`;
+  const later = nowMs - atMs < 1_000 ? '' : `, ${formatDuration(nowMs - atMs)} later`;
   const outcome =
     endedMs === null
-      ? `It is still down, ${formatDuration(nowMs - atMs)} later.`
+      ? `It is still down${later}.`
       : `It stayed down for another ${formatDuration(endedMs - atMs)}.`;
   return `Baton would have started a failover at ${formatUtc(atMs)}${height}. ${outcome}`;
 };

@@ -173,13 +173,14 @@ const createRelay = (): ScriptedRelay => {
     const blocks = countBackedBlocks(numbers.get(stash) ?? 0, index * sessionBlocks, height);
     return 20 * Math.floor((perBlock * blocks) / 20);
   };
+  const getUsualStorage = relay.getStorage;
   relay.getStorage = (key, height) => {
     if (key === pointsMode) return '0x02';
     if (key.startsWith(pointsPrefix)) {
       const points = getPoints(`0x${key.slice(-64)}`, height);
       return points === 0 ? null : `0x${encodeNumber(points)}`;
     }
-    if (key !== disabledValidators) return null;
+    if (key !== disabledValidators) return getUsualStorage(key, height);
     if (!isIn(height, lostDispute) && !isIn(height, equivocation)) return null;
     const index = relay.getSession(height).validators.indexOf(getStash(watched.offender));
     const severity = isIn(height, equivocation) ? 100_000 : 0;
