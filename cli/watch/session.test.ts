@@ -341,9 +341,10 @@ test('the view counts an alert as pending until it is delivered', async () => {
   const { run, chain, pager } = await setUp();
   pager.refuses = () => true;
   chain.stop(0);
-  const { alerts } = (await run(60)).getView();
+  const entries = [{ ...chain.getEntry(0), health: { mute: ['MissingDuties'] } }];
+  const { alerts } = (await run(60, { entries })).getView();
   expect(alerts).toMatchObject({ sent: 0, pending: 1 });
   expect(alerts.failed).toBeGreaterThan(0);
   pager.refuses = () => false;
-  expect((await run(60)).getView().alerts).toEqual({ sent: 1, failed: 0, pending: 0 });
+  expect((await run(60, { entries })).getView().alerts).toEqual({ sent: 1, failed: 0, pending: 0 });
 });
