@@ -3792,10 +3792,10 @@ Resources:
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-relay
-      Description: Passes on what the topic tells people to PagerDuty, Opsgenie, Telegram and webhooks.
+      Description: Forwards the alerts of the topic to pagers, chats and webhooks, and sends the heartbeat.
       Handler: relay.handler
       Role: !GetAtt RelayRole.Arn
-      Timeout: 30
+      Timeout: 120
       MemorySize: 256
       EventInvokeConfig:
         MaximumEventAgeInSeconds: 3600
@@ -3829,12 +3829,21 @@ Resources:
                 Effect: Allow
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay, outbox#relay#*, watcher#home, watcher#home#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteTaken
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: Queue
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ outbox#relay#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteTest
                 Effect: Allow
                 Action: dynamodb:UpdateItem
@@ -3863,6 +3872,20 @@ Resources:
     Type: AWS::SNS::Subscription
     Condition: HasRelay
     Properties: { TopicArn: !Ref Topic, Protocol: lambda, Endpoint: !GetAtt RelayFunction.Arn }
+
+  HeartbeatSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasRelay
+    Properties:
+      Description: Pings the heartbeat URL of the relay, if it has one and Watch is running.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt RelayFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{"heartbeat":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
 
   RelayPermission:
     Type: AWS::Lambda::Permission
@@ -4232,7 +4255,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approvals#*, slack#*, config#*, lease#*, watch#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approvals#*, slack#*, config#*, lease#*, watch#*, outbox#slack ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: ReadApprovals
                 Effect: Allow
@@ -4267,6 +4290,11 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ slack#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: Queue
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ outbox#slack ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: SeeRunning
                 Effect: Allow
                 Action: states:ListExecutions
@@ -4351,7 +4379,7 @@ Resources:
     Condition: HasSlack
     Properties:
       AlarmName: !Sub ${AWS::StackName}-SlackFailing
-      AlarmDescription: 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes. Buttons may not work, and messages may be out of date. Answer with baton approve instead. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md'
+      AlarmDescription: 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack refuses their messages. Buttons may not work, and messages may be missing. Answer with baton approve instead. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md'
       Metrics:
         - Id: m1
           ReturnData: false
@@ -4458,6 +4486,22 @@ Resources:
                   - !GetAtt FenceTestRole.Arn
                   - !GetAtt RejoinRole.Arn
                   - !GetAtt RequestApprovalRole.Arn
+                  - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasRelay, !GetAtt RelayRole.Arn, !Ref AWS::NoValue ]
+          - Sid: FunctionsReadVantages
+            Effect: Allow
+            Principal: { AWS: '*' }
+            Action: kms:Decrypt
+            Resource: '*'
+            Condition:
+              StringEquals:
+                kms:CallerAccount: !Ref AWS::AccountId
+                kms:ViaService: !Sub ssm.${AWS::Region}.${AWS::URLSuffix}
+              StringLike:
+                kms:EncryptionContext:PARAMETER_ARN: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
+              ArnEquals:
+                aws:PrincipalArn:
                   - !GetAtt WatchRole.Arn
                   - !GetAtt AssessRole.Arn
                   - !GetAtt TakeTermRole.Arn
@@ -4465,9 +4509,6 @@ Resources:
                   - !GetAtt ReinstateRole.Arn
                   - !GetAtt VerifyRole.Arn
                   - !GetAtt AnswerRole.Arn
-                  - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
-                  - !If [ HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue ]
-                  - !If [ HasRelay, !GetAtt RelayRole.Arn, !Ref AWS::NoValue ]
           - Sid: OperatorsReadVantages
             Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
@@ -4513,6 +4554,7 @@ Resources:
                   - !If [ Home, !GetAtt RejoinFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasRelay, !GetAtt RelayFunction.Arn, !Ref AWS::NoValue ]
                   - !If [ HasDrills, !GetAtt DrillFunction.Arn, !Ref AWS::NoValue ]
               - Sid: KeepWhatFailed
                 Effect: Allow

@@ -350,6 +350,7 @@ const noticeEvent = z.looseObject({
           MessageId: z.string().min(1).max(100),
           Subject: z.string().max(1_000).nullish(),
           Message: z.string().max(262_144),
+          Timestamp: z.string().max(40).optional(),
           MessageAttributes: z
             .record(z.string(), z.looseObject({ Value: z.string().max(1_000) }))
             .default({}),
@@ -474,28 +475,30 @@ export const startOnAlarm = {
   output: z.strictObject({ execution: executionName.nullable(), sentence }),
 };
 
+export const relayEvent = z.looseObject({
+  Records: z
+    .array(
+      z.looseObject({
+        EventSource: z.literal('aws:sns'),
+        Sns: z.looseObject({
+          MessageId: z.string().regex(/^[\w-]{1,90}$/),
+          TopicArn: z.string().startsWith('arn:').max(400),
+          Subject: z.string().max(400).nullish(),
+          Message: z.string().max(300_000),
+          Timestamp: z.iso.datetime({ offset: true }),
+          MessageAttributes: z
+            .record(z.string(), z.looseObject({ Type: z.string(), Value: z.string() }))
+            .optional(),
+        }),
+      }),
+    )
+    .min(1)
+    .max(10),
+});
 /** The SNS event. AWS may add fields. */
 export const relay = {
-  input: z.looseObject({
-    Records: z
-      .array(
-        z.looseObject({
-          EventSource: z.literal('aws:sns'),
-          Sns: z.looseObject({
-            MessageId: z.string().regex(/^[\w-]{1,90}$/),
-            TopicArn: z.string().startsWith('arn:').max(400),
-            Subject: z.string().max(400).nullish(),
-            Message: z.string().max(300_000),
-            Timestamp: z.iso.datetime({ offset: true }),
-            MessageAttributes: z
-              .record(z.string(), z.looseObject({ Type: z.string(), Value: z.string() }))
-              .optional(),
-          }),
-        }),
-      )
-      .min(1)
-      .max(10),
-  }),
+  /** The second variant is the scheduled event. */
+  input: z.union([relayEvent, z.strictObject({ heartbeat: z.literal(true) })]),
   output: z.strictObject({ sentence }),
 };
 

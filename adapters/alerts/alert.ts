@@ -54,7 +54,7 @@ export interface SnsMessage {
   readonly Message: string;
   readonly Timestamp: string;
   readonly MessageAttributes?:
-    Readonly<Record<string, { readonly Type: string; readonly Value: string }>> | undefined;
+    Readonly<Record<string, { readonly Type?: unknown; readonly Value: string }>> | undefined;
 }
 
 const maxKeyLength = 255;

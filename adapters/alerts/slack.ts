@@ -14,10 +14,12 @@ import {
 export const slackSettings = (url: z.ZodType<string>) =>
   z.strictObject({ ...commonSettings, kind: z.literal('slack'), url });
 
+/** A channel takes one message a second. */
+export const slackIntervalMs = durationMs(1_100);
 const maxPreviewLength = 300;
 
 export const slack: DestinationKind<{ readonly url: string }> = {
-  intervalMs: durationMs(1_100),
+  intervalMs: slackIntervalMs,
   buildRequest: ({ subject, text, links }, { url }) => {
     // Slack shows rich text literally, so nothing in it becomes a mention or markup.
     const elements = [

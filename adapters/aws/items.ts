@@ -82,6 +82,8 @@ export const itemKeys = {
   alertTest: () => 'alert-test',
   fenceTest: (validator: string) => `fence-test#${validator}`,
   relay: () => 'relay',
+  /** The alerts that wait for a chat: `relay#NAME` for the relay's, and `slack` for the app. */
+  outbox: (chat: string) => `outbox#${chat}`,
   /** The Slack messages about an execution, or about no execution if the name is empty. */
   slack: (execution: string) => `slack#${execution}`,
 } as const;

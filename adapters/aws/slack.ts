@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { logAndReturn, logFailure } from '../os/failure-log.ts';
 import { slackMessageRef, type SlackMessageRef } from '../../core/config/slack-names.ts';
 import { tryParseAnyJson } from '../../core/parse.ts';
+import { toOneLine } from '../../core/safety/text.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
 import { readBodyText } from '../os/reply.ts';
@@ -40,6 +41,8 @@ interface SlackCall {
 const isRetryable = (status: number): boolean => status === 429 || status >= 500;
 
 export class Slack {
+  /** Why the latest call failed, such as `not_in_channel`. Slack reports that with status 200. */
+  lastError?: string | undefined;
   readonly #settings: Pick<SlackParameter, 'read'>;
   readonly #clock: Clock;
   readonly #api: string;
@@ -101,6 +104,7 @@ export class Slack {
     signal: AbortSignal,
     delays: readonly DurationMs[] = retryDelays,
   ): Promise<unknown> {
+    this.lastError = undefined;
     const settings = await this.#settings
       .read(signal)
       .catch(logAndReturn('Reading the Slack settings', null));
@@ -113,7 +117,10 @@ export class Slack {
       ),
     );
     const rejection = errorResponse.safeParse(response).data;
-    if (rejection) logFailure(`Calling Slack's ${method}`, rejection.error);
+    if (rejection) {
+      this.lastError = toOneLine(rejection.error);
+      logFailure(`Calling Slack's ${method}`, rejection.error);
+    }
     return response;
   }
 

@@ -7,6 +7,7 @@ import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../shared/admission/admit.ts';
 import { type Context, parseFreeText } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
+import { reviewVantages } from '../shared/vantage-reach.ts';
 import {
   formatChange,
   diffFile,
@@ -181,6 +182,7 @@ export const apply = async (
   const stored = await diffFile(context, file);
   const { id, monitored } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
+  await reviewVantages(context, [...stored.changes, ...monitored]);
   const enrolling = stored.changes
     .filter(({ kind }) => kind === 'enrol')
     .map(({ config }) => config);

@@ -2,6 +2,7 @@ import type { ChainTable } from '../../core/config/chain-rules.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getEndpointId } from '../../core/config/vantage.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import { pluralize } from '../../core/view/format.ts';
@@ -59,7 +60,7 @@ export const checkVantages = ({ nodes, vantages, policy }: ValidatorConfig): Dia
       next,
     );
   }
-  const hosts = new Set(vantages.map(({ url }) => new URL(url).host)).size;
+  const hosts = new Set(vantages.map(({ url }) => getEndpointId(url).split('/')[0])).size;
   const needed = Math.max(2, policy.verdict.vantages);
   if (hosts < needed) {
     return fail(`Independent vantages: ${hosts}, but ${needed} are needed.`, next);

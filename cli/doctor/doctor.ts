@@ -26,6 +26,7 @@ import {
   type ValidatorReading,
 } from './check-validator.ts';
 import { readClients, readDeployed, readMachines, observe } from './read.ts';
+import { checkEndpoints } from './check-endpoints.ts';
 import { checkMonitored } from './check-monitored.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
@@ -200,13 +201,11 @@ export const runChecks = async (
   ]);
   // The fleet-wide checks need every validator's configuration.
   const configs = readings.flatMap(({ config }) => observedValue(config) ?? []);
+  const allConfigs = [...configs, ...monitored.snapshots.flatMap(({ config }) => config ?? [])];
   const fleetFindings =
     only === undefined
       ? [
-          checkWatchers(deployed, [
-            ...configs,
-            ...monitored.snapshots.flatMap(({ config }) => config ?? []),
-          ]),
+          checkWatchers(deployed, allConfigs),
           checkSharedKeys(configs),
           ...checkSharedMachines(configs),
         ]
@@ -217,6 +216,7 @@ export const runChecks = async (
     ...fleetFindings,
     ...validatorFindings,
     ...monitored.findings,
+    ...(await checkEndpoints(context, allConfigs)),
   ];
 };
 

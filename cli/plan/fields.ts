@@ -2,6 +2,7 @@ import { canonicalJson } from '../../core/canonical.ts';
 import { policy, type MonitoredConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { listUnknownFields } from '../../core/other-builds.ts';
+import { redactUrl } from '../../core/config/vantage.ts';
 import { timing } from '../../core/safety/timing.ts';
 
 /** Compares two configurations of a validator, field by field. */
@@ -60,13 +61,22 @@ const toOperation = (before: string | null, after: string | null): FieldChange['
   return after === null ? '-' : '~';
 };
 
+/** An endpoint's URL may hold a credential, and plans end up in the logs of pipelines. */
+const redact = (path: string, value: string | null): string | null =>
+  value !== null && /^(vantages|nodes)\.[^.]+\.url$/.test(path)
+    ? JSON.stringify(redactUrl(String(JSON.parse(value))))
+    : value;
+
 const compare = (old: Leaves, next: Leaves): FieldChange[] =>
   [...new Set([...old.keys(), ...next.keys()])]
     .flatMap((key): FieldChange[] => {
       const before = old.get(key) ?? null;
       const after = next.get(key) ?? null;
       if (before === after) return [];
-      return [{ op: toOperation(before, after), path: withoutEntry(key), before, after }];
+      const op = toOperation(before, after);
+      return [
+        { op, path: withoutEntry(key), before: redact(key, before), after: redact(key, after) },
+      ];
     })
     .sort(byPath);
 

@@ -1,6 +1,7 @@
 import type { Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
+import { reviewVantages } from '../shared/vantage-reach.ts';
 import {
   formatChange,
   diffFile,
@@ -38,6 +39,7 @@ export const plan = async (
   options: PlanOptions,
 ): Promise<CommandResult<'plan'>> => {
   const { changes: stored, monitored, kept, id } = await diffFile(context, file);
+  await reviewVantages(context, [...stored, ...monitored]);
   const changes: Change[] = [];
   for (const change of stored)
     changes.push(withWatermarkWarning(change, await findFarWatermark(context, change)));

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeConfig } from '../../test/support/core.ts';
-import { listFileWarnings, listUnreachable, type StackNetwork } from './vantage-reach.ts';
+import { listUnreachable, reviewVantages, type StackNetwork } from './vantage-reach.ts';
 
 const addresses: Readonly<Record<string, string[]>> = {
   'sentry.corp.example.com': ['10.0.3.10'],
@@ -27,7 +27,9 @@ test.each([
 
 test('validators that share a vantage share its warnings, which show no secret', async () => {
   const config = seenFrom('http://ops:SECRET@10.0.3.10');
-  const warnings = await listFileWarnings(network(false), [config, config]);
+  const warnings: string[] = [];
+  const output = { progress: (line: string) => void warnings.push(line) };
+  await reviewVantages({ network: network(false), output }, [{ config }, { config }]);
   expect(warnings).toEqual([
     expect.stringMatching(/^! hub-1 and 1 more: Vantage east has the private .* VantageSubnetIds/),
     expect.stringContaining('auth.basic'),

@@ -5,6 +5,7 @@ import { isLoopback } from '../../adapters/os/proxy.ts';
 import type { MonitoredConfig, Vantage } from '../../core/config/config.ts';
 import { listReferences, listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { Output } from './output.ts';
 
 /** Whether the stack can use a vantage. A command's own probes succeed from a laptop on the VPN. */
 
@@ -16,7 +17,7 @@ export interface StackNetwork {
 }
 
 /** @throws BatonError ConfigInvalid if a secret is only in an environment variable. */
-export const requireParameters = ({ id, vantages }: MonitoredConfig): void => {
+const requireParameters = ({ id, vantages }: MonitoredConfig): void => {
   for (const { name, auth } of vantages) {
     const env = listReferences(auth).find(({ parameter }) => parameter === undefined)?.env;
     if (env === undefined) continue;
@@ -65,8 +66,8 @@ export const listUnreachable = async (
   return problems.filter((problem) => problem !== null);
 };
 
-/** For `plan` and `apply`: each warning once, with the validators that it concerns. */
-export const listFileWarnings = async (
+/** Each warning once, with the validators that it concerns. */
+const listFileWarnings = async (
   network: StackNetwork | undefined,
   configs: readonly MonitoredConfig[],
 ): Promise<string[]> => {
@@ -84,4 +85,20 @@ export const listFileWarnings = async (
     ([warning, [id, ...others]]) =>
       `! ${id}${others.length === 0 ? '' : ` and ${others.length} more`}: ${warning}`,
   );
+};
+
+/**
+ * For `plan` and `apply`: prints the warnings about the file's vantages.
+ * @throws BatonError ConfigInvalid if the stack could never read one of their secrets.
+ */
+export const reviewVantages = async (
+  {
+    network,
+    output,
+  }: { readonly network?: StackNetwork; readonly output: Pick<Output, 'progress'> },
+  changes: readonly { readonly config: MonitoredConfig | undefined }[],
+): Promise<void> => {
+  const configs = changes.flatMap(({ config }) => config ?? []);
+  for (const config of configs) requireParameters(config);
+  for (const warning of await listFileWarnings(network, configs)) output.progress(warning);
 };

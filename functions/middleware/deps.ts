@@ -5,6 +5,7 @@ import type { Limits } from '../../adapters/aws/hourly-limit.ts';
 import type { Keys } from '../../adapters/aws/keys.ts';
 import type { LeaseStore } from '../../adapters/aws/lease.ts';
 import type { Notify } from '../../adapters/aws/notify.ts';
+import type { Outbox } from '../../adapters/aws/outbox.ts';
 import type { Power } from '../../adapters/aws/power.ts';
 import type { Records } from '../../adapters/aws/records.ts';
 import type { RelayLog } from '../../adapters/aws/relay-log.ts';
@@ -57,7 +58,7 @@ export interface Deps {
   /** Ends an execution whose approval request was replaced. */
   readonly taskCanceller: Pick<TaskCanceller, 'sendReplaced' | 'sendWithdrawn'>;
   readonly notify: Pick<Notify, 'send'>;
-  readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open'>;
+  readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open' | 'lastError'>;
   readonly slackSettings: Pick<SlackParameter, 'read'>;
   readonly slackThreads: Pick<SlackThreads, 'read' | 'add' | 'close' | 'claim' | 'forget'>;
   /** ARN of the failover state machine. */
@@ -70,6 +71,7 @@ export interface Deps {
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
   readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'recordRelayResults'>;
   readonly relay: Relay;
+  readonly outbox: Pick<Outbox, 'read' | 'add' | 'lock' | 'unlock' | 'remove'>;
   readonly relayLog: Pick<RelayLog, 'takenBy' | 'note'>;
   /** An alarm that may start a failover is named with this prefix followed by the validator id. */
   readonly alarmPrefix: string;

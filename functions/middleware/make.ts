@@ -9,6 +9,7 @@ import { surveyMayLag, type Table } from '../../adapters/aws/items.ts';
 import { Keys } from '../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { Notify } from '../../adapters/aws/notify.ts';
+import { Outbox } from '../../adapters/aws/outbox.ts';
 import { SecretParameter } from '../../adapters/aws/parameter.ts';
 import { Power } from '../../adapters/aws/power.ts';
 import { PowerSightings } from '../../adapters/aws/power-sightings.ts';
@@ -177,6 +178,7 @@ export const chains = (): everyChain.Chains => createChains(true);
 export const watchChains = (): everyChain.Chains => createChains(false);
 export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
 export const alertTests = (): AlertTests => new AlertTests(table());
+export const outbox = (): Outbox => new Outbox(table());
 export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {
   const name = readEnv('BATON_RELAY_PARAMETER');

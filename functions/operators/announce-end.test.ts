@@ -155,9 +155,9 @@ describe('a failover that ended', () => {
   test('is posted on redelivery if Slack rejected it', async () => {
     const world = done();
     world.slack.up = false;
-    expect((await invokeAnnounce(world, makeEndEvent())).sentence).toBe(
-      'hub-1.t1.e ended SUCCEEDED: Slack did not accept the result.',
-    );
+    await expect(invokeAnnounce(world, makeEndEvent())).rejects.toMatchObject({
+      code: 'AlertFailed',
+    });
     world.slack.up = true;
     expect(await invokeAnnounce(world, makeEndEvent())).toMatchObject({ posted: 1, edited: 1 });
   });

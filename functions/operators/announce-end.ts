@@ -56,7 +56,6 @@ export const announceEnd = async (
   const sentence = {
     posted: 'the result is posted.',
     duplicate: 'the result was already posted.',
-    failed: 'Slack did not accept the result.',
   }[outcome];
   return {
     posted: outcome === 'posted' ? 1 : 0,

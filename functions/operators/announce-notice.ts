@@ -1,17 +1,21 @@
 import * as z from 'zod';
+import { toAlert, type Alert } from '../../adapters/alerts/alert.ts';
+import { slackIntervalMs } from '../../adapters/alerts/slack.ts';
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { noticeKinds } from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { isOpen } from '../../core/slack/message.ts';
 import type { NoticeEvent } from '../contract.ts';
-import { buildNoticeMessage, type NoticeContent } from './announce-text.ts';
+import { buildDigestMessage, buildNoticeMessage, type NoticeContent } from './announce-text.ts';
 import {
   refreshMessages,
   postOnce,
   findExecutionThread,
+  toPostFailure,
   type AnnounceDeps,
 } from './announce-thread.ts';
+import { sendPaced, type Delivery } from './send-paced.ts';
 import { buildExecutionUrl } from './slack-update.ts';
 
 /** Posts to Slack what was published to the topic: Baton's notices and CloudWatch alarms. */
@@ -58,10 +62,32 @@ export interface AnnounceResult {
   readonly sentence: string;
 }
 
+/** Problems come in bursts, one for each validator, and a channel takes one message a second. */
+const postPaced = async (
+  sns: Sns,
+  deps: AnnounceDeps,
+  signal: AbortSignal,
+  remainingMs: () => number,
+): Promise<AnnounceResult> => {
+  const Timestamp = sns.Timestamp ?? new Date(deps.clock.epochMs()).toISOString();
+  const alert = toAlert({ ...sns, TopicArn: '', Timestamp }, 'Baton');
+  let posted = 0;
+  const send = async ({ subject, text }: Alert): Promise<Delivery> => {
+    const taken = (await deps.slack.post(buildDigestMessage({ subject, text }), signal)) !== null;
+    if (taken) posted += 1;
+    return { taken, how: deps.slack.lastError ?? 'no valid response' };
+  };
+  const chat = { name: 'slack', intervalMs: slackIntervalMs, send, remainingMs };
+  const { taken, how } = await sendPaced(deps, { chat, alert }, signal);
+  if (!taken) throw toPostFailure(deps, how);
+  return { posted, edited: 0, sentence: `${alert.subject}: ${how === 'queued' ? how : 'posted'}.` };
+};
+
 export const announceNotice = async (
   sns: Sns,
   deps: AnnounceDeps,
   signal: AbortSignal,
+  remainingMs: () => number,
 ): Promise<AnnounceResult> => {
   const kind = z.enum(noticeKinds).safeParse(sns.MessageAttributes['kind']?.Value).data;
   const execution = executionName.safeParse(sns.MessageAttributes['execution']?.Value).data;
@@ -72,6 +98,10 @@ export const announceNotice = async (
   if (kind === 'answered') {
     const edited = execution === undefined ? 0 : await refreshMessages(execution, deps, signal);
     return { posted: 0, edited, sentence: `Answered: ${edited} messages show it.` };
+  }
+  const thread = await findThread({ execution, validator }, deps, signal);
+  if (kind === 'trouble' && execution === undefined && thread === undefined) {
+    return postPaced(sns, deps, signal, remainingMs);
   }
   const content = (kind === undefined ? parseAlarm(sns.Message) : undefined) ?? {
     subject: sns.Subject ?? 'Baton',
@@ -86,7 +116,7 @@ export const announceNotice = async (
       execution: execution ?? '',
       dedupeKey: `sns/${sns.MessageId}`,
       message: buildNoticeMessage({ ...content, ...executionLink }),
-      thread: await findThread({ execution, validator }, deps, signal),
+      thread,
     },
     deps,
     signal,
@@ -101,5 +131,4 @@ export const announceNotice = async (
 const outcomeMessages = {
   posted: 'posted.',
   duplicate: 'it was posted before.',
-  failed: 'Slack did not accept it.',
 };

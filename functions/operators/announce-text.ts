@@ -45,6 +45,22 @@ export interface NoticeContent {
 export const buildNoticeMessage = ({ subject, text, execution }: NoticeContent): SlackMessage =>
   buildMessage(subject, text, [], execution && formatLink(execution.name, execution.link));
 
+/** Slack takes 50 blocks. */
+const maxParagraphs = 45;
+
+/** Several alerts in one message, each in a section of its own. */
+export const buildDigestMessage = ({ subject, text }: NoticeContent): SlackMessage => {
+  const paragraphs = text.split('\n\n').filter((paragraph) => paragraph.trim() !== '');
+  const sections = [
+    ...paragraphs.slice(0, maxParagraphs),
+    paragraphs.slice(maxParagraphs).join(' '),
+  ]
+    .filter((paragraph) => paragraph !== '')
+    .map((paragraph) => ({ type: 'section' as const, text: plainText(paragraph, maxTextLength) }));
+  const message = buildNoticeMessage({ subject, text: '' });
+  return { ...message, blocks: [...message.blocks, ...sections] };
+};
+
 const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
 export interface EndedExecution {

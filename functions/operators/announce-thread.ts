@@ -1,6 +1,7 @@
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/decision.ts';
+import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, buildSlackMessage } from '../../core/slack/message.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
@@ -22,7 +23,24 @@ export type AnnounceDeps = Pick<
   | 'workflow'
   | 'records'
   | 'lease'
+  | 'outbox'
+  | 'metrics'
 >;
+
+/** Failing the invocation makes Lambda retry it, and fires SlackFailing if Slack keeps refusing. */
+export const toPostFailure = (
+  { slack, metrics }: AnnounceDeps,
+  reason = slack.lastError,
+): BatonError => {
+  metrics.split('RelayFailed', 'slack-app', 1);
+  return new BatonError(
+    'AlertFailed',
+    `Slack did not accept the message: ${reason ?? 'no valid response'}`,
+    {
+      fix: 'Follow docs/runbooks/SlackFailing.md, then: baton alert-test',
+    },
+  );
+};
 
 /** The first Slack message of an execution, which is the root of its thread. */
 export const findExecutionThread = async (
@@ -36,9 +54,9 @@ export const findExecutionThread = async (
 
 /**
  * Posts a message once, however often the event is delivered: only the invocation that claims the
- * key posts it. If Slack rejects the message, it is retried only when the event is redelivered.
- * That is acceptable because it also went to the topic.
+ * key posts it.
  * @param post.execution the execution name, or empty if the message is not about an execution.
+ * @throws BatonError AlertFailed if Slack does not accept it.
  */
 export const postOnce = async (
   post: {
@@ -47,13 +65,14 @@ export const postOnce = async (
     readonly message: SlackMessage;
     readonly thread: SlackMessageRef | undefined;
   },
-  { slack, slackThreads }: AnnounceDeps,
+  deps: AnnounceDeps,
   signal: AbortSignal,
-): Promise<'posted' | 'duplicate' | 'failed'> => {
+): Promise<'posted' | 'duplicate'> => {
+  const { slack, slackThreads } = deps;
   if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'duplicate';
   if ((await slack.post(post.message, signal, post.thread)) !== null) return 'posted';
   await slackThreads.forget(post.execution, post.dedupeKey, signal);
-  return 'failed';
+  throw toPostFailure(deps);
 };
 
 /**
@@ -90,7 +109,10 @@ export const refreshMessages = async (
 /** RequestApproval has stopped trying to post after this time. */
 const postedWithinMs = 20_000;
 
-/** Posts the approval request of a running execution if Slack did not accept it the first time. */
+/**
+ * Posts the approval request of a running execution if Slack did not accept it the first time.
+ * @throws BatonError AlertFailed if it still does not.
+ */
 export const postMissing = async (
   execution: string,
   deps: AnnounceDeps,
@@ -108,6 +130,7 @@ export const postMissing = async (
   const status = await readStatusLine(deps, record, signal);
   const link = buildExecutionUrl(deps.stateMachine, execution);
   const posted = await deps.slack.post(buildSlackMessage(record, { nowMs, link, status }), signal);
-  if (posted) await deps.slackThreads.add(execution, { ...posted, approval: record.id }, signal);
-  return posted !== null;
+  if (!posted) throw toPostFailure(deps);
+  await deps.slackThreads.add(execution, { ...posted, approval: record.id }, signal);
+  return true;
 };

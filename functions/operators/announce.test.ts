@@ -17,6 +17,7 @@ import {
 import { alex, makeApproval, run, sam } from '../../test/support/core.ts';
 import { never, type FakeWorld } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';
+import { announce as contract } from '../contract.ts';
 
 describe('a message published to the topic', () => {
   test.each(['trouble', 'ended', 'test'])(
@@ -140,17 +141,27 @@ describe('a message published to the topic', () => {
     );
     expect(listPosts(world).length).toBe(2);
   });
-  test('that Slack rejects causes no failure, and is posted on redelivery', async () => {
+  test('that Slack rejects fails the invocation, and is posted on its retry', async () => {
     const world = makeWaitingWorld();
     world.slack.up = false;
     const event = makeNoticeEvent({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
-    expect(await invokeAnnounce(world, event)).toEqual({
-      posted: 0,
-      edited: 0,
-      sentence: 'Baton: trouble: Slack did not accept it.',
-    });
+    await expect(invokeAnnounce(world, event)).rejects.toMatchObject({ code: 'AlertFailed' });
+    expect(world.measured.figures).toContain('RelayFailed/slack-app 1');
     world.slack.up = true;
     expect((await invokeAnnounce(world, event)).posted).toBe(1);
+  });
+  test("names Slack's error, and waits in the outbox until Slack accepts it", async () => {
+    const world = makeWaitingWorld();
+    const event = (id: string) =>
+      makeNoticeEvent({ id, subject: id, attributes: { kind: 'trouble' } });
+    const slack = { ...world.deps().slack, post: async () => null, lastError: 'not_in_channel' };
+    const input = contract.input.parse(event('first'));
+    await expect(
+      announce(input, { ...world.deps(), slack }, new AbortController().signal, () => 45_000),
+    ).rejects.toThrow('Slack did not accept the message: not_in_channel');
+    await invokeAnnounce(world, event('second'));
+    await invokeAnnounce(world, event('first'));
+    expect(listPosts(world)).toEqual(['first (and 1 more)']);
   });
   test('is retried by Lambda if the table is unreachable, and is never posted without a claim', async () => {
     const world = makeWaitingWorld();

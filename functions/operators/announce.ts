@@ -59,7 +59,8 @@ export const announce: Action<
   if (isRefresh(input)) return refreshRunning(deps, signal, remainingMs);
   if (isEnded(input)) return announceEnd(input, deps, signal);
   const results: AnnounceResult[] = [];
-  for (const { Sns: sns } of input.Records) results.push(await announceNotice(sns, deps, signal));
+  for (const { Sns: sns } of input.Records)
+    results.push(await announceNotice(sns, deps, signal, remainingMs));
   return {
     posted: results.reduce((sum, { posted }) => sum + posted, 0),
     edited: results.reduce((sum, { edited }) => sum + edited, 0),
@@ -79,5 +80,6 @@ export const handler = createHandler({ name: 'Announce', ...contract }, announce
   slackThreads: make.slackThreads,
   stateMachine: make.stateMachine,
   workflow: make.workflow,
+  outbox: make.outbox,
   metrics: make.metrics,
 });

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import type { Destination } from '../../adapters/alerts/index.ts';
 import { robin } from '../../test/support/core.ts';
 import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import { everySecret, Receivers } from '../../test/support/relay.ts';
@@ -153,7 +154,9 @@ describe('a destination that rejects an alert', () => {
     expect(deliveryCounts()).toEqual([1, 1, 2, 1]);
   });
   test('is named together with the other failures', async () => {
-    receivers.scripts['hook'] = [{ status: 302, headers: { location: 'http://169.254.169.254/' } }];
+    receivers.scripts['hook'] = [
+      { status: 302, headers: { location: `${receivers.url}/elsewhere` } },
+    ];
     receivers.scripts['pagerduty'] = [{ status: 400, body: everySecret.join() }];
     expect(await deliver(ended)).toMatchObject({
       message:
@@ -210,6 +213,38 @@ describe('an alert test', () => {
     expect(await deliver(event)).toHaveProperty('sentence');
     expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
   });
+});
+
+test('a destination gets an alert and its resolution only if they are severe enough', async () => {
+  const [discord, slack] = receivers.chats() as [Destination, Destination];
+  const destinations = [{ ...discord, minSeverity: 'critical' as const }, slack];
+  world.relay = { ...world.relay, settings: { destinations } };
+  for (const [severity, page] of Object.entries({ warning: 'a', critical: 'b' })) {
+    for (const over of ['false', 'true']) {
+      const attributes = { kind: 'trouble', severity, page, over };
+      receivers.limits.nowMs = () => world.clock.epochMs();
+      await deliver(makeSnsEvent(makeSnsMessage({ id: `${page}-${over}` }, attributes)));
+    }
+  }
+  expect([receivers.discord.length, receivers.slack.length]).toEqual([2, 4]);
+});
+
+test('the heartbeat is sent only while Watch completes rounds', async () => {
+  const settings = { destinations: [], heartbeat: receivers.heartbeat() };
+  world.relay = { ...world.relay, settings };
+  const ping = async (ageMs: number | undefined): Promise<number> => {
+    const deps = world.deps();
+    const watcher = ageMs === undefined ? undefined : { atMs: world.clock.epochMs() - ageMs };
+    const records = { ...deps.records, readWatcher: async () => watcher as never };
+    await relay(
+      { heartbeat: true },
+      { ...deps, records },
+      new AbortController().signal,
+      () => 9_000,
+    );
+    return receivers.pings;
+  };
+  expect([await ping(undefined), await ping(60_000), await ping(5_000)]).toEqual([0, 0, 1]);
 });
 
 describe('nothing is sent', () => {

@@ -39,7 +39,7 @@ export interface FleetFacts {
 const watchSilentMs = 30_000;
 
 export const readWatchers = async (
-  sources: SnapshotSources,
+  sources: Pick<SnapshotSources, 'records' | 'clock' | 'watchShards'>,
   signal: AbortSignal,
 ): Promise<Pick<FleetFacts, 'watchAlive' | 'silentWatchers'>> => {
   const { records, clock, watchShards } = sources;

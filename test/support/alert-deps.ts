@@ -1,4 +1,5 @@
 import type { AlertTest } from '../../adapters/aws/alert-test.ts';
+import type { OutboxState } from '../../adapters/aws/outbox.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { publicHosts, type Hosts, type RelaySettings } from '../../adapters/alerts/index.ts';
 
@@ -16,11 +17,36 @@ export const noRelay = (): RelayState => ({
   taken: new Map(),
 });
 
+const outboxes = new WeakMap<object, Map<string, OutboxState>>();
+
+/** For one invocation at a time. send-paced.integration.test.ts runs the real one with many. */
+const fakeOutbox = (world: object, up: (service: string) => void): Deps['outbox'] => {
+  const chats = outboxes.get(world) ?? new Map<string, OutboxState>();
+  outboxes.set(world, chats);
+  const get = (chat: string): OutboxState => {
+    up('relay-log');
+    return chats.get(chat) ?? { waiting: new Map(), sent: [], sentMs: 0 };
+  };
+  return {
+    read: async (chat) => get(chat),
+    add: async (chat, id, alert) => {
+      chats.set(chat, { ...get(chat), waiting: new Map([...get(chat).waiting, [id, alert]]) });
+    },
+    lock: async () => true,
+    unlock: async () => undefined,
+    remove: async (chat, { ids, sent, sentMs }) => {
+      const waiting = new Map([...get(chat).waiting].filter(([id]) => !ids.includes(id)));
+      chats.set(chat, { waiting, sent, sentMs });
+    },
+  };
+};
+
 /** @param up throws if the test has taken the named service down. */
 export const alertDeps = (
   world: { alertTest: AlertTest | undefined; readonly relay: RelayState },
   up: (service: string) => void,
-): Pick<Deps, 'alertTests' | 'relay' | 'relayLog'> => ({
+): Pick<Deps, 'alertTests' | 'relay' | 'relayLog' | 'outbox'> => ({
+  outbox: fakeOutbox(world, up),
   alertTests: {
     read: async () => {
       up('alert-test');

@@ -87,19 +87,21 @@ export const alerts = {
     Properties: { TopicArn: ref('Topic'), Protocol: 'email', Endpoint: ref('AlertEmail') },
   },
 
-  // Has access to two items of the table, and to no lease.
+  // Has access to no lease.
   ...lambda('Relay', {
     condition: 'HasRelay',
     entry: 'operators/relay.ts',
     description:
-      'Passes on what the topic tells people to PagerDuty, Opsgenie, Telegram and webhooks.',
-    timeoutSeconds: 30,
+      'Forwards the alerts of the topic to pagers, chats and webhooks, and sends the heartbeat.',
+    // One invocation sends a whole burst to a chat, at the chat's pace.
+    timeoutSeconds: 120,
     memoryMb: 256,
     onFailure: retryThenDeadLetter(3600),
     statements: [
       // Tracks which destination has accepted which message.
-      readItems(['relay']),
+      readItems(['relay', 'outbox#relay#*', 'watcher#home', 'watcher#home#*']),
       putItems('NoteTaken', ['relay']),
+      allowItems('Queue', 'dynamodb:UpdateItem', ['outbox#relay#*']),
       // Records the delivery of an alert test, without access to its code or acknowledgement.
       allowItems('NoteTest', 'dynamodb:UpdateItem', ['alert-test'], ['pk', 'id', 'relays']),
       readSecret('ReadRelay', 'relay'),
@@ -107,6 +109,14 @@ export const alerts = {
     ],
   }),
   RelaySubscription: topicSubscription('Relay', 'HasRelay'),
+  HeartbeatSchedule: schedule({
+    condition: 'HasRelay',
+    description: 'Pings the heartbeat URL of the relay, if it has one and Watch is running.',
+    rate: 'rate(5 minutes)',
+    retry: retryPolicy(60, 1),
+    target: getArn('RelayFunction'),
+    input: '{"heartbeat":true}',
+  }),
   RelayPermission: invokePermission('Relay', 'HasRelay', 'sns', ref('Topic')),
 
   ...lambda('AlertTest', {

@@ -33,6 +33,7 @@ export const schedulerRoles = {
           when('Home', getArn('RejoinFunction')),
           when('Home', getArn('FenceTestFunction')),
           when('HasSlack', getArn('AnnounceFunction')),
+          when('HasRelay', getArn('RelayFunction')),
           when('HasDrills', getArn('DrillFunction')),
         ]),
         allow('KeepWhatFailed', 'sqs:SendMessage', getArn('DeadLetterQueue')),

@@ -8,6 +8,7 @@ import { keyProperties } from '../helpers/kms.ts';
 import { parameterArn } from '../helpers/statements.ts';
 
 const viaSsm = { 'kms:ViaService': sub('ssm.${AWS::Region}.${AWS::URLSuffix}') };
+const vantageSecret = { 'kms:EncryptionContext:PARAMETER_ARN': parameterArn('vantage/*') };
 
 export const secrets = {
   SecretsKey: {
@@ -28,6 +29,17 @@ export const secrets = {
             getArn('FenceTestRole'),
             getArn('RejoinRole'),
             getArn('RequestApprovalRole'),
+            when('HasSlack', getArn('SlackRole')),
+            when('HasSlack', getArn('AnnounceRole')),
+            when('HasRelay', getArn('RelayRole')),
+          ],
+        },
+      }),
+      allowOnKey('FunctionsReadVantages', { AWS: '*' }, 'kms:Decrypt', {
+        StringEquals: { 'kms:CallerAccount': ref('AWS::AccountId'), ...viaSsm },
+        StringLike: vantageSecret,
+        ArnEquals: {
+          'aws:PrincipalArn': [
             getArn('WatchRole'),
             getArn('AssessRole'),
             getArn('TakeTermRole'),
@@ -35,16 +47,13 @@ export const secrets = {
             getArn('ReinstateRole'),
             getArn('VerifyRole'),
             getArn('AnswerRole'),
-            when('HasSlack', getArn('SlackRole')),
-            when('HasSlack', getArn('AnnounceRole')),
-            when('HasRelay', getArn('RelayRole')),
           ],
         },
       }),
       // Commands probe too. DoctorPolicy grants this to the operators.
       allowOnKey('OperatorsReadVantages', accountRoot, 'kms:Decrypt', {
         StringEquals: viaSsm,
-        StringLike: { 'kms:EncryptionContext:PARAMETER_ARN': parameterArn('vantage/*') },
+        StringLike: vantageSecret,
       }),
     ]),
   },

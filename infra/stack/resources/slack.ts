@@ -7,7 +7,7 @@ import {
   stateMachineArn,
   type Resources,
 } from '../helpers/cloudformation.ts';
-import { allow } from '../helpers/iam.ts';
+import { allow, allowItems } from '../helpers/iam.ts';
 import { lambda, retryThenDeadLetter } from '../helpers/lambda.ts';
 import {
   putItems,
@@ -57,10 +57,11 @@ export const slack = {
     memoryMb: 256,
     onFailure: retryThenDeadLetter(300),
     statements: [
-      readItems(['approvals#*', 'slack#*', 'config#*', 'lease#*', 'watch#*']),
+      readItems(['approvals#*', 'slack#*', 'config#*', 'lease#*', 'watch#*', 'outbox#slack']),
       readApprovals(['accepts']),
       // Remembers what it has posted, to avoid duplicates.
       putItems('KeepSaid', ['slack#*']),
+      allowItems('Queue', 'dynamodb:UpdateItem', ['outbox#slack']),
       allow('SeeRunning', 'states:ListExecutions', stateMachineArn),
       allow('SeeEnd', ['states:DescribeExecution', 'states:GetExecutionHistory'], executionArns),
       readSecret('ReadSlack', 'slack'),
@@ -99,8 +100,9 @@ export const slack = {
   ...alarm('SlackFailing', {
     condition: 'HasSlack',
     description:
-      'baton status - The Slack functions failed or were throttled in 3 of 5 minutes. Buttons ' +
-      'may not work, and messages may be out of date. Answer with baton approve instead. Risk ' +
+      'baton status - The Slack functions failed or were throttled in 3 of 5 minutes, or Slack ' +
+      'refuses their messages. Buttons may not work, and messages may be missing.' +
+      ' Answer with baton approve instead. Risk ' +
       'of two signers: no. Runbook: docs/runbooks/SlackFailing.md',
     math: sumMetrics('troubles', [
       ...lambdaMetrics('Errors', ['Slack', 'Announce']),

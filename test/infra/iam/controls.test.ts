@@ -75,6 +75,10 @@ const controls: readonly (readonly [why: string, Removal])[] = [
   ['a requester reads the task token', without('dynamodb:Attributes')],
   ['a write without attributes in its context', withoutNull('dynamodb:Attributes')],
   ['a requester reads all attributes while listing only some', without('dynamodb:Select')],
+  [
+    "a requester decrypts Slack's secrets as those of a vantage",
+    without('kms:EncryptionContext:PARAMETER_ARN'),
+  ],
   ['a command to a machine without the tag', without('ssm:resourceTag/baton')],
   ['fence stops a machine without the tag', without('ec2:ResourceTag/baton')],
   ['a grant to a role that is not a node', without('kms:GranteePrincipal')],
@@ -180,5 +184,5 @@ test('every kind of condition in the template has a control', () => {
   // A missing tag already disables its statement, so the Null check only makes that explicit.
   const redundantNullChecks = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
   expect([...kinds].filter((key) => !held.has(key) && !redundantNullChecks.test(key))).toEqual([]);
-  expect(kinds.size).toBe(36);
+  expect(kinds.size).toBe(37);
 });

@@ -1,6 +1,8 @@
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
+import { Outbox } from '../../../adapters/aws/outbox.ts';
 import { SecretParameter } from '../../../adapters/aws/parameter.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { alertTest } from '../../../functions/drills/alert-test.ts';
 import { relay } from '../../../functions/operators/relay.ts';
@@ -33,7 +35,12 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
     ...world.services,
     ssm: (action, input) => {
       if (action === 'GetParameter' && input['Name'] === parameter) {
-        return { Parameter: { Name: parameter, Value: JSON.stringify(receivers.settings()) } };
+        return {
+          Parameter: {
+            Name: parameter,
+            Value: JSON.stringify({ ...receivers.settings(), heartbeat: receivers.heartbeat() }),
+          },
+        };
       }
       throw new Error(`the relay needs no ${action}`);
     },
@@ -55,6 +62,9 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
       randomHex,
       metrics: noMetrics,
       alertTests: new AlertTests(table),
+      outbox: new Outbox(table),
+      records: createRecords(table),
+      watchShards: 2,
       relayLog: new RelayLog(table),
       notify: new Notify({ client: clients.sns, topic }),
       relay: {
@@ -72,12 +82,11 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
       table: tableName,
     });
     const Sns = makeSnsMessage({}, { kind: 'test', test: (await stored.read())?.id ?? '' });
-    await relay(
-      { Records: [{ EventSource: 'aws:sns', Sns }] } as never,
-      buildDependencies('Relay'),
-      never,
-      () => 20_000,
-    );
+    const problem = makeSnsMessage({ id: 'problem' }, { kind: 'trouble' });
+    const Records = [Sns, problem].map((message) => ({ EventSource: 'aws:sns', Sns: message }));
+    for (const event of [{ Records }, { heartbeat: true }]) {
+      await relay(event as never, buildDependencies('Relay'), never, () => 20_000);
+    }
     const deliveries = Object.values((await stored.read())?.relays ?? {});
     if (deliveries.length !== 4 || !deliveries.every(({ taken }) => taken)) {
       throw new Error('the relay passed nothing on');

@@ -1,6 +1,7 @@
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
+import { Outbox } from '../../../adapters/aws/outbox.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { Slack } from '../../../adapters/aws/slack.ts';
 import { SlackParameter } from '../../../adapters/aws/slack-settings.ts';
@@ -83,6 +84,7 @@ const buildDependencies = (
     notify: new Notify({ client: clients.sns, topic }),
     slackSettings,
     slack: new Slack({ settings: slackSettings, clock: systemClock, api }),
+    outbox: new Outbox(table),
     slackThreads: new SlackThreads({ table, randomHex }),
     stateMachine,
     workflow: new Workflow({ client: clients.sfn, stateMachine }),

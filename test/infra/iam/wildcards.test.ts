@@ -108,6 +108,7 @@ const wholeAction: Readonly<Record<string, string>> = {
 const anyPrincipal: Readonly<Record<string, string>> = {
   'TopicPolicy OnlyBaton': 'denied to all principals except the roles that the condition names',
   'SecretsKey FunctionsRead': 'the roles that the condition names',
+  'SecretsKey FunctionsReadVantages': 'the roles that the condition names',
   'TopicPolicy OnlyEncrypted': 'denied to all principals over plain HTTP',
   'DeadLetterQueuePolicy OnlyEncrypted': 'denied to all principals over plain HTTP',
   'TableKey ThroughServices': 'limited by a condition to this account, through the service',
@@ -312,7 +313,12 @@ test('no role can both start and approve', () => {
     'CustodianPolicy',
     'CustodianRole',
   ]);
-  expect(roles.filter((id) => allowed(id, 'kms:Decrypt'))).toEqual([]);
+  // The policy of SecretsKey limits this to the vantages' credentials.
+  const decryptable = Object.values(home.identity)
+    .flatMap((policies) => policies.flatMap(({ statements }) => statements))
+    .filter(({ Effect, Action }) => Effect === 'Allow' && toArray(Action).includes('kms:Decrypt'))
+    .flatMap(({ Resource }) => toArray(Resource));
+  expect(new Set(decryptable)).toEqual(new Set([home.resolved.attribute('SecretsKey', 'Arn')]));
 });
 
 test.each([

@@ -45,7 +45,7 @@ const fleet = (fields: object) => writeValidators(fields, 'v.yaml');
 const state = (content: string) => ['--state', file('state.json', content)];
 const apply = (fields: object) => applyAttested(fleet(fields));
 const vantagesAt = (...urls: string[]) =>
-  urls.map((url, index) => ({ name: `v${index}`, url: `${url}/?${index}` }));
+  urls.map((url, index) => ({ name: `v${index}`, url: `${url}/${index}` }));
 
 const expectRefusedAtSealAndApply = async (
   message: string,

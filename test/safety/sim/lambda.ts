@@ -10,6 +10,7 @@ import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { Limits } from '../../../adapters/aws/hourly-limit.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
 import { Power } from '../../../adapters/aws/power.ts';
+import { Outbox } from '../../../adapters/aws/outbox.ts';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
@@ -199,6 +200,7 @@ export class Lambda {
         reach: 'public',
         settings: () => Promise.reject(new Error('there is no relay')),
       },
+      outbox: new Outbox(table),
       relayLog: new RelayLog(table),
       alarmPrefix: 'baton-failover-',
       validatorsMeasured: 50,

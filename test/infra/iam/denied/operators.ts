@@ -1,3 +1,4 @@
+import { openSecret } from '../requests.ts';
 import {
   call,
   completeTask,
@@ -23,6 +24,7 @@ import {
   sealedFor,
   powerParameter,
   slackParameter,
+  stacks,
   stateMachine,
   vaulted,
   type Denied,
@@ -43,6 +45,10 @@ const requesters: readonly Denied[] = deniedTo(requester, {
   'a requester approves': call('execute-api:Invoke', answers),
   'a requester claims that a machine is off': call('ssm:GetParameter', powerParameter),
   'a requester approves in Slack for others': call('ssm:GetParameter', slackParameter),
+  "a requester decrypts Slack's secrets as those of a vantage": openSecret(
+    stacks.home,
+    slackParameter,
+  ),
   'a requester reads all parameters': call(
     'ssm:GetParametersByPath',
     slackParameter.replace('/slack', ''),

@@ -1,6 +1,6 @@
 import { SecretParameter } from '../../../../adapters/aws/parameter.ts';
 import { parseWith } from '../../../../core/parse.ts';
-import { relay as contract } from '../../../../functions/contract.ts';
+import { relayEvent } from '../../../../functions/contract.ts';
 import {
   toAlert,
   bindDestination,
@@ -83,7 +83,7 @@ const event = target<{ event: unknown }>({
     return { event: valid || random.once(2) ? made : mutate(random, made) };
   },
   run: ({ event: given }): Outcome => {
-    const { Records: records } = parseWith(contract.input, given, {
+    const { Records: records } = parseWith(relayEvent, given, {
       what: 'event',
       code: 'InputInvalid',
     });
