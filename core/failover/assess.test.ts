@@ -7,6 +7,7 @@ import {
   makeConfig,
   makeLease,
   makeReport,
+  proof,
   robin,
   t,
   withCedar,
@@ -526,3 +527,21 @@ test.each([
   const window = { notAfterMs: epochMs(100_000_000 + leftMs), cancelled: false };
   expect(assessRequest(makeAssessInput({ window }))).toMatchObject({ approvalSeconds: seconds });
 });
+
+test.each([
+  ['eip3076', 29, byWatch, 'refused'],
+  ['eip3076', 30, byWatch, 'proceed'],
+  ['eip3076', 1, byHand, 'proceed'],
+  ['slot', 1, byWatch, 'proceed'],
+] as const)(
+  'a failover of %s duties %i minutes after the enrolment: case %#',
+  (kind, minutes, request, decision) => {
+    const evidence = proof({ kind: 'attested', term: t(1), atMs: 100_000_000 - minutes * 60_000 });
+    const input = makeAssessInput({
+      lease: makeLease({ evidence }),
+      duty: { kind, slotsPerEpoch: 32 },
+      request,
+    });
+    expect(assessRequest(input).decision).toBe(decision);
+  },
+);

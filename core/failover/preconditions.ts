@@ -13,7 +13,7 @@ import {
   type Precondition,
   type Refusal,
 } from './precondition.ts';
-import { isOnwardMoveDue, listUnsettledMoves, needsSettling } from './unsettled.ts';
+import { isOnwardMoveDue, listUnsettledMoves, maxEpochWaitMs, needsSettling } from './unsettled.ts';
 
 /** The preconditions that Assess checks for a request. */
 
@@ -94,6 +94,23 @@ export const coolDownAfter = (coolDownMs: number, failovers: number): number =>
  */
 const maxUnsettledInARow = 3;
 
+/**
+ * Ethereum keys are enrolled only after they have missed attestations, and the chain shows those
+ * misses until the first holder has had a duty.
+ */
+const refuseIfJustEnrolled = (
+  { config, duty, nowMs }: AssessInput,
+  lease: Lease,
+): Refusal | null => {
+  const agoMs = nowMs - (lease.evidence?.atMs ?? -Infinity);
+  if (duty?.kind !== 'eip3076' || lease.term !== 1 || agoMs >= maxEpochWaitMs) return null;
+  return refuse(
+    'CoolDown',
+    `It was enrolled ${Math.round(agoMs / 1_000)} s ago. Its first attestation can take ${maxEpochWaitMs / 60_000} minutes, and Baton does not move it before.`,
+    `baton status ${config.id}`,
+  );
+};
+
 const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionResult[] => {
   const { config, verdict, history, nowMs } = input;
   const unsettled = listUnsettledMoves(input, lease);
@@ -146,7 +163,7 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
       'cool-down',
       moved.length === 0 ? 'none within a day' : ago,
       `${coolDownMs / 1_000} s between two`,
-      agoMs < coolDownMs ? coolingDown : null,
+      agoMs < coolDownMs ? coolingDown : refuseIfJustEnrolled(input, lease),
     ),
   ];
 };

@@ -29,7 +29,7 @@ export const listUnsettledMoves = (
     );
 
 /** An estimated watermark blocks two Ethereum epochs, and one key needs two more for two duties. */
-const maxEpochWaitMs = 30 * 60_000;
+export const maxEpochWaitMs = 30 * 60_000;
 
 /** The longest that Verify waits for a holder whose first duties have not been due yet. */
 export const getVerifyLimitMs = ({ timing }: ValidatorConfig, duty?: DutyNumbering): number =>

@@ -171,8 +171,10 @@ const run = async (net: PrysmNet) => {
   log(`The chain answers at ${net.url}; logs in ${net.folder}`);
   const startClient = (first: number, count: number) =>
     net.client(`keys-${first}`, { url: net.url, args: withKeys(first, count) });
-  const indices = Array.from({ length: stoppedKey - 1 }, (_, at) => at + 1);
-  const { proxy } = await plainMachine({ net, indices }, 'others');
+  // The proxy shows what these keys signed. It is too slow for the sync messages of all.
+  const indices = [1, 2, 3, 4];
+  const { proxy } = await plainMachine({ net, indices }, 'recorded');
+  startClient(indices.length + 1, stoppedKey - indices.length - 1);
   const clients = [singleKey, stoppedKey].map((index) => startClient(index, 1));
   await net.untilSlot(2 * net.slotsPerEpoch);
   const watcher = new Watcher(await createSlotClock(net), await findFleet(net.url, sets));
@@ -182,11 +184,7 @@ const run = async (net: PrysmNet) => {
     sets: watcher.summarize(),
   };
 
-  if (values.record) {
-    await recordProbe(net, [1, 2, 3, 4], () =>
-      proxy.published.filter(({ validator }) => validator <= 4).map(({ slot }) => slot),
-    );
-  }
+  if (values.record) await recordProbe(net, indices, () => proxy.published.map(({ slot }) => slot));
 
   log(`Stopping the keys ${singleKey} and ${stoppedKey}.`);
   await Promise.all(clients.map((client) => stopSupervised(client)));
