@@ -26,6 +26,7 @@ import { inspectLaunch, watchClient } from './client-watch.ts';
 import { getListenAddress, isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import {
   formatFailure,
+  logAndReturn,
   logFailure,
   setFailureLog,
   throttleFailures,
@@ -427,7 +428,7 @@ const main = async (): Promise<void> => {
   const address = getListenAddress(config);
   if (address !== null) {
     const listener = { config, address, clock: systemClock, getStatus: guard.getStatus, log };
-    void runListener(listener, controller.signal);
+    runListener(listener, controller.signal).catch(logAndReturn('Running the listener', undefined));
   }
   await guard.run(controller.signal);
   notify.send('STOPPING=1');

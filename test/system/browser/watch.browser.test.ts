@@ -84,7 +84,8 @@ test('a live update is announced, and keeps the filter, the focus and the other 
   expect(await page.locator('.card h3').innerText()).toContain('hub-2: not signing');
   expect(await page.locator('tbody tr:visible a').allInnerTexts()).toEqual(['hub-1', 'hub-2']);
   expect(await page.getByRole('img', { name: '21 done, 9 missed' }).count()).toBe(1);
-  expect(await field.evaluate((element) => element.matches(':focus'))).toBe(true);
+  const hasFocus = (element: { matches(selector: string): boolean }) => element.matches(':focus');
+  expect(await field.evaluate(hasFocus)).toBe(true);
   expect(await findAllViolations(page)).toEqual([]);
   expect(pageErrors).toEqual([]);
 });
