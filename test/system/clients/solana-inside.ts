@@ -5,16 +5,20 @@ import { pollUntil } from '../../../chains/node.ts';
 import type { PreviousProbe } from '../../../chains/probe.ts';
 import { createEndpoint } from '../../../chains/round-cache.ts';
 import { callRpc } from '../../../chains/rpc.ts';
+import { fetchBlockProduction, ticketsByFeature } from '../../../chains/solana/cluster.ts';
 import { parseKeys } from '../../../chains/solana/keys.ts';
 import { fetchGenesisHash, fetchSlot, fetchSlotMs } from '../../../chains/solana/node-rpc.ts';
 import { solanaProbe } from '../../../chains/solana/probe.ts';
 import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/solana/saved-votes.ts';
+import { fetchVoteAccount } from '../../../chains/solana/vote-accounts.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
 import { stopSupervised, startSupervised } from '../../support/supervised-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { makeConfig } from '../../support/core.ts';
 import { agave } from './solana-build.ts';
+import { getAbsentee, writeAbsentees } from './solana-genesis.ts';
+import { checkHealth } from './solana-health.ts';
 import { noting, runQueries, type SolanaExchange, type SolanaRecording } from './solana-queries.ts';
 
 /**
@@ -25,11 +29,11 @@ import { noting, runQueries, type SolanaExchange, type SolanaRecording } from '.
 const [folder = '', consensus = '', ...command] = process.argv.slice(2);
 const ledger = join(folder, 'ledger');
 const url = 'http://127.0.0.1:8899';
-const signal = clock.timeout(durationMs(600_000));
+const signal = clock.timeout(durationMs(840_000));
 
 const ok = (check: string): void => void process.stdout.write(`ok ${consensus}: ${check}\n`);
 const soon = async (what: string, is: () => Promise<boolean>): Promise<void> => {
-  const how = { clock, signal, timeoutMs: 240_000, intervalMs: durationMs(1_000) };
+  const how = { clock, signal, timeoutMs: 360_000, intervalMs: durationMs(1_000) };
   assert.ok(await pollUntil(how, () => is().catch(() => false)), `waited in vain for ${what}`);
 };
 const readKey = (name: string): Buffer => readFileSync(join(ledger, `${name}-keypair.json`));
@@ -45,9 +49,25 @@ const checkReaders = async (identity: string, voteAccount: string): Promise<Sola
     strangersAccount: null,
     leadsLater: null,
   });
-  assert.equal(read.leads?.length, read.epoch.end - read.epoch.start);
+  assert.ok((read.leads?.length ?? 0) > 0.7 * (read.epoch.end - read.epoch.start));
   assert.deepEqual(read.strangerLeads, []);
   ok('every reply that Baton asks for is read');
+  return exchanges;
+};
+
+const checkMonitor = async (identity: string, voteAccount: string): Promise<SolanaExchange[]> => {
+  await soon('the dead validator to skip three turns', async () => {
+    const { byIdentity } = await fetchBlockProduction(createEndpoint(url, signal));
+    return (byIdentity.get(getAbsentee('dead').identity)?.slots ?? 0) >= 12;
+  });
+  const exchanges: SolanaExchange[] = [];
+  const kind = consensus === 'tower' ? 'tower' : 'alpenglow';
+  await checkHealth(
+    noting(callRpc, exchanges),
+    { url, identity, voteAccount, consensus: kind },
+    signal,
+  );
+  ok('the monitor tells a healthy, a delinquent and an unadmitted validator apart');
   return exchanges;
 };
 
@@ -105,20 +125,40 @@ const checkTower = (identity: string): string => {
   return tower.toString('base64');
 };
 
-const flags = ['--ledger', ledger, '--log', '--bind-address', '127.0.0.1'];
-// The only validator leads every slot, and a list of 432,000 is more than the probe reads.
+const flags = [
+  '--ledger',
+  ledger,
+  '--log',
+  '--bind-address',
+  '127.0.0.1',
+  ...writeAbsentees(folder),
+];
+// It leads most slots, and a list of 432,000 is more than the probe reads.
 flags.push('--slots-per-epoch', '8192');
-// With a tower, this unoptimised build needs seconds for the usual 64 ticks.
-flags.push(...(consensus === 'alpenglow' ? ['--alpenglow'] : ['--ticks-per-slot', '16']));
-const validator = startSupervised(folder, 'validator', [...command, ...flags]);
+// This build is unoptimised. With a tower it needs seconds for the usual 64 ticks. Under Alpenglow it
+// skips every block that is late, so the slots are made longer.
+const longSlots = Object.keys(ticketsByFeature).flatMap((id) => ['--deactivate-feature', id]);
+const alpenglowFlags = ['--alpenglow', '--ticks-per-slot', '256', ...longSlots];
+flags.push(...(consensus === 'alpenglow' ? alpenglowFlags : ['--ticks-per-slot', '16']));
+const validator = startSupervised(folder, 'validator', [
+  'env',
+  'RUST_LOG=warn',
+  ...command,
+  ...flags,
+]);
 try {
   // It takes its first sample after a minute.
   await soon('a sample of slots', async () => (await fetchSlotMs(callRpc, url, signal)) > 0);
   await soon('a final slot', async () => (await fetchSlot(callRpc, url, signal, 'finalized')) > 0);
   const { identity } = parseKeys(readKey('validator'));
   const voteAccount = parseKeys(readKey('vote-account')).identity;
+  await soon('a vote', async () => {
+    const account = await fetchVoteAccount(createEndpoint(url, signal), voteAccount);
+    return account?.delinquent === false;
+  });
   const exchanges = await checkReaders(identity, voteAccount);
   await checkProbe(identity, voteAccount);
+  const health = await checkMonitor(identity, voteAccount);
   const saved = consensus === 'tower' ? { tower: checkTower(identity) } : {};
   if (consensus === 'tower') await checkVoter(identity);
   const recording: SolanaRecording = {
@@ -127,11 +167,14 @@ try {
     identity,
     voteAccount,
     exchanges,
+    health,
     ...saved,
   };
   writeFileSync(join(folder, 'recording.json'), `${JSON.stringify(recording, null, 2)}\n`);
 } catch (error) {
-  process.stdout.write(`failed ${consensus}: ${(error as Error).message.replaceAll('\n', ' ')}\n`);
+  process.stdout.write(
+    `failed ${consensus}: ${(error as Error).message.replaceAll(/\s+/g, ' ').slice(0, 2_000)}\n`,
+  );
   process.exitCode = 1;
 } finally {
   await stopSupervised(validator);

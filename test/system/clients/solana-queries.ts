@@ -31,6 +31,8 @@ export interface SolanaRecording {
   readonly identity: string;
   readonly voteAccount: string;
   readonly exchanges: readonly SolanaExchange[];
+  /** What `checkHealth` sent. */
+  readonly health: readonly SolanaExchange[];
   /** In base64. Under Alpenglow the test validator saves no votes. */
   readonly tower?: string;
 }
@@ -83,14 +85,16 @@ export const runQueries = async (
   };
 };
 
-/** Records each exchange. A list of more than 200 entries (leader slots) is cut to eight. */
+/** Records each exchange. A list of more than 200 entries (leader slots) keeps its ends. */
 export const noting =
   (ask: RpcCall, exchanges: SolanaExchange[]): RpcCall =>
   async (url, call, signal) => {
     try {
       const result = await ask(url, call, signal);
       const short = JSON.stringify(result, (_, value: unknown) =>
-        Array.isArray(value) && value.length > 200 ? value.slice(0, 8) : value,
+        Array.isArray(value) && value.length > 200
+          ? ([...value.slice(0, 4), ...value.slice(-4)] as unknown[])
+          : value,
       );
       exchanges.push({ ...call, result: JSON.parse(short) });
       return result;

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { callRpc, RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import { packVotes } from '../../../chains/solana/packed-votes.ts';
@@ -8,6 +9,7 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 import { SolanaCluster } from '../chains/fakes/solana/server.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { agave } from './solana-build.ts';
+import { checkHealth } from './solana-health.ts';
 import { noting, runQueries, type SolanaExchange, type SolanaRecording } from './solana-queries.ts';
 
 /** The readers and the fake, checked against responses from the real solana-test-validator. */
@@ -60,6 +62,19 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
     });
     expect(read.leads?.[0]).toBe(read.epoch.start);
     expect(Math.abs(read.confirmed - (read.account?.lastVote ?? 0))).toBeLessThan(32);
+  });
+
+  test('the monitor tells a healthy, a delinquent and an unadmitted validator apart', async () => {
+    const call: RpcCall = async (_, { method, params }) => {
+      const { result, error } =
+        recording.health.find(
+          (exchange) => exchange.method === method && isDeepStrictEqual(exchange.params, params),
+        ) ?? expect.fail(`${method} ${JSON.stringify(params)} was not recorded`);
+      if (error) throw new RpcRefused(error.code, 'as recorded');
+      return result;
+    };
+    const target = { ...recording, consensus, url: 'http://recorded.invalid' };
+    await expect(checkHealth(call, target, signal)).resolves.toBeUndefined();
   });
 
   test('the fake responds with the same fields and types', async () => {

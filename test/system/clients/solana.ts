@@ -9,7 +9,7 @@ import { testValidator } from './solana-build.ts';
 export { agave } from './solana-build.ts';
 
 /**
- * Baton's probe and readers against agave's `solana-test-validator`, with a tower and under
+ * Baton's probe, monitor and readers against agave's `solana-test-validator`, with a tower and under
  * Alpenglow. That program refuses `set-identity`, so no key moves here.
  */
 
