@@ -4,8 +4,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { badResponses, rpcError, FakeRpc } from '../../test/support/fake-rpc.ts';
+import { chains } from '../index.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
+import { probeSigning } from '../still-signing.ts';
 import { after, unsearched } from '../../test/support/probe.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
@@ -272,6 +274,18 @@ describe('a probe', () => {
     expect(await findAbove(1)).toEqual(unsearched);
     expect(await nearProbe.getHead(probeConfig, createEndpoint(world.url, signal))).toBe(null);
   });
+});
+
+test('before a key is enrolled, only a missed duty outweighs its last signature', async () => {
+  const vantage = { name: 'east', url: world.url };
+  const options = { config: { ...probeConfig, vantages: [vantage] }, vantage };
+  const before = after(await probe());
+  const observe = async (): Promise<string> =>
+    (await probeSigning(chains, { ...options, before }, signal)).result.observation;
+  step(5);
+  expect(await observe()).toBe('signing');
+  ownValidator().num_expected_endorsements += 5;
+  expect(await observe()).toBe('failing');
 });
 
 describe('finding a signature', () => {

@@ -180,4 +180,10 @@ export const evidenceBugs: readonly Bug[] = [
     ],
     catchers: [test('functions/watch/survey.test.ts')],
   },
+  {
+    name: 'near-pause-counts-as-silence',
+    story: 'A NEAR key that is in use can be enrolled between two of its duties.',
+    edits: [edit('chains/still-signing.ts', "kind === 'near' &&", 'false &&')],
+    catchers: [test('chains/near/probe.test.ts')],
+  },
 ];
