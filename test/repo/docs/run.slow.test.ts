@@ -140,9 +140,19 @@ const commands = [
 });
 /**
  * These need their own fixtures. test/infra/package, test/system/rig/lifecycle.rig.test.ts and
- * test/integration/cli/export-key.test.ts run them.
+ * test/integration/cli/{export-key,watch}.test.ts run them. `watch` must not run here, because it
+ * would contact the endpoints that the docs name.
  */
-const testedElsewhere = ['drill', 'local', 'eject', '--help', 'node', 'upgrade', 'import-key'];
+const testedElsewhere = [
+  'drill',
+  'local',
+  'eject',
+  '--help',
+  'node',
+  'upgrade',
+  'import-key',
+  'watch',
+];
 /** Commands that prompt. test/integration/cli/init.test.ts and adopt-table.test.ts cover them. */
 const isInteractive = (args: readonly string[]): boolean =>
   (args[0] === 'init' && !args.includes('--answers')) || args.includes('--without');
