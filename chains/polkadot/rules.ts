@@ -12,6 +12,7 @@ export const rules: ChainRules = {
   },
   duty: () => ({ kind: 'slot' }),
   guardSigns: () => false,
+  standbyNeedsOperator: (chain) => parseConfig(chain).mode === 'distinct-keys',
   risk: {
     downtime:
       'The era points of every block and backing statement that is missed; a few hours cost a few hours of reward. Hardly any slashing for one validator.',

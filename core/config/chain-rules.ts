@@ -58,6 +58,11 @@ export interface ChainRules {
    * stay in KMS.
    */
   readonly keyInKms?: true;
+  /**
+   * True if a standby cannot sign until an operator has registered its keys, which takes hours. A
+   * failover that no operator requested then always needs approval.
+   */
+  readonly standbyNeedsOperator?: (chain: ChainConfig) => boolean;
   readonly risk: Risk;
   /**
    * Validates the fields of `chain` against each other and against the policy. Returns the first

@@ -83,6 +83,8 @@ export interface AssessInput {
   readonly dryRun: boolean;
   /** Requires approval even under policy `auto`. */
   readonly approvalAlways: boolean;
+  /** See `ChainRules`. */
+  readonly standbyNeedsOperator?: boolean;
   /** The other validators that cutting the holder's power would stop. */
   readonly neighbours?: readonly ValidatorId[];
 }

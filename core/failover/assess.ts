@@ -155,9 +155,18 @@ export const assessRequest = (input: AssessInput): Assessment => {
   const resumes = planResumption(input, lease);
   const isApproved =
     resumes !== undefined && candidate !== null && isAlreadyApproved(lease, candidate);
+  // Stopping a holder that is only restarting would turn minutes of downtime into hours.
+  const isCostly =
+    input.standbyNeedsOperator === true &&
+    request.kind === 'failover' &&
+    request.cause.kind !== 'operator' &&
+    !resumes;
   // Lowering the starting watermark takes two operators under every policy.
   const policyAsks =
-    input.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
+    input.approvalAlways ||
+    config.policy.mode !== 'auto' ||
+    request.lowerFloor === true ||
+    isCostly;
   const approvalRequired = policyAsks && !isApproved;
   const results = [
     ...checkRequest(input, lease),

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { getDutyNumbering } from '../../chains/registry.ts';
+import { getChain, getDutyNumbering } from '../../chains/registry.ts';
 import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
@@ -265,6 +265,7 @@ const observe = async (
     earlierVotes,
     dryRun: deps.settings.dryRun,
     approvalAlways: deps.settings.approvalRequired,
+    standbyNeedsOperator: getChain(config).standbyNeedsOperator?.(config.chain) ?? false,
     window,
     claimRunning,
     here: tableIdentity,

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { createChains } from '../../chains/index.ts';
+import { assess } from '../../functions/failover/assess.ts';
 import { verify } from '../../functions/failover/verify.ts';
 import { probeUntilVerdict } from '../../functions/watch/probe-vantages.ts';
-import { birch, makeLease, run, t, v } from '../support/core.ts';
+import { birch, makeLease, robin, run, t, v } from '../support/core.ts';
 import { FakeWorld, never } from '../support/deps.ts';
+import { call, failingWorld } from '../support/failover.ts';
 import { genesisHash } from '../system/chains/fakes/polkadot/relay-rpc.ts';
 import { getStash, ScriptedRelay } from '../system/chains/fakes/polkadot/scripted-relay.ts';
 
@@ -58,3 +60,19 @@ test('Verify confirms the first bitfield that was signed above the starting wate
   }
   expect([state, relay.finalized]).toEqual(['signing', head + 4]);
 });
+
+test.each([
+  ['verdict', 'watch', true],
+  ['operator', robin, false],
+] as const)(
+  'under mode auto with distinct keys, a failover by %s (%s) needs approval: %s',
+  async (kind, by, required) => {
+    const world = failingWorld();
+    world.settings = { dryRun: false, approvalRequired: false };
+    const policy = { ...world.config.policy, mode: 'auto' } as const;
+    world.config = { ...world.config, policy, chain: { kind: 'polkadot', genesisHash, stash } };
+    const cause = { kind, by, reason: 'It is dead.' };
+    const input = { validator: v, execution: run('one'), kind: 'failover', cause } as const;
+    expect(await call(world, assess, input)).toMatchObject({ plan: { approval: { required } } });
+  },
+);
