@@ -23,7 +23,7 @@ import {
   tag,
   relativeTime,
 } from './parts.ts';
-import { renderDutyCell } from './duty-health.ts';
+import { renderDutyCell, renderRowConditions } from './duty-health.ts';
 import { renderFinding, renderOutage } from './card.ts';
 import { lazyRenderThreshold, matchesWords, renderSearchForm } from './search-form.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
@@ -37,6 +37,7 @@ const maxCards = 12;
 const maxFindings = 3;
 
 const maxListed = 20;
+const maxRowsWithDuties = 200;
 
 const filters: Readonly<
   Record<FleetFilter['show'], readonly [words: string, is: (row: ValidatorStatus) => boolean]>
@@ -120,7 +121,16 @@ const renderLastMove = (mode: Mode, { last, hasNodes }: ValidatorStatus, atMs: n
     >`;
 };
 
-const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean): Html => {
+/** A large fleet shows only what is wrong, and no strips, so that it fits into a widget. */
+const renderDuties = ({ duty }: ValidatorStatus, { rows, atMs }: FleetView): Html | null => {
+  const isLarge = rows.length > maxRowsWithDuties;
+  if (duty === null || (isLarge && duty.level === 'ok')) return null;
+  const render = isLarge ? renderRowConditions : renderDutyCell;
+  return html`<td role="cell" class="duty">${render(duty, atMs)}</td>`;
+};
+
+const renderRow = (mode: Mode, row: ValidatorStatus, view: FleetView, hidden: boolean): Html => {
+  const { atMs } = view;
   const { couldMove, waits, last } = row;
 
   const kinds = (Object.keys(filters) as FleetFilter['show'][])
@@ -143,7 +153,6 @@ const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boole
 
     <td role="cell">
       ${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}
-      ${row.duty && renderDutyCell(row.duty, atMs)}
     </td>
     <td role="cell"><span class="k">${signerLabel}: </span>${row.signer}</td>
     <td role="cell" ${waits === null && html` class="none"`}>
@@ -154,6 +163,7 @@ const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boole
       <span class="dim">${truncate(couldMove.reason)}</span>
     </td>
     <td role="cell">${renderLastMove(mode, row, atMs)}</td>
+    ${renderDuties(row, view)}
   </tr> `;
 };
 
@@ -191,10 +201,11 @@ const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => 
       <thead role="rowgroup">
         <tr role="row">
           ${columns('Validator', 'Health', signerLabel, 'Waits for you', 'Could fail over now', 'Last failover')}
+          ${view.rows.some(({ duty }) => duty) && columns('Duty health')}
         </tr>
       </thead>
       <tbody role="rowgroup">
-        ${rows.map((row) => renderRow(mode, row, view.atMs, !shown.has(row)))}
+        ${rows.map((row) => renderRow(mode, row, view, !shown.has(row)))}
       </tbody>
     </table>
   </section>`;

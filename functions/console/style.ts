@@ -119,6 +119,8 @@ background:none}
 .bt .fleet thead,.bt .fleet tbody,.bt .nodes thead,.bt .nodes tbody,.bt .steps thead,.bt .steps tbody{display:block}
 .bt .fleet tr,.bt .nodes tr,.bt .steps tr{display:grid;align-items:start}
 .bt .fleet tr{grid-template-columns:1.15fr 1fr 1.4fr 1.9fr 1.8fr .95fr}
+.bt .fleet thead th:nth-child(7){position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);padding:0}
+.bt .fleet td.duty{grid-column:1/-1;display:flex;flex-wrap:wrap;gap:4px 12px;align-items:center;padding-top:0}
 .bt .fleet.watched tr{grid-template-columns:1.3fr .9fr 1.1fr 1.6fr 2.6fr}
 .bt .nodes tr{grid-template-columns:1.3fr .9fr 3fr 2fr}
 .bt .steps tr{grid-template-columns:1.2fr .6fr .7fr .5fr 3.4fr}

@@ -92,6 +92,18 @@ describe('a validator without nodes', () => {
     );
   });
 
+  test('is probed no more often than its own timing.probeMs asks', async () => {
+    const stack = new WatchedStack();
+    await stack.add({ ...solo, timing: { ...solo.timing, probeMs: durationMs(20_000) } });
+    const times: number[] = [];
+    stack.world.observe = (vantage) => {
+      if (vantage === 'a') times.push(stack.clock.monotonicMs());
+      return 'signing';
+    };
+    await stack.run(2);
+    expect(times).toEqual([10_000, 30_000, 50_000, 70_000, 90_000, 110_000]);
+  });
+
   test('is read by no earlier release, whose items it leaves alone', async () => {
     const stack = await createFailing();
     await stack.run(2);

@@ -23,9 +23,6 @@ import type { WatchState } from './watch-state.ts';
 
 /** The previous watcher notices the takeover in its next round, and needs this long to save. */
 const handOverMs = 2_000;
-const defaultProbeMs = 5_000;
-/** Rounds do not begin exactly on time. */
-const jitterMs = 500;
 
 /** A validator that has gained nodes may still have these open. */
 const verdictTypes: readonly ConditionType[] = ['NotSigning', 'ChainHalted', 'Unobservable'];
@@ -56,7 +53,8 @@ export class HealthWatcher {
   readonly #store: HealthStore;
   readonly #monitor: HealthMonitor;
   readonly #startedMs: MonotonicMs;
-  #roundMs: MonotonicMs | null = null;
+  /** When each validator without nodes was last probed. */
+  readonly #probedMs = new Map<ValidatorId, MonotonicMs>();
   /** The validators without nodes, of every shard. Null until they have been read. */
   #monitored: { configs: Map<ValidatorId, MonitoredConfig>; plan: ShardPlan } | null = null;
   #own: ReadonlyMap<ValidatorId, MonitoredConfig> = new Map();
@@ -107,8 +105,6 @@ export class HealthWatcher {
   startRound(assigned: readonly ValidatorId[], round: RoundCache): void {
     const nowMs = this.#deps.clock.monotonicMs();
     if (elapsedMs(this.#startedMs, nowMs) < this.#options.everyMs + handOverMs) return;
-    if (this.#roundMs !== null && elapsedMs(this.#roundMs, nowMs) < this.#getIntervalMs()) return;
-    this.#roundMs = nowMs;
     this.#start('A round of duty health', () => this.#round(assigned, round));
     // A vantage that hangs must not hold back the alerts of other validators.
     this.#publish();
@@ -124,10 +120,15 @@ export class HealthWatcher {
     await this.#store.save(this.#monitor.list(), 'changed', signal);
   }
 
-  /** A short `timing.probeMs` of a validator with nodes must not speed up the public endpoints. */
-  #getIntervalMs(): number {
-    const configs = [...this.#own.values()].filter((config) => !hasNodes(config));
-    return Math.min(defaultProbeMs, ...configs.map(({ timing }) => timing.probeMs)) - jitterMs;
+  /** The rounds follow the validators with nodes, which may be too often for a public endpoint. */
+  #takeTurn(config: MonitoredConfig): boolean {
+    if (hasNodes(config)) return true;
+    const nowMs = this.#deps.clock.monotonicMs();
+    const lastMs = this.#probedMs.get(config.id);
+    const intervalMs = config.timing.probeMs - this.#options.everyMs / 2;
+    if (lastMs !== undefined && elapsedMs(lastMs, nowMs) < intervalMs) return false;
+    this.#probedMs.set(config.id, nowMs);
+    return true;
   }
 
   #start(action: string, work: () => Promise<void>): void {
@@ -167,7 +168,7 @@ export class HealthWatcher {
     const handedOver = this.#monitor.list().filter(({ config }) => !this.#own.has(config.id));
     this.#applyProbed();
     await Promise.all([
-      this.#monitor.round(own, this.#signal, round),
+      this.#monitor.round(own, this.#signal, round, (config) => this.#takeTurn(config)),
       this.#store.save(handedOver, 'changed', this.#invocationSignal),
     ]);
     this.#applyProbed();
