@@ -16,18 +16,21 @@ const home = '\u001B[H';
 const clearLine = '\u001B[2K';
 const clearBelow = '\u001B[J';
 
-const maxEvents = 8;
+const maxChanges = 8;
+const maxNotes = 3;
 const legendWidth = 47;
 
 export interface Frame {
   readonly summaries: readonly HealthSummary[];
-  /** Oldest first. */
+  /** Where space is short, the last ones are shown. */
   readonly events: readonly WatchEvent[];
   readonly footer: string;
   readonly lastRoundMs: number | null;
 }
 
 const formatTime = (atMs: number): string => formatUtc(atMs).slice(11);
+
+const isNote = ({ event }: WatchEvent): boolean => event === 'note' || event === 'warning';
 
 const renderEvent = (event: WatchEvent, { columns, style }: Layout): string[] => {
   const name = 'validator' in event ? `${event.validator}: ` : '';
@@ -51,7 +54,7 @@ export const renderFrame = (frame: Frame, layout: Layout): string[] => {
   ];
   if (rows < 2 * footer.length + 4) return renderTable(summaries, layout);
   const log = events.flatMap((event) => renderEvent(event, layout));
-  const reserved = Math.min(log.length, Math.floor(rows / 10));
+  const reserved = Math.min(log.length, Math.floor(rows / 6));
   const table = renderTable(summaries, {
     ...layout,
     rows: rows - footer.length - (reserved > 0 ? reserved + 1 : 0),
@@ -85,7 +88,12 @@ export class Screen {
 
   /** Draws only if the picture has changed. */
   update(change: Partial<Omit<Frame, 'events'>>, added: readonly WatchEvent[] = []): void {
-    const events = [...this.#frame.events, ...added].slice(-maxEvents);
+    // Notes and warnings stay, because a fleet's changes would push them out at once.
+    const all = [...this.#frame.events, ...added];
+    const events = [
+      ...all.filter((event) => !isNote(event)).slice(-maxChanges),
+      ...all.filter(isNote).slice(-maxNotes),
+    ];
     this.#frame = { ...this.#frame, ...change, events };
     if (!this.#isOpen) return;
     const layout = { ...getTerminalSize(), style: this.#style, nowMs: this.#clock.epochMs() };

@@ -179,12 +179,13 @@ test('--test-alert reports each destination', async () => {
 
 test('a terminal gets the table at once, follows a resize, and is restored by Ctrl-C', async () => {
   const { cwd, chain, writeFleet, start } = await setUp();
-  writeFleet([0, 1]);
-  const line = `stty cols 120 rows 30; tty > tty; exec ${baton.map((word) => `'${word}'`).join(' ')}`;
+  writeFleet([0, 1, 2, 3]);
+  writeFileSync(join(cwd, 'state.json'), 'damaged');
+  const line = `stty cols 120 rows 30; tty > tty; exec ${baton.map((word) => `'${word}'`).join(' ')} --state state.json`;
   const terminal = start(['script', '-qfec', line, '/dev/null'], { LANG: 'C.UTF-8' });
   await terminal.waitFor(/RECENT DUTIES.*probing.*HEAD.*healthy.*▇/s);
   chain.stop(1);
-  await terminal.waitFor('hub-1: would have failed over');
+  await terminal.waitFor(/hub-1: would have failed over.*The state file is damaged/s);
   await start(['stty', '-F', readFileSync(join(cwd, 'tty'), 'utf8').trim(), 'cols', '50']).ended;
   await terminal.waitFor(/VERDICT +RECENT DUTIES/);
   terminal.child.stdin.write('\u0003');
