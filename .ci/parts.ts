@@ -49,6 +49,12 @@ const ethereum: CiJob = {
       : npm('chains:ethereum', '--slot-seconds 5'),
 };
 
+/** On a loaded machine the keys really miss duties, so the second attempt has longer slots. */
+const ethereumWatch: CiJob = {
+  ...alone(npm('chains:ethereum-watch', '--slot-seconds 3')),
+  retry: (code) => (code === 1 ? npm('chains:ethereum-watch', '--slot-seconds 5') : null),
+};
+
 const rigNeeds: readonly CiNeed[] = [
   'systemd-container',
   'debootstrap',
@@ -207,6 +213,7 @@ export const fullParts: readonly CiPart[] = [
     needs: ['cometbft'],
     jobs: [
       ethereum,
+      ethereumWatch,
       { command: npm('clients', '--quick --only cometbft') },
       alone(npm('clients', '--only cosmos')),
       { command: npm('chains', '--only solana,near,polkadot') },

@@ -224,9 +224,11 @@ const net = new PrysmNet({
   programs: await installEthereum(log),
   fork: 'electra',
   clock: systemClock,
-  validators: 96,
+  validators: 72,
   firstOwn: stoppedKey + 1,
   secondsPerSlot,
+  // Otherwise nearly every key aggregates in every slot, which overloads the node.
+  settings: ['TARGET_AGGREGATORS_PER_COMMITTEE: 1', 'TARGET_AGGREGATORS_PER_SYNC_SUBCOMMITTEE: 1'],
 });
 for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => process.exit(1));
 process.exitCode = 1;

@@ -332,6 +332,12 @@ export const functionBugs: readonly Bug[] = [
     catchers: [test('functions/failover/breaker.test.ts')],
   },
   {
+    name: 'old-offence-excuses-a-new-one',
+    story: 'A cleared slashing keeps the slashing of another key from freezing the fleet.',
+    edits: [edit('core/failover/breaker.ts', 'digests.every(', 'digests.some(')],
+    catchers: [test('core/failover/breaker.test.ts')],
+  },
+  {
     name: 'failed-quarantine-is-ignored',
     story: "The key is released even if the old holder's quarantine could not be written.",
     edits: [

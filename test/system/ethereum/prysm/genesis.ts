@@ -11,6 +11,8 @@ export interface GenesisOptions {
   readonly fork: 'electra' | 'fulu';
   readonly validators: number;
   readonly secondsPerSlot: number;
+  /** More lines for the consensus configuration. */
+  readonly settings?: readonly string[];
 }
 
 /** Fulu's list of coming proposers has a size that is compiled in. */
@@ -19,7 +21,7 @@ export const chainId = 1337;
 const forks = ['altair', 'bellatrix', 'capella', 'deneb', 'electra', 'fulu'];
 const farEpoch = 2n ** 64n - 1n;
 
-const consensusConfig = ({ fork, secondsPerSlot }: GenesisOptions): string =>
+const consensusConfig = ({ fork, secondsPerSlot, settings = [] }: GenesisOptions): string =>
   [
     'CONFIG_NAME: interop',
     'PRESET_BASE: interop',
@@ -38,6 +40,7 @@ const consensusConfig = ({ fork, secondsPerSlot }: GenesisOptions): string =>
     `DEPOSIT_CONTRACT_ADDRESS: 0x${'42'.repeat(20)}`,
     `DEPOSIT_CHAIN_ID: ${chainId}`,
     `DEPOSIT_NETWORK_ID: ${chainId}`,
+    ...settings,
     '',
   ].join('\n');
 
