@@ -7,6 +7,8 @@ import {
 import { Agent as HttpsAgent, request as requestByHttps } from 'node:https';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { durationMs } from '../../core/safety/time.ts';
+import { systemClock } from './clock.ts';
 import { isLoopback, readProxyEnv, type Environment } from './proxy.ts';
 
 /**
@@ -114,7 +116,7 @@ export const createSender = (env: Environment): Send => {
       let isSettled = false;
       const settle = (): void => {
         isSettled = true;
-        clearTimeout(timer);
+        timeout.removeEventListener('abort', expire);
         signal.removeEventListener('abort', abort);
       };
       const fail = (error: unknown): void => {
@@ -126,9 +128,11 @@ export const createSender = (env: Environment): Send => {
       const abort = (): void => {
         fail(signal.reason);
       };
-      const timer = setTimeout(() => {
+      const expire = (): void => {
         fail(new DOMException(`no response within ${timeoutMs} ms`, 'TimeoutError'));
-      }, timeoutMs);
+      };
+      const timeout = systemClock.timeout(durationMs(timeoutMs));
+      timeout.addEventListener('abort', expire);
       signal.addEventListener('abort', abort);
 
       const start = (): void => {

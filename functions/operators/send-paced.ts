@@ -98,6 +98,7 @@ export const sendPaced = async (
   const { clock, outbox } = deps;
   const { chat, alert, isDelivered = false } = options;
   const id = hashJson(alert.id).slice(0, 12);
+  let isSender = false;
   try {
     const { waiting, sent } = await outbox.read(chat.name, signal);
     const isNew = !isDelivered && !sent.includes(id) && !waiting.has(id);
@@ -116,6 +117,7 @@ export const sendPaced = async (
         how = 'queued';
         break;
       }
+      isSender = true;
       const failure = await drain(deps, chat, alert.stack, signal).finally(() =>
         outbox.unlock(chat.name, id, signal).catch(logAndReturn('Unlocking the outbox', undefined)),
       );
@@ -124,6 +126,8 @@ export const sendPaced = async (
     return isNew && isFull ? await chat.send(alert) : { taken: true, how };
   } catch (error) {
     logFailure(`Using the outbox of ${chat.name}`, error);
+    // Other invocations have left their alerts to this one, so Lambda must run it again.
+    if (isSender) return { taken: false, how: 'the table did not respond' };
     return isDelivered ? { taken: true, how: 'taken before' } : chat.send(alert);
   }
 };

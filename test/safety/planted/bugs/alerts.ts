@@ -35,6 +35,19 @@ export const alertBugs: readonly Bug[] = [
     catchers: [test('adapters/alerts/send.test.ts')],
   },
   {
+    name: 'vantage-error-unredacted',
+    story: "A provider's error that echoes the key is passed on to alerts and logs.",
+    edits: [edit('chains/connect.ts', 'text: redactResponse(text, credentials)', 'text')],
+    catchers: [test('chains/connect.test.ts')],
+  },
+  {
+    name: 'failover-skips-limited-vantage',
+    story:
+      'A failover backs off like Watch, and skips the one vantage that would show a signature.',
+    edits: [edit('chains/connect.ts', 'urgent: 500', 'urgent: 30_000')],
+    catchers: [test('chains/connect.test.ts')],
+  },
+  {
     name: 'relay-parser-error-unfiltered',
     story: "The HTTP parser's error is passed on unfiltered, and may quote the request.",
     edits: [
@@ -99,8 +112,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/relay.ts',
-        'if (alreadyDelivered.includes(name))',
-        "if (alreadyDelivered.includes(''))",
+        'isDelivered: alreadyDelivered.includes(destination.name)',
+        'isDelivered: false',
       ),
     ],
     catchers: [test('functions/operators/relay.test.ts')],
