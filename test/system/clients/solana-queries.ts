@@ -92,9 +92,7 @@ export const noting =
     try {
       const result = await ask(url, call, signal);
       const short = JSON.stringify(result, (_, value: unknown) =>
-        Array.isArray(value) && value.length > 200
-          ? ([...value.slice(0, 4), ...value.slice(-4)] as unknown[])
-          : value,
+        Array.isArray(value) && value.length > 200 ? value.toSpliced(4, value.length - 8) : value,
       );
       exchanges.push({ ...call, result: JSON.parse(short) });
       return result;

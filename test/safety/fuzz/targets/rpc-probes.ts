@@ -183,7 +183,7 @@ export const rpcProbes = target<Input>({
       quietMs === null || (quietMs >= 0 && quietMs <= 600_000),
       `a quiet time in ${quietMs} ms`,
     );
-    return result.observation === 'unobservable' ? 'refused' : 'accepted';
+    return result.observation === 'unobservable' && !result.noDuty ? 'refused' : 'accepted';
   },
   close: restoreFetch,
 });
