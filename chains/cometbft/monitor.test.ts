@@ -122,6 +122,13 @@ describe('time to jail', () => {
   });
 });
 
+test('a single miss does not turn the warning about the allowance into a page', async () => {
+  const missRate = missing([-minutes(50), -minutes(2), 1], [minutes(20), minutes(20) + 6_000, 1]);
+  const watcher = watch({ missRate });
+  await watcher.runUntil(minutes(24));
+  expect(watcher.alerts.map(({ severity }) => severity)).toEqual(['warning']);
+});
+
 describe('missed blocks', () => {
   test.each(['sdk', 'consumer', 'plain'] as const)(
     'three in four are reported by the first reading and resolve, on a chain of kind %s',
@@ -196,6 +203,14 @@ describe('its place in the set', () => {
     expect(watcher.firing).toEqual([]);
     expect(watcher.record.reading?.status).toBe('active');
     expect(watcher.record.recent).toBe('+'.repeat(60));
+  });
+
+  test('jail is named without the staking module too', async () => {
+    const watcher = watch(jail);
+    watcher.intercept = (path) =>
+      path.includes('staking') ? { status: 403, text: '' } : undefined;
+    await watcher.runUntil(minutes(3));
+    expect(watcher.firing).toEqual(['critical Jailed']);
   });
 
   test('on a consumer chain, jail points to the provider', async () => {
@@ -316,16 +331,17 @@ test('a recent halt does not distort the expected time of an upgrade', async () 
 });
 
 describe('a failing query', () => {
-  test.each(['Query/Validators', 'SigningInfos', 'CurrentPlan', 'Query/Params', 'abci_query'])(
-    'to %s neither raises nor clears anything',
-    async (query) => {
+  const queries = ['Query/Validators', 'SigningInfos', 'CurrentPlan', 'staking', 'abci_query'];
+  test.each(queries.flatMap((query) => [429, 403].map((status) => ({ query, status }))))(
+    'to $query with status $status neither raises nor clears anything',
+    async ({ query, status }) => {
       const watcher = watch({
         ...{ blockMs: 1_000, window: 120, missRate: missing([-minutes(2), 0, 1]) },
         halts: [{ atMs: minutes(600), lengthMs: 1, plan: { name: 'v2', fromMs: 0 } }],
       });
       watcher.atMs = minutes(8);
       await watcher.runUntil(minutes(9));
-      watcher.intercept = (path) => (path.includes(query) ? { status: 429, text: '' } : undefined);
+      watcher.intercept = (path) => (path.includes(query) ? { status, text: '' } : undefined);
       await watcher.runUntil(minutes(13));
       expect(watcher.firing).toEqual(['critical Jailed', 'info UpgradePlanned']);
       expect(watcher.alerts).toHaveLength(2);

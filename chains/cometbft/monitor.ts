@@ -42,7 +42,7 @@ const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
   const misses =
     set.status === 'active' && (await trackMisses(query, { facts, final, height, info }));
   const downtime = misses
-    ? checkDowntime({ facts, height, info, misses, isChainSick, open, nowMs })
+    ? checkDowntime({ facts, height, info, misses, isChainSick, open, memory, nowMs })
     : noDuties;
   const parts: readonly Findings[] = [downtime, set, offence, participation, upgrade];
   return {

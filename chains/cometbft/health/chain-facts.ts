@@ -78,6 +78,9 @@ const readFacts = async (
   };
 };
 
+const countModules = ({ window, seats, isConsumer }: ChainFacts): number =>
+  Number(window > 0) + Number(seats > 0 || isConsumer);
+
 /** @throws Error if they cannot be read and are not remembered. */
 export const getChainFacts = async (
   endpoint: Endpoint,
@@ -89,9 +92,8 @@ export const getChainFacts = async (
   const reading = endpoint.cache.once('facts', () => readFacts(endpoint, status, period));
   if (!known) return reading;
   const facts = await reading.catch(logAndReturn("Reading the chain's parameters", known));
-  // A chain does not lose its modules. This vantage refuses the queries, and another may not.
-  if (known.window > 0 && facts.window === 0) throw new Error('it refuses the slashing queries');
-  return facts;
+  // A chain does not lose its modules, so this vantage has refused a query.
+  return countModules(facts) < countModules(known) ? known : facts;
 };
 
 const intervalsMs = [60_000, 30_000, 20_000, 15_000, 10_000, 5_000];

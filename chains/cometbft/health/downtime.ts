@@ -25,7 +25,7 @@ const usedShare = { raise: 0.5, clear: 0.4 };
 /** Sooner than this cannot wait for the morning. */
 const criticalMs = 8 * 3_600_000;
 
-export interface DowntimeQuery extends Pick<HealthQuery, 'open' | 'nowMs'> {
+export interface DowntimeQuery extends Pick<HealthQuery, 'open' | 'memory' | 'nowMs'> {
   readonly facts: ChainFacts;
   readonly height: number;
   readonly info: SigningInfo | undefined;
@@ -56,9 +56,10 @@ const checkRate = (query: DowntimeQuery, current: Span): Conditions => {
 };
 
 const forecastJail = (query: DowntimeQuery, info: SigningInfo, current: Span): number | null => {
-  const { facts, height, misses, open } = query;
+  const { facts, height, misses, memory } = query;
   const { window, allowed } = facts;
-  const isOpen = open.has('PenaltyAhead');
+  // Not `open`: the warning about the allowance has the same type, and must not lower the bar.
+  const isOpen = memory['forecast'] === 1;
   if (current.missed < (isOpen ? 1 : Math.min(minMisses, Math.max(3, allowed / 4)))) return null;
   const spans = fillWindow(misses.history, getWindowState(window, info, height));
   const graceBlocks = info.startHeight + window - height;
@@ -109,6 +110,7 @@ const checkWindow = (query: DowntimeQuery, info: SigningInfo, current: Span): Fi
       penaltyHeight: height + blocks,
     },
     conditions: { PenaltyAhead },
+    memory: { forecast: 1 },
   };
 };
 
@@ -121,5 +123,5 @@ export const checkDowntime = (query: DowntimeQuery): Findings => {
         summary: `missed ${formatCount(current.missed)} of the last ${formatCount(current.blocks)}`,
       };
   const conditions = { ...checkRate(query, current), ...findings.conditions };
-  return { ...findings, conditions, memory: misses.memory };
+  return { ...findings, conditions, memory: { ...misses.memory, ...findings.memory } };
 };

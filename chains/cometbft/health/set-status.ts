@@ -63,9 +63,12 @@ const inactive = (summary: string, NotInSet: Condition): SetStatus => ({
   conditions: { ...none, NotInSet },
 });
 
+/** Jailing for downtime resets the count of blocks. */
+const isJailedForDowntime = ({ jailedUntilMs, counted }: SigningInfo): boolean =>
+  jailedUntilMs > 0 && counted === 0;
+
 const describeJail = (info: SigningInfo | undefined): SetStatus => {
-  // Jailing for downtime resets the count of blocks.
-  if (info && info.jailedUntilMs > 0 && info.counted === 0) {
+  if (info && isJailedForDowntime(info)) {
     return jailed(
       'The chain has jailed it for missing too many blocks.',
       `Get the node signing, then send "tx slashing unjail" from ${formatUtc(info.jailedUntilMs)} on.`,
@@ -142,7 +145,7 @@ const isReported = ({ final, info }: SetQuery): boolean =>
   final.height - info.startHeight > maxStateLagBlocks;
 
 const checkConsensusSet = async (query: HealthQuery, set: SetQuery): Promise<SetStatus> => {
-  const { facts, final } = set;
+  const { facts, final, info } = set;
   const { address } = getIdentity(query.config);
   if (facts.isConsumer && isReported(set)) {
     return jailed(
@@ -155,6 +158,7 @@ const checkConsensusSet = async (query: HealthQuery, set: SetQuery): Promise<Set
     (final.absent > 0 && (await findSetMember(query.endpoint, final.height, address)) !== null);
   if (isMember) return { status: 'active', conditions: none };
   if (!facts.isConsumer) {
+    if (info && isJailedForDowntime(info)) return describeJail(info);
     return inactive('has no duties', {
       severity: 'warning',
       message: 'Its key is not in the validator set.',

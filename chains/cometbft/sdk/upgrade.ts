@@ -10,14 +10,15 @@ export interface UpgradePlan {
 
 const method = '/cosmos.upgrade.v1beta1.Query/CurrentPlan';
 
-/** The scheduled upgrade. Null if there is none, or the chain has no upgrade module. */
+/** The scheduled upgrade. Null if there is none, and undefined if the query is unsupported. */
 export const readPlan = (
   endpoint: Endpoint,
   options: Pick<QueryOptions, 'at'> = {},
-): Promise<UpgradePlan | null> =>
+): Promise<UpgradePlan | null | undefined> =>
   endpoint.cache.once(`${method} ${options.at}`, async () => {
     const response = await queryApp(endpoint, method, options).catch(nullIfUnsupported);
-    const encoded = response && unwrap(response.message);
+    if (!response) return undefined;
+    const encoded = unwrap(response.message);
     if (!encoded) return null;
     const plan = { name: '', height: 0 };
     readFields(encoded, {
