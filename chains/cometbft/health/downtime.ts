@@ -116,7 +116,7 @@ const checkWindow = (query: DowntimeQuery, info: SigningInfo, current: Span): Fi
 
 export const checkDowntime = (query: DowntimeQuery): Findings => {
   const { info, misses } = query;
-  const current = findCurrentSpan(misses.history);
+  const current = findCurrentSpan(misses.recent);
   const findings: Findings = info
     ? checkWindow(query, info, current)
     : {

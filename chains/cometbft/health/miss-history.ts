@@ -12,7 +12,7 @@ export interface Span {
 /** The newest blocks, oldest first. */
 export type MissHistory = readonly Span[];
 
-const maxSpans = 6;
+const maxSpans = 5;
 /** Two rates differ if they are three standard deviations apart. */
 const minSquaredScore = 9;
 const minOutageRate = 0.5;
@@ -48,10 +48,20 @@ export const keepNewest = (history: MissHistory, maxBlocks: number): MissHistory
   });
 };
 
-/** Stays short by joining the two most similar neighbours, which keeps the edges of an outage. */
+/** The squared error that joining two spans adds. */
+const getJoinCost = (left: Span, right: Span): number =>
+  (getRate(left) - getRate(right)) ** 2 / (1 / left.blocks + 1 / right.blocks);
+
+/**
+ * Stays short by joining the two most similar neighbours, which keeps the edges of an outage. The
+ * newest span joins only an equal one, because it may be the start of a new rate.
+ */
 export const appendSpan = (history: MissHistory, span: Span, window: number): MissHistory => {
   const spans = keepNewest([...history, span], window);
-  const costs = spans.slice(1).map((next, index) => compareRates(spans[index] ?? next, next));
+  const costs = spans.slice(1).map((next, index) => {
+    const cost = getJoinCost(spans[index] ?? next, next);
+    return cost > 0 && index === spans.length - 2 ? Infinity : cost;
+  });
   const minCost = Math.min(...costs);
   if (spans.length <= maxSpans && minCost > 0) return spans;
   const index = costs.indexOf(minCost);
@@ -69,6 +79,15 @@ const dropEarlierRates = (history: MissHistory): MissHistory => {
   return best < minSquaredScore
     ? history
     : dropEarlierRates(history.slice(scores.indexOf(best) + 1));
+};
+
+/**
+ * Keeps only the current rate and the span before it. In the whole history, the edges of old outages
+ * would leave no room to notice a smaller change.
+ */
+export const appendRecent = (recent: MissHistory, span: Span, window: number): MissHistory => {
+  const spans = appendSpan(recent, span, window);
+  return spans.slice(-dropEarlierRates(spans).length - 1);
 };
 
 /** The blocks since the rate last changed. */

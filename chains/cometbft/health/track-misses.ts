@@ -7,6 +7,7 @@ import type { SigningInfo } from '../sdk/slashing.ts';
 import { readCommits } from '../vantage-rpc.ts';
 import type { ChainFacts } from './chain-facts.ts';
 import {
+  appendRecent,
   appendSpan,
   decodeHistory,
   encodeHistory,
@@ -28,7 +29,9 @@ const plainWindowBlocks = 1_000;
 const sampleBlocks = 20;
 
 export interface TrackedMisses {
+  /** The whole window, as far as it is known. */
   readonly history: MissHistory;
+  readonly recent: MissHistory;
   /** No earlier reading has contributed. */
   readonly isFirst: boolean;
   readonly memory: HealthMemory;
@@ -124,25 +127,29 @@ export const trackMisses = async (
     probedDone: query.duties?.vote?.done ?? 0,
     probedMissed: query.duties?.vote?.missed ?? 0,
   };
-  const remember = (history: MissHistory, counters: Counters, isFirst = false): TrackedMisses => ({
+  const remember = (history: MissHistory, recent: MissHistory, at: Counters): TrackedMisses => ({
     history,
-    isFirst,
-    memory: { counters: encodeCounters(counters), misses: encodeHistory(history) },
+    recent,
+    isFirst: query.memory['chain'] === undefined,
+    memory: {
+      counters: encodeCounters(at),
+      misses: encodeHistory(history),
+      recent: encodeHistory(recent),
+    },
   });
+  const restart = async (): Promise<TrackedMisses> => {
+    const sample = await sampleCommits(query, misses);
+    return remember(sample, sample, now);
+  };
   const before = decodeCounters(query.memory['counters']);
   const blocks = height - (before?.height ?? 0);
-  if (before?.startHeight !== now.startHeight || Math.abs(blocks) >= window) {
-    return remember(await sampleCommits(query, misses), now, query.memory['chain'] === undefined);
-  }
+  if (before?.startHeight !== now.startHeight || Math.abs(blocks) >= window) return restart();
   const history = decodeHistory(String(query.memory['misses']));
-  if (blocks <= 0) return remember(history, before);
-  const counted = countNewMisses(
-    history,
-    before,
-    now,
-    info && getWindowState(window, info, height),
-  );
-  if (counted === null) return remember(await sampleCommits(query, misses), now);
-  const missed = Math.min(blocks, Math.max(0, Math.round(counted)));
-  return remember(appendSpan(history, { blocks, missed }, window), now);
+  const recent = decodeHistory(String(query.memory['recent']));
+  if (blocks <= 0) return remember(history, recent, before);
+  const state = info && getWindowState(window, info, height);
+  const counted = countNewMisses(history, before, now, state);
+  if (counted === null) return restart();
+  const span = { blocks, missed: Math.min(blocks, Math.max(0, Math.round(counted))) };
+  return remember(appendSpan(history, span, window), appendRecent(recent, span, window), now);
 };
