@@ -175,6 +175,16 @@ describe('missed blocks', () => {
     ]);
   });
 
+  test('across the network predict jail only once half of the allowance is used', async () => {
+    const missRate = (validator: number, atMs: number): number =>
+      validator > 2 && atMs > 0 ? 0.7 : 0;
+    const watcher = watch({ seats: 60, candidates: 60, blockMs: 1_000, missRate });
+    await watcher.runUntil(minutes(5));
+    expect(watcher.firing).not.toContain('critical PenaltyAhead');
+    await watcher.runUntil(minutes(9));
+    expect(watcher.firing).toContain('critical PenaltyAhead');
+  });
+
   test('of a dead validator are its own, even while the network struggles', async () => {
     const watcher = watch({
       ...{ seats: 60, candidates: 60 },

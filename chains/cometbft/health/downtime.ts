@@ -61,6 +61,9 @@ const forecastJail = (query: DowntimeQuery, info: SigningInfo, current: Span): n
   // Not `open`: the warning about the allowance has the same type, and must not lower the bar.
   const isOpen = memory['forecast'] === 1;
   if (current.missed < (isOpen ? 1 : Math.min(minMisses, Math.max(3, allowed / 4)))) return null;
+  // A network's trouble usually passes, so it leads to a forecast only once it has become costly.
+  const isExcused = query.isChainSick && getRate(current) < 1 && !isOpen;
+  if (isExcused && info.missed <= allowed * usedShare.raise) return null;
   const spans = fillWindow(misses.history, getWindowState(window, info, height));
   const graceBlocks = info.startHeight + window - height;
   const predict = (errors: number): number | null => {
