@@ -97,6 +97,7 @@ const pagingAlarms = [
   'TwoSignersSuspected',
   'WatcherSilent',
   'SurveySilent',
+  'DutyHealthSilent',
   'DeadLetters',
   'FunctionThrottled',
   'TableThrottled',

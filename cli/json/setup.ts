@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { validatorId } from '../../core/safety/ids.ts';
-import { monitoredChangeKinds } from '../plan/monitored-changes.ts';
 import { text, count, validator } from './fields.ts';
 
 /** The JSON output of `plan`, `apply`, `init` and `cost`. */
+
+export const monitoredChangeKinds = ['add', 'change', 'unchanged', 'remove', 'protect'] as const;
 
 const fieldChange = z.object({
   op: z.enum(['+', '~', '-']),

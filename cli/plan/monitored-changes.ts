@@ -5,6 +5,7 @@ import type { MonitoredConfig, ValidatorsFile } from '../../core/config/config.t
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { healthOwnerPrefix, homeVantage } from '../../core/watch/shard.ts';
+import type { monitoredChangeKinds } from '../json/setup.ts';
 import type { Context } from '../shared/context.ts';
 import {
   diffFields,
@@ -15,8 +16,6 @@ import {
 } from './fields.ts';
 
 /** Compares the file's validators without nodes with what is stored. Writes nothing. */
-
-export const monitoredChangeKinds = ['add', 'change', 'unchanged', 'remove', 'protect'] as const;
 
 export interface MonitoredChange {
   readonly validator: ValidatorId;

@@ -1,7 +1,7 @@
 import type { ConditionType } from '../config/health.ts';
 import type { Severity } from '../health/reading.ts';
 import { toOneLine } from '../safety/text.ts';
-import type { HealthSummary } from './duty-health.ts';
+import { describeInactive, type HealthSummary } from './duty-health.ts';
 import type { Finding } from './findings.ts';
 
 /** Duty health as findings of a validator's status. */
@@ -13,20 +13,6 @@ const levelBySeverity: Readonly<Record<Severity, Finding['level']>> = {
 };
 
 const inactiveTypes: readonly ConditionType[] = ['Tombstoned', 'Jailed', 'Slashed', 'NotInSet'];
-
-/** Completes "VALIDATOR is …" for a validator without duties. */
-export const describeInactive = (duty: HealthSummary | null): string => {
-  switch (duty?.status) {
-    case 'jailed':
-    case 'tombstoned':
-    case 'slashed':
-      return duty.status;
-    case 'pending':
-      return 'waiting to join the active set';
-    default:
-      return 'not in the active set';
-  }
-};
 
 export const isDutyFinding = ({ concern }: Finding): boolean => concern === 'in poor duty health';
 

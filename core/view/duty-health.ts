@@ -135,3 +135,17 @@ export const describeShadowFailover = (
       : `It stayed down for another ${formatDuration(endedMs - atMs)}.`;
   return `Baton would have started a failover at ${formatUtc(atMs)}${height}. ${outcome}`;
 };
+
+/** Completes "VALIDATOR is …" for a validator without duties. */
+export const describeInactive = (duty: HealthSummary | null): string => {
+  switch (duty?.status) {
+    case 'jailed':
+    case 'tombstoned':
+    case 'slashed':
+      return duty.status;
+    case 'pending':
+      return 'waiting to join the active set';
+    default:
+      return 'not in the active set';
+  }
+};

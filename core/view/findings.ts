@@ -7,7 +7,6 @@ import { getPrincipalName } from '../safety/approval.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
-import { listDutyFindings } from './duty-findings.ts';
 import type { HealthSummary } from './duty-health.ts';
 import type { NodeView } from './nodes.ts';
 import { getOutlook, type Outlook } from './outlook.ts';
@@ -318,5 +317,5 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
     all.push(warn('short of a standby', couldMove.reason, couldMove.next));
   }
   if (!main) all.push(...listWithdrawal(snapshot));
-  return sortFindings([...all, ...listDutyFindings(evaluation.duty, isInactive)]);
+  return sortFindings(all);
 };

@@ -13,8 +13,7 @@ import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { describeInactive } from './duty-findings.ts';
-import type { HealthSummary } from './duty-health.ts';
+import { describeInactive, type HealthSummary } from './duty-health.ts';
 import { getNodeName, formatDuration } from './format.ts';
 
 /**

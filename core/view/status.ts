@@ -4,11 +4,17 @@ import type { Phase } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
 import { checkCouldMove } from './could-move.ts';
-import { describeInactive } from './duty-findings.ts';
-import { summarizeHealth } from './duty-health.ts';
+import { listDutyFindings } from './duty-findings.ts';
+import { describeInactive, summarizeHealth } from './duty-health.ts';
 import { buildNodeViews } from './nodes.ts';
 import { describePendingRequest } from './pending-request.ts';
-import { type Evaluation, type Level, type Finding, listFindings } from './findings.ts';
+import {
+  type Evaluation,
+  type Level,
+  type Finding,
+  listFindings,
+  sortFindings,
+} from './findings.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import {
   describeHealth,
@@ -89,7 +95,10 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     waits,
     couldMove: checkCouldMove(snapshot, health, nodes),
   };
-  const findings = listFindings(snapshot, evaluation);
+  const findings = sortFindings([
+    ...listFindings(snapshot, evaluation),
+    ...listDutyFindings(duty, health === 'inactive'),
+  ]);
   const [last = null] = snapshot.history.toSorted((a, b) => b.atMs - a.atMs);
   const isUnhealthy = health !== 'healthy' && health !== 'inactive' && health !== 'unknown';
   return {

@@ -1,4 +1,4 @@
-import { computeDutyTotals, listSilent, type DutyTotals } from '../../core/fleet/duty-totals.ts';
+import { computeDutyTotals, listSilent, type DutyTotals } from '../../core/view/duty-totals.ts';
 import { formatList } from '../../core/view/format.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { listMonitored, readMonitoredSnapshots } from '../queries/monitored.ts';

@@ -7,7 +7,7 @@ import {
   type StoredHealth,
 } from '../health/stored.ts';
 import type { ValidatorId } from '../safety/ids.ts';
-import { summarizeHealth } from '../view/duty-health.ts';
+import { summarizeHealth } from './duty-health.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 
 /** Summarizes the duty health of the whole fleet, as metrics. */
