@@ -119,14 +119,14 @@ export const createSender = (env: Environment): Send => {
         timeout.removeEventListener('abort', expire);
         signal.removeEventListener('abort', abort);
       };
-      const fail = (error: unknown): void => {
+      const fail = (error: Error): void => {
         if (isSettled) return;
         settle();
         call?.destroy();
-        reject(error as Error);
+        reject(error);
       };
       const abort = (): void => {
-        fail(signal.reason);
+        fail(signal.reason as Error);
       };
       const expire = (): void => {
         fail(new DOMException(`no response within ${timeoutMs} ms`, 'TimeoutError'));

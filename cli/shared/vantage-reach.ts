@@ -5,7 +5,6 @@ import { isLoopback } from '../../adapters/os/proxy.ts';
 import type { MonitoredConfig, Vantage } from '../../core/config/config.ts';
 import { listReferences, listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Output } from './output.ts';
 
 /** Whether the stack can use a vantage. A command's own probes succeed from a laptop on the VPN. */
 
@@ -95,7 +94,7 @@ export const reviewVantages = async (
   {
     network,
     output,
-  }: { readonly network?: StackNetwork; readonly output: Pick<Output, 'progress'> },
+  }: { readonly network?: StackNetwork; readonly output: { progress(line: string): void } },
   changes: readonly { readonly config: MonitoredConfig | undefined }[],
 ): Promise<void> => {
   const configs = changes.flatMap(({ config }) => config ?? []);
