@@ -44,11 +44,11 @@ describe('work', () => {
 
   test('endorsements do not hide missing chunks, and the forecast is within 10 %', async () => {
     const reader = watch({ share: 0.04, outages: miss(1, 0, 300, ['chunk']) });
-    const { gauges, duties } = await reader.follow(0, 40, 2);
+    const { gauges, duties } = await reader.follow(0, 10, 2);
     expect(gauges.endorsementRatio).toBeGreaterThan(0.95);
     expect(duties).toContainEqual(expect.objectContaining({ kind: 'chunk', done: 0 }));
     // A fifth of the epoch is 86 minutes.
-    expect((gauges.penaltyInSeconds ?? 0) / (46 * 60)).toBeCloseTo(1, 1);
+    expect((gauges.penaltyInSeconds ?? 0) / (76 * 60)).toBeCloseTo(1, 1);
     expect((await reader.read(80)).gauges.penaltyInSeconds).toBeGreaterThan(0);
     expect((await reader.read(92)).conditions.PenaltyAhead?.message).toContain('no longer reach');
   });

@@ -87,7 +87,9 @@ const forecastKickout = (kind: WorkKind, input: EpochInput): Forecast[] => {
       Math.min(missed, trend.missed) >= minMisses;
   if (!isHeading) return [];
   if (finalMisses <= allowed) return [{ kind, blocksLeft: Infinity, used }];
-  const missesPerBlock = (rate * total.expected) / elapsed;
+  // The average needs minutes to catch up with a node that has stopped.
+  const hasStopped = trend.added?.produced === 0 && trend.added.expected >= minMisses;
+  const missesPerBlock = ((hasStopped ? 1 : rate) * total.expected) / elapsed;
   return [{ kind, blocksLeft: Math.max(1, Math.ceil((allowed - missed) / missesPerBlock)), used }];
 };
 

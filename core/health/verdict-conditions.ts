@@ -12,6 +12,7 @@ import {
 const unobservableWarningMs = 5 * 60_000;
 const unobservableCriticalMs = 20 * 60_000;
 const maxShadowFailovers = 10;
+const relapseMs = 10 * 60_000;
 
 const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   const isConfirmed = Object.values(vantages).filter(Boolean).length >= 2;
@@ -40,11 +41,20 @@ const describeUnobservable = (record: HealthRecord, { details, atMs }: ProbeStat
   };
 };
 
+/** A validator that misses about half of its duties fails and recovers every few minutes. */
+const isFlapping = ({ shadowFailovers = [] }: HealthRecord, { atMs }: ProbeState): boolean => {
+  const last = shadowFailovers.at(-1);
+  const earlierEndMs = shadowFailovers.at(-2)?.endedMs;
+  if (last === undefined || earlierEndMs === undefined) return false;
+  return last.atMs - earlierEndMs < relapseMs && atMs - (last.endedMs ?? atMs) < relapseMs;
+};
+
 /** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
 const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
   const advancing = { ChainHalted: null, Unobservable: null };
   switch (probe.state) {
     case 'healthy':
+      return isFlapping(record, probe) ? advancing : { ...advancing, NotSigning: null };
     case 'inactive':
       return { ...advancing, NotSigning: null };
     case 'suspect':
