@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import type { HttpResponse, OutgoingRequest } from '../adapters/os/http-client.ts';
 import type { Vantage } from '../core/config/config.ts';
@@ -5,7 +6,7 @@ import { resolveFromEnv } from '../core/config/secret-reference.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { createChains, createConnect, openEndpoint } from './index.ts';
+import { createChains, createConnect, createWatchChains, openEndpoint } from './index.ts';
 import { cachedRpc, fetchJson } from './round-cache.ts';
 import { probeSigning } from './still-signing.ts';
 
@@ -197,4 +198,34 @@ test('an endpoint that an earlier release stored twice counts once', async () =>
   });
   await chains.getHead(config, signal);
   expect(sent.map(({ url }) => url.host)).toEqual(['a.test', 'b.test']);
+});
+
+describe("duty health does not hold up a watcher's probes", () => {
+  const config = makeConfig();
+  const vantage = config.vantages[0]!;
+  const probeAfter = async (queries: number, respond: () => Promise<HttpResponse>) => {
+    const clock = new VirtualClock();
+    const paths: string[] = [];
+    const send = async ({ url }: OutgoingRequest): Promise<HttpResponse> => {
+      paths.push(url.pathname);
+      return url.pathname === '/large' ? respond() : ok;
+    };
+    const chains = createWatchChains({ clock, resolveSecret: resolveFromEnv(env), send });
+    const endpoint = openEndpoint(chains, { config, vantage }, signal);
+    for (let query = 0; query < queries; query += 1) {
+      void endpoint.request(new URL('/large', endpoint.url), {}, signal);
+    }
+    await setImmediate();
+    void chains.probe(config, vantage.name, null, signal);
+    await setImmediate();
+    return paths;
+  };
+
+  test('with a query that is answered with 429', async () => {
+    expect(await probeAfter(1, async () => limited('30'))).toEqual(['/large', '/status']);
+  });
+
+  test('with many slow queries', async () => {
+    expect(await probeAfter(20, () => new Promise(() => undefined))).toContain('/status');
+  });
 });

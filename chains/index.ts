@@ -4,7 +4,7 @@ import { resolveFromEnv } from '../core/config/secret-reference.ts';
 import { listDistinct, toBaseUrl } from '../core/config/vantage.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import { encodeWatermark, type Watermark } from '../core/safety/watermark.ts';
-import { createConnect, type Connect } from './connect.ts';
+import { createConnect, type Connect, type ConnectOptions } from './connect.ts';
 import { findNetworkMismatch, type NetworkMismatch } from './network.ts';
 import {
   unobservable,
@@ -16,7 +16,7 @@ import {
 import { registry } from './registry.ts';
 import { createEndpoint, noCache, type Endpoint, type RoundCache } from './round-cache.ts';
 
-export { createConnect, type Connect } from './connect.ts';
+export { createConnect, type Connect, type ConnectOptions } from './connect.ts';
 export { RoundCache } from './round-cache.ts';
 export type { PreviousProbe, ProbeMemory } from './probe.ts';
 
@@ -198,6 +198,16 @@ export const createChains = (connect: Connect, { stored = false } = {}): Chains 
       return delays.length === 0 ? null : Math.max(...delays);
     },
   };
+};
+
+/**
+ * For a watcher. Duty health gets its own connections and back-off, so that neither its slow queries
+ * nor a provider's limit on them can blind the probes.
+ */
+export const createWatchChains = (options: ConnectOptions, { stored = false } = {}): Chains => {
+  const probes = createChains(createConnect(options), { stored });
+  const health = createChains(createConnect(options), { stored });
+  return { ...probes, openVantage: (...args) => health.openVantage?.(...args) };
 };
 
 /** For a query that `Chains` does not offer. */

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { systemClock as clock } from '../../adapters/os/clock.ts';
-import { createChains, createConnect, type Chains } from '../../chains/index.ts';
+import { createConnect, createWatchChains, type Chains } from '../../chains/index.ts';
 import { monitors } from '../../chains/monitors.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { resolveFromEnv } from '../../core/config/secret-reference.ts';
@@ -101,7 +101,7 @@ export const watch = async (
   if (alerts && options.testAlert) return testAlerts(alerts, clock);
   const target = await findTarget(output, file, options);
   await checkSecrets(target.fleet);
-  const chains = createChains(createConnect({ clock, resolveSecret }));
+  const chains = createWatchChains({ clock, resolveSecret });
   if (!options.once)
     return runUntilStopped({ clock, chains }, target, { ...options, alerts, listen });
   for (const warning of target.warnings) output.progress(warning);

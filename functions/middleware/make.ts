@@ -165,17 +165,17 @@ export const slack = (): Slack => new Slack({ settings: slackSettings(), clock: 
 export const slackThreads = (): SlackThreads =>
   new SlackThreads({ table: table(), randomHex: runtime.randomHex });
 export const stateMachine = (): string => readEnv('BATON_STATE_MACHINE');
-const createChains = (urgent: boolean): everyChain.Chains => {
+const getConnectOptions = (): everyChain.ConnectOptions => {
   const connect = () => ({ client: clients.ssm(), path: readEnv('BATON_VANTAGE_PATH') });
-  const resolveSecret = resolveFromParameters({ connect, clock: clock() });
-  return everyChain.createChains(
-    everyChain.createConnect({ clock: clock(), resolveSecret, urgent }),
-    { stored: true },
-  );
+  return { clock: clock(), resolveSecret: resolveFromParameters({ connect, clock: clock() }) };
 };
-export const chains = (): everyChain.Chains => createChains(true);
+export const chains = (): everyChain.Chains =>
+  everyChain.createChains(everyChain.createConnect({ ...getConnectOptions(), urgent: true }), {
+    stored: true,
+  });
 /** For Watch, which backs off for longer from a vantage that answers 429. */
-export const watchChains = (): everyChain.Chains => createChains(false);
+export const watchChains = (): everyChain.Chains =>
+  everyChain.createWatchChains(getConnectOptions(), { stored: true });
 export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const outbox = (): Outbox => new Outbox(table());
