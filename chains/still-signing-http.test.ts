@@ -8,7 +8,8 @@ import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { makeConfig } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { toAddress } from './cometbft/identity.ts';
-import { chains } from './index.ts';
+import { request } from './http.ts';
+import { chains, createChains } from './index.ts';
 
 /**
  * Whether a validator is signing now, using the real probes over HTTP: against a chain that signs
@@ -93,6 +94,16 @@ describe('a validator that signs each block', () => {
     expect(await probeStates(makeConfig(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual(
       ['signs', 'open', 'signs'],
     );
+  });
+  test('needs the same silence if an earlier release stored its vantage twice', async () => {
+    const twice = vantages.flatMap((first) => [first, { name: 'west', url: `${first.url}/` }]);
+    world.until = 5;
+    const { signs } = await probeForSignatures(
+      { chains: createChains(() => request, { stored: true }), clock: new VirtualClock() },
+      { config: { ...makeConfig(), vantages: twice }, forMs: durationMs(0) },
+      never,
+    );
+    expect(signs.state).toBe('open');
   });
   test('is never cleared while the chain is stalled', async () => {
     expect(await probeStates(makeConfig(), 31, [{}, {}, {}])).toEqual(['signs', 'signs', 'still']);

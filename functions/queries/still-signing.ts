@@ -1,5 +1,6 @@
 import { probeSigning, getRequiredSilence } from '../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { listDistinct } from '../../core/config/vantage.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import {
   checkStillSigning,
@@ -29,7 +30,8 @@ const probeOnce = async (
   signal: AbortSignal,
 ): Promise<{ signs: SigningCheck; compared: Baselines; signed: boolean }> => {
   const probes = await Promise.all(
-    config.vantages.map(async (vantage) => {
+    // A repeated endpoint is always blind, and would keep the others from being a majority.
+    listDistinct(config.vantages).map(async (vantage) => {
       const last = compared[vantage.name];
       const atMs = clock.epochMs();
       const agoMs = last === undefined ? 0 : Math.max(0, atMs - last.atMs);
