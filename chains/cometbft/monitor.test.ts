@@ -358,6 +358,22 @@ describe('a failing query', () => {
     },
   );
 
+  test.each(['Query/Validators', 'abci_query'])(
+    'to %s does not hide that the validator has left the set',
+    async (query) => {
+      const missRate = missing([minutes(1), minutes(3), 1]);
+      const watcher = watch({ blockMs: 1_000, window: 120, missRate });
+      await watcher.runUntil(50_000);
+      watcher.intercept = (path) => (path.includes(query) ? { status: 504, text: '' } : undefined);
+      await watcher.runUntil(minutes(10));
+      expect(watcher.firing).toEqual(['critical HealthUnknown']);
+      expect(watcher.getMessage('HealthUnknown')).toContain('not in the active set');
+      watcher.intercept = () => undefined;
+      await watcher.runUntil(minutes(11));
+      expect(watcher.firing).toEqual(['critical Jailed']);
+    },
+  );
+
   test('an endpoint that refuses abci_query still shows missed blocks', async () => {
     const watcher = watch({ missRate: missing([-Infinity, Infinity, 0.45]) });
     watcher.intercept = (path) =>

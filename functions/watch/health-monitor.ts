@@ -29,6 +29,8 @@ export interface HealthMonitorDeps {
   readonly notify: { send(notice: Notice, signal: AbortSignal): Promise<boolean> };
   /** Replaces `notify` where several watchers must agree on what has been sent. */
   readonly deliver?: (alert: PlannedAlert) => Promise<boolean>;
+  /** Whether the failover's verdict is `inactive`, for a validator with nodes. */
+  readonly isInactive?: (validator: ValidatorId) => boolean;
   /** The record that the previous watcher saved, if any. After an error, the next round tries again. */
   readonly load: (validator: ValidatorId, signal: AbortSignal) => Promise<HealthRecord | undefined>;
 }
@@ -193,7 +195,9 @@ export class HealthMonitor {
 
   async #read(entry: Entry, round: RoundCache, signal: AbortSignal): Promise<void> {
     const { config, record } = entry;
-    const update = await readHealth(this.#deps, { config, record, round }, signal);
+    const isInactive =
+      record.probe?.state === 'inactive' || this.#deps.isInactive?.(config.id) === true;
+    const update = await readHealth(this.#deps, { config, record, round, isInactive }, signal);
     entry.record = update(entry.record);
     const { reading } = entry.record;
     entry.readMs =

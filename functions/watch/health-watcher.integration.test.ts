@@ -362,6 +362,26 @@ const expectAllowed = async ({ calls }: WatchedStack): Promise<void> => {
 };
 
 describe('on a simulated mainnet', () => {
+  test('a validator with nodes that is jailed while its health cannot be read pages', async () => {
+    const network = createCosmosNetwork();
+    const jailedMs = network.faults.find(({ name }) => name === 'jailed')?.fromMs ?? 0;
+    const respond: typeof network.respond = (request, atMs) =>
+      atMs >= jailedMs && request.path.startsWith('/abci_query')
+        ? { status: 504, text: '' }
+        : network.respond(request, atMs);
+    const stack = new WatchedStack({
+      network: { ...network, respond },
+      fromMs: jailedMs - 2 * minuteMs,
+    });
+    const entry = network.validators.find(({ id }) => id === 'dead');
+    await stack.add(makeConfig({ ...entry, policy: { mode: 'watch' } }));
+    await stack.run(10);
+    expect(stack.notices.at(-1)).toMatchObject({
+      severity: 'critical',
+      message: expect.stringContaining('It is not in the active set') as string,
+    });
+  });
+
   test('a jailed validator with nodes is named, raises no other alarm and blocks no drill', async () => {
     const network = createCosmosNetwork();
     const jailedMs = network.faults.find(({ name }) => name === 'jailed')?.fromMs ?? 0;

@@ -83,6 +83,7 @@ export class HealthWatcher {
       clock,
       chains,
       notify,
+      isInactive: (id) => this.#probed.get(id)?.state === 'inactive',
       load: (id) => this.#load(id),
       deliver: (alert) => this.#deliver(alert),
     });

@@ -3,7 +3,7 @@ import type { Chains, RoundCache } from '../../chains/index.ts';
 import { monitors } from '../../chains/monitors.ts';
 import { describeVantageError } from '../../chains/probe.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
-import type { DutyKind } from '../../core/health/reading.ts';
+import type { Condition, DutyKind } from '../../core/health/reading.ts';
 import {
   applyConditions,
   applyReading,
@@ -20,6 +20,26 @@ const unknownAfterMs = 20 * 60_000;
 /** After this long, a lower height is accepted: the higher one may have been wrong. */
 const maxLagMs = 10 * 60_000;
 
+/**
+ * The verdict `inactive` alerts nobody and resolves the alerts of an outage, because duty health is
+ * expected to name the cause. This takes its place if it cannot.
+ */
+const unexplainedAbsence: Condition = {
+  severity: 'critical',
+  message: 'It is not in the active set, and no vantage shows why. It may be jailed.',
+  action:
+    'Look it up on the chain. Then check that a vantage allows the queries of duty health: see docs/watch.md.',
+  forMs: 5 * 60_000,
+};
+
+interface HealthRequest {
+  readonly config: MonitoredConfig;
+  readonly record: HealthRecord;
+  readonly round: RoundCache;
+  /** The verdict is `inactive`. */
+  readonly isInactive: boolean;
+}
+
 const findMonitor = ({ chain }: MonitoredConfig): (typeof monitors)[string] | undefined =>
   Object.hasOwn(monitors, chain.kind) ? monitors[chain.kind] : undefined;
 
@@ -32,7 +52,7 @@ export const getMainDuty = (config: MonitoredConfig): DutyKind | undefined =>
  */
 export const readHealth = async (
   { chains, clock }: { readonly chains: Chains; readonly clock: Clock },
-  { config, record, round }: { config: MonitoredConfig; record: HealthRecord; round: RoundCache },
+  { config, record, round, isInactive }: HealthRequest,
   signal: AbortSignal,
 ): Promise<(record: HealthRecord) => HealthRecord> => {
   const monitor = findMonitor(config);
@@ -59,7 +79,11 @@ export const readHealth = async (
           `it is at ${reading.height}, behind the last reading at ${previous.height}`,
         );
       }
-      const conditions = { HealthUnknown: null, ...reading.conditions };
+      const isUnexplained = isInactive && reading.status === 'active';
+      const conditions = {
+        HealthUnknown: isUnexplained ? unexplainedAbsence : null,
+        ...reading.conditions,
+      };
       const options = { vantage, mainDuty: monitor.mainDuty, nowMs };
       return (current) => applyReading(current, { ...reading, conditions }, options);
     } catch (error) {
@@ -68,12 +92,14 @@ export const readHealth = async (
       errors.push(`${vantage}: ${toOneLine(describeVantageError(error))}`);
     }
   }
-  const HealthUnknown = {
+  const unreadable = {
     severity: 'warning',
     message: `Its duty health cannot be read (${errors.join('; ')}).`,
     action: 'Check that a vantage allows the queries of duty health: see docs/watch.md.',
     forMs: unknownAfterMs,
   } as const;
+  const HealthUnknown =
+    isInactive && previous?.status === 'active' ? unexplainedAbsence : unreadable;
   return (current) => {
     const isBlind = current.conditions.some(({ type }) => type === 'Unobservable');
     return isBlind ? current : applyConditions(current, { HealthUnknown }, clock.epochMs());
