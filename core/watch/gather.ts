@@ -44,14 +44,16 @@ export const gatherSample = (
 
 /**
  * The samples that still count after a round without a duty. The vantages follow the chain, so an
- * earlier halt or loss of sight is over. Misses stay, until the validator leaves the set.
+ * earlier halt or loss of sight is over. Misses stay until the validator leaves the set, even those
+ * that too few vantages confirmed.
  */
 export const keepRelevantSamples = (
   samples: readonly Sample[],
   noDuty: NoDuty | null,
-  rule: Policy['verdict'],
 ): readonly Sample[] => {
   if (noDuty === null) return samples;
   if (noDuty === 'inactive') return [];
-  return samples.filter((sample) => ['signing', 'failing'].includes(evaluateSample(sample, rule)));
+  return samples.filter(({ observations }) =>
+    Object.values(observations).some((seen) => seen === 'signing' || seen === 'failing'),
+  );
 };

@@ -105,3 +105,8 @@ test('a verdict that was reached early remains while the misses continue', () =>
     sentence: 'Failing: the last probe saw no signature either.',
   });
 });
+
+test('a verdict that was reached without samples remains while no duty is due', () => {
+  expect(computeVerdict([], rule, 'failing', 'not-due').state).toBe('failing');
+  expect(computeVerdict([], rule, 'unobservable', 'not-due').state).toBe('healthy');
+});

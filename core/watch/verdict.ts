@@ -69,7 +69,10 @@ export const computeVerdict = (
     return { state: 'inactive', sentence: 'It is not in the active set, and has no duties.' };
   }
   if (noDuty === 'not-due' && samples.length === 0) {
-    return { state: 'healthy', sentence: 'No duty has been due, and none was missed.' };
+    // A fast probe that finds the holder dead leaves no samples, and only a signature refutes it.
+    return before === 'failing'
+      ? { state: 'failing', sentence: 'Failing: it has not signed since its holder went down.' }
+      : { state: 'healthy', sentence: 'No duty has been due, and none was missed.' };
   }
   const rounds = samples.map((sample) => evaluateSample(sample, rule));
   const window = rounds.slice(-rule.window);

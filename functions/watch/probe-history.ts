@@ -60,7 +60,7 @@ export const probeAgain = async (
     options.round,
   );
   const { sample, uncounted } = gatherSample(result, before.uncounted, config.policy.verdict);
-  const kept = keepRelevantSamples(before.samples, result.noDuty, config.policy.verdict);
+  const kept = keepRelevantSamples(before.samples, result.noDuty);
   const samples = [...kept, ...(sample ? [sample] : [])].slice(-options.maxSamples);
   return { samples, uncounted, memories: result.memories, probedMs, result };
 };
