@@ -55,6 +55,7 @@ export class FleetWatcher {
   readonly #busy = new Map<ValidatorId, Promise<void>>();
   /** The validators that have recovered, by the key of the page that is not resolved yet. */
   readonly #recovered = new Map<string, ValidatorId[]>();
+  #resolving: Promise<void> | null = null;
   readonly #fastProbes = new Map<ValidatorId, Promise<void>>();
   /**
    * Null until the wake-up item has been read once, so that an old signal is not mistaken for a new
@@ -94,7 +95,8 @@ export class FleetWatcher {
     const timeout = this.#deps.clock.sleep(timeoutMs, controller.signal).catch(() => undefined);
     await Promise.race([Promise.all(this.#busy.values()), timeout]);
     controller.abort();
-    await this.#resolvePages();
+    // In the background, so that a slow topic delays no probe.
+    this.#resolving ??= this.#resolvePages().finally(() => (this.#resolving = null));
   }
 
   /** Polls for the guards' wake-up signal until no time is left. */
@@ -117,7 +119,7 @@ export class FleetWatcher {
   /** Cancels all pending work. Nothing has an effect after this resolves. */
   async stop(): Promise<void> {
     this.#stopController.abort();
-    await Promise.all([...this.#fastProbes.values(), ...this.#busy.values()]);
+    await Promise.all([...this.#fastProbes.values(), ...this.#busy.values(), this.#resolving]);
   }
 
   /** A page about several validators is resolved when the last of them has recovered. */

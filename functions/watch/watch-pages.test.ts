@@ -10,6 +10,7 @@ import {
 } from '../../chains/probe.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { validatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { watchUntil } from '../../test/support/failover.ts';
@@ -30,7 +31,7 @@ const watchFor = async (
   minutes: number,
   ids: string[],
   observe: Observe,
-  { refusals = 0 } = {},
+  { refusals = 0, resolveMs = 0 } = {},
 ) => {
   const world = new FakeWorld();
   const notices: (Notice & { second: number })[] = [];
@@ -44,9 +45,11 @@ const watchFor = async (
   const probe: Chains['probe'] = async ({ id, vantages }, vantage) => {
     const second = world.clock.monotonicMs() / 1_000;
     const index = vantages.findIndex(({ name }) => name === vantage);
-    return readings[observe(id, second, index)](Math.floor(second));
+    // Above the heights that the guards report, so that no vantage counts as lagging.
+    return readings[observe(id, second, index)](1_000_000 + Math.floor(second));
   };
   const send = async (notice: Notice) => {
+    if (notice.over && resolveMs > 0) await world.clock.sleep(durationMs(resolveMs));
     if (notice.over && (refused += 1) <= refusals) return false;
     notices.push({ ...notice, second: world.clock.monotonicMs() / 1_000 });
     return true;
@@ -72,6 +75,17 @@ describe('a page', () => {
     const observe: Observe = (_, at) => (at < 70 ? 'blind' : 'signing');
     const { notices } = await watchFor(2, ['one'], observe, { refusals: 2 });
     expect(notices.map(({ over }) => over)).toEqual([undefined, true]);
+  });
+
+  test('that is slow to resolve delays no probe', async () => {
+    const seconds = new Set<number>();
+    const observe: Observe = (_, at) => {
+      seconds.add(at);
+      return at < 40 ? 'blind' : 'signing';
+    };
+    const { notices } = await watchFor(1, ['one'], observe, { resolveMs: 12_000 });
+    expect(notices.map(({ over }) => over)).toEqual([undefined, true]);
+    expect([...seconds]).toEqual(Array.from({ length: 12 }, (_, round) => round * 5));
   });
 
   test('about several validators is resolved once, when the last recovers', async () => {
@@ -108,4 +122,12 @@ describe('a vantage that follows the chain is not blind', () => {
     const { notices } = await watchFor(2, ['one'], (_, at) => (at < 50 ? 'blind' : 'idle'));
     expect(notices.map(({ over }) => over)).toEqual([undefined, true]);
   });
+});
+
+test('misses that only one vantage sees page operators, although some rounds have no duty', async () => {
+  const { notices } = await watchFor(2, ['one'], (_, at, index) => {
+    if (index > 0) return 'blind';
+    return at % 10 < 5 ? 'failing' : 'idle';
+  });
+  expect(notices).toMatchObject([{ subject: 'Baton: one is unobservable' }]);
 });
