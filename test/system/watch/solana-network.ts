@@ -44,8 +44,7 @@ const common: Cast = {
       validator: 'dead',
       fromMs: dead.fromMs,
       untilMs: dead.untilMs + minutes(2),
-      expected: { Delinquent: minutes(3) },
-      allowed: ['NotSigning', 'Unobservable'],
+      expected: { NotSigning: minutes(1), Delinquent: minutes(3) },
     },
     {
       name: 'votes late',
