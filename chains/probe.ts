@@ -159,7 +159,7 @@ export const unchangedHead = (
   // is not counted as failing twice.
   const observation: Observation = halted ? 'halted' : beforeHalt;
   const message = halted
-    ? `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s.`
+    ? `The head has been at ${head} for ${Math.round(stillMs / 1_000)} s.`
     : `No new block since ${head}.`;
   const noDuty = !halted && memory.noDuty && { noDuty: memory.noDuty };
   return {

@@ -84,7 +84,7 @@ const observeRound = async (
 ): Promise<ProbeReading> => {
   const { address } = getIdentity(config);
   const head = round.duty.height - 1;
-  const since = `The head stands at ${head} since ${Math.round(memory.stillMs / 1_000)} s`;
+  const since = `The head has been at ${head} for ${Math.round(memory.stillMs / 1_000)} s`;
   if (!lacksVoteFrom(round, address)) {
     const message = `${since}; the round in progress has this validator's vote and waits for others.`;
     return { result: { ...result, waitsFor: 'others', sentence: message }, memory };
@@ -165,7 +165,8 @@ const evaluateCommits = (
   { head, lastSigned, hasSigned }: { head: number; lastSigned: number | null; hasSigned: boolean },
 ): ProbeReading => {
   if (hasSigned) return advancedHead(head, lastSigned, true, `Signed ${lastSigned}, head ${head}.`);
-  const message = `No signature in commits ${head - commits.length} to ${head - 1}.`;
+  const range = commits.length === 1 ? 'commit' : `commits ${head - commits.length} to`;
+  const message = `No signature in ${range} ${head - 1}.`;
   const isRecent = lastSigned !== null && head - 1 - lastSigned < maxExcusedBlocks;
   return isRecent && commits.every(isWidelyMissed)
     ? noDutyDue(head, lastSigned, `${message} Over a third of the validators missed them too.`)

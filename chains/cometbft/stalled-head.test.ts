@@ -88,7 +88,7 @@ describe('a stalled head', () => {
       observation: 'failing',
       waitsFor: 'validator',
       sentence:
-        "The head stands at 15 since 5 s: the round in progress waits for this validator's vote.",
+        "The head has been at 15 for 5 s: the round in progress waits for this validator's vote.",
     });
   });
   test('is not inspected before a vote could be late', async () => {

@@ -70,7 +70,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: top,
       lastSigned: top,
-      sentence: `9429 of 9441 blocks, chunks and endorsements, head ${top}.`,
+      sentence: `It produced 9429 of 9441 blocks, chunks and endorsements, head ${top}.`,
     });
     expect(memory.counts).toMatchObject({
       epochStart: 187_443_633,
@@ -86,7 +86,7 @@ describe('a probe', () => {
     expect(second.result).toMatchObject({
       observation: 'failing',
       lastSigned: top,
-      sentence: `0 of 5 blocks, chunks and endorsements, head ${top + 5}.`,
+      sentence: `It produced 0 of 5 blocks, chunks and endorsements, head ${top + 5}.`,
     });
     step(4);
     ownValidator().num_expected_endorsements += 4;
@@ -185,7 +185,7 @@ describe('a probe', () => {
     });
     expect((await probe(after(first))).result).toMatchObject({
       observation: 'failing',
-      sentence: `0 of 3 blocks, chunks and endorsements, head ${top + 10}.`,
+      sentence: `It produced 0 of 3 blocks, chunks and endorsements, head ${top + 10}.`,
     });
   });
   test('reports a halt only after the timeout', async () => {

@@ -89,7 +89,7 @@ const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null):
   if (expected === 0) {
     return withCounts(noDutyDue(head, last, `Nothing was due up to ${head}.`), counts);
   }
-  const message = `${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
+  const message = `It produced ${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
   if (missed > produced && before === undefined) {
     // These are the whole epoch's misses, and the outage may have ended hours ago.
     return withCounts(noDutyDue(head, last, `In this epoch so far: ${message}`), counts);

@@ -1,3 +1,4 @@
+import { dutySymbols } from '../../core/health/record.ts';
 import { toPrintableJson } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import type { HealthSummary } from '../../core/view/duty-health.ts';
@@ -5,7 +6,7 @@ import type { WatchEvent } from '../json/watch.ts';
 import { formatEvent } from './changes.ts';
 import { getTerminalSize, Screen, type Frame } from './screen.ts';
 import { detectStyle, plainStyle } from './style.ts';
-import { renderTable } from './table.ts';
+import { renderLegend, renderTable } from './table.ts';
 
 /** Where a running watch writes: a live table at a terminal, and a line for each event elsewhere. */
 
@@ -19,14 +20,14 @@ export const isTerminal = (): boolean => process.stdout.isTTY && process.env['TE
 
 const pipeColumns = 160;
 
-/** The whole table, for output that scrolls. */
-export const formatTable = (summaries: readonly HealthSummary[], nowMs: number): string[] =>
-  renderTable(summaries, {
-    columns: isTerminal() ? getTerminalSize().columns : pipeColumns,
-    rows: Infinity,
-    style: isTerminal() ? detectStyle(process.env) : plainStyle,
-    nowMs,
-  });
+/** The whole table, for output that scrolls. The legend follows once a duty has been missed. */
+export const formatTable = (summaries: readonly HealthSummary[], nowMs: number): string[] => {
+  const columns = isTerminal() ? getTerminalSize().columns : pipeColumns;
+  const style = isTerminal() ? detectStyle(process.env) : plainStyle;
+  const table = renderTable(summaries, { columns, rows: Infinity, style, nowMs });
+  const hasMisses = summaries.some(({ recent }) => recent.replaceAll(dutySymbols.done, '') !== '');
+  return hasMisses ? [...table, '', renderLegend(style)] : table;
+};
 
 export const openReporter = (
   { clock, json }: { readonly clock: Clock; readonly json: boolean },

@@ -2,6 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { HealthSummary } from '../../core/view/duty-health.ts';
+import { formatTable } from './reporter.ts';
 import { renderFrame } from './screen.ts';
 import { detectStyle, measure, plainStyle } from './style.ts';
 import { renderTable } from './table.ts';
@@ -87,6 +88,17 @@ test('validators with the same finding share it', () => {
     'a, b, c and 2 more: cannot tell',
     '  public: HTTP 429',
   ]);
+});
+
+test('validators that failed together share the failover that Baton would have started', () => {
+  expect(render([makeFailing('a'), makeFailing('b')], 80, Infinity)).toContain(
+    'a, b: would have failed over',
+  );
+});
+
+test('a printed table explains its symbols once a duty has been missed', () => {
+  expect(formatTable([makeFailing('a')], nowMs).at(-1)).toMatch(/ done .* missed chain-wide$/);
+  expect(formatTable([makeSummary('a')], nowMs).join()).not.toContain('chain-wide');
 });
 
 describe('a frame', () => {

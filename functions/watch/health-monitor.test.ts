@@ -96,6 +96,13 @@ test('lost sight warns after 5 minutes and pages after 20', async () => {
   ]);
 });
 
+test('the evidence has a sentence for each message, with the vantages that reported it', async () => {
+  const same = await watchFor(5, () => 'blind');
+  expect(same.record?.probe?.details).toMatch(/\. [\w-]+, [\w-]+: HTTP 429\.$/);
+  const different = await watchFor(30, (_, vantage) => (vantage === 0 ? 'blind' : 'failing'));
+  expect(different.record?.probe?.details).toMatch(/: HTTP 429\. [\w-]+: Missed\.$/);
+});
+
 test('lost sight does not resolve an outage', async () => {
   const { sent } = await watchFor(280, (second) => (second < 60 ? 'failing' : 'blind'));
   expect(sent.map(({ over }) => over)).toEqual([false]);

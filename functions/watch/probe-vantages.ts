@@ -74,6 +74,18 @@ const readGuardReports = async (
   };
 };
 
+/** Vantages with the same message share it. Each ends as a sentence, because callers join them. */
+const listMessages = (
+  views: readonly { readonly name: string; readonly sentence: string }[],
+): string[] => {
+  const names = new Map<string, string[]>();
+  for (const { name, sentence } of views) {
+    const message = toOneLine(sentence).replace(/(?<![.?!])$/, '.');
+    names.set(message, [...(names.get(message) ?? []), name]);
+  }
+  return [...names].map(([message, vantages]) => `${vantages.join(', ')}: ${message}`);
+};
+
 /**
  * Probes from every vantage concurrently. A probe never throws: a failure becomes `unobservable`.
  * Anything against the validator is then cross-checked with its guards' reports.
@@ -140,7 +152,7 @@ export const probeAll = async (
     upgradeHeight,
     slashed: accuser ? `${accuser.name}: ${accuser.result.slashed}` : null,
     offences: accuser?.result.offences ?? [],
-    messages: views.map(({ name, sentence }) => `${name}: ${toOneLine(sentence)}`),
+    messages: listMessages(views),
   };
 };
 
