@@ -79,7 +79,7 @@ describe('the error names the field, its value and what was expected', () => {
       code: 'LeaseInvalid',
       message: 'input: a is "x": Invalid input: expected number, received string',
       field: 'a',
-      fix: 'Mend a and run it again.',
+      fix: 'Correct a and run it again.',
     });
     expect(error.cause).toBe(undefined);
   });

@@ -69,7 +69,7 @@ export const parseWith = <S extends z.ZodType>(
   throw new BatonError(options.code, message, {
     reason: options.reason,
     field,
-    fix: options.fix ?? `Mend ${field} and run it again.`,
+    fix: options.fix ?? `Correct ${field} and run it again.`,
   });
 };
 

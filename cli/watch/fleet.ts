@@ -15,8 +15,8 @@ export const defaultFile = 'validators.yaml';
  * Keeps the order of the file.
  * @throws BatonError as `apply` would.
  */
-export const parseFleet = (value: unknown): MonitoredConfig[] => {
-  const { validators, monitored = [] } = parseDraftFile(value, registry);
+export const parseFleet = (value: unknown, file?: string): MonitoredConfig[] => {
+  const { validators, monitored = [] } = parseDraftFile(value, registry, file);
   const entries = (value as { validators: unknown[] }).validators;
   const order = new Map(entries.filter(isRecord).map(({ id }, index) => [id, index]));
   return [...validators.map(toMonitored), ...monitored].sort(
@@ -24,15 +24,21 @@ export const parseFleet = (value: unknown): MonitoredConfig[] => {
   );
 };
 
+const nothingToWatch = (cause: string): BatonError =>
+  new BatonError('InputInvalid', `nothing to watch: ${cause}`, {
+    field: 'FILE',
+    fix: 'baton watch --rpc URL --validator ADDRESS-OR-NAME',
+  });
+
 /** @throws BatonError InputInvalid or ConfigInvalid. */
 export const readFleet = async (file = defaultFile): Promise<MonitoredConfig[]> => {
   if (!existsSync(file)) {
     // The text is not repeated, because a URL may contain a token.
-    const cause = file.includes('://') ? 'a URL belongs after --rpc' : `there is no file ${file}`;
-    throw new BatonError('InputInvalid', `nothing to watch: ${cause}`, {
-      field: 'FILE',
-      fix: 'baton watch --rpc URL --validator ADDRESS-OR-NAME',
-    });
+    throw nothingToWatch(
+      file.includes('://') ? 'a URL belongs after --rpc' : `there is no file ${file}`,
+    );
   }
-  return parseFleet(parseYaml(await readValidatorsText(file), file));
+  const value = parseYaml(await readValidatorsText(file), file);
+  if (value === null) throw nothingToWatch(`${file} is empty`);
+  return parseFleet(value, file);
 };

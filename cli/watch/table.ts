@@ -170,7 +170,11 @@ const listFindings = (summaries: readonly HealthSummary[], nowMs: number): Findi
   for (const { validator, wouldHaveFailedOver } of summaries) {
     if (wouldHaveFailedOver.length === 0) continue;
     const paragraphs = wouldHaveFailedOver.slice(-3).map((at) => describeShadowFailover(at, nowMs));
-    add(validator, paragraphs.join(), { title: 'would have failed over', color: 'bold', paragraphs });
+    add(validator, paragraphs.join(), {
+      title: 'would have failed over',
+      color: 'bold',
+      paragraphs,
+    });
   }
   for (const { chain, vantage, up } of listVantages(summaries)) {
     const title = `vantage ${vantage} does not follow the chain`;

@@ -67,7 +67,11 @@ const checkKeysUnique = (validators: readonly MonitoredConfig[], chains: ChainTa
  * whole file is valid.
  * @throws BatonError ConfigInvalid, ChainUnknown, HolderUnknown or TimingUnsafe.
  */
-export const parseValidatorsFile = (value: unknown, chains: ChainTable): ValidatorsFile => {
+export const parseValidatorsFile = (
+  value: unknown,
+  chains: ChainTable,
+  file = 'validators.yaml',
+): ValidatorsFile => {
   checkChainsKnown(value, chains);
   const normalized =
     isRecord(value) && Array.isArray(value['validators'])
@@ -81,7 +85,7 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
         }
       : value;
   const parsed = parseWith(buildValidatorsFileSchema(buildChainSchema(chains)), normalized, {
-    what: 'validators.yaml',
+    what: file,
     code: 'ConfigInvalid',
     ...(listValidators(value).some(isDraft)
       ? { fix: 'A node lacks its id or principal. This writes them: baton node add --all' }
@@ -106,10 +110,11 @@ export const parseValidatorsFile = (value: unknown, chains: ChainTable): Validat
 };
 
 /** Like `parseValidatorsFile`, but allows nodes that still need `baton node add`. */
-export const parseDraftFile = (value: unknown, chains: ChainTable): ValidatorsFile =>
+export const parseDraftFile = (value: unknown, chains: ChainTable, file?: string): ValidatorsFile =>
   parseValidatorsFile(
     isRecord(value) && listValidators(value).some(isDraft)
       ? { ...value, validators: listValidators(value).map(fillPlaceholders) }
       : value,
     chains,
+    file,
   );

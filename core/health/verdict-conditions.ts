@@ -17,9 +17,10 @@ const relapseMs = 10 * 60_000;
 const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   const isConfirmed = Object.values(vantages).filter(Boolean).length >= 2;
   const caveat = isConfirmed ? '' : ', once a second vantage had agreed';
+  const evidence = details.replace(/^Failing: /, '');
   return {
     severity: 'critical',
-    message: `It has stopped signing. ${details}\nWith a standby, Baton would have started a failover now${caveat}. It moves nothing.`,
+    message: `It has stopped signing: ${evidence}\nBaton only watches this validator. With a standby, it would have started a failover${caveat}.`,
     action:
       'Check the node and its signer now. Start no second node while this one may still sign.',
   };
@@ -35,7 +36,7 @@ const describeUnobservable = (record: HealthRecord, { details, atMs }: ProbeStat
   const sinceMs = record.conditions.find(({ type }) => type === 'Unobservable')?.sinceMs ?? atMs;
   return {
     severity: atMs - sinceMs >= unobservableCriticalMs ? 'critical' : 'warning',
-    message: `Baton cannot tell whether it signs. ${details}`,
+    message: details,
     action: 'Check the endpoints under vantages, or add another.',
     forMs: unobservableWarningMs,
   };
