@@ -125,7 +125,7 @@ const registerLockSecrets = (program: Program, run: Run): void => {
   program
     .command('lock-secrets')
     .description(
-      're-encrypt the Slack, relay and power secrets so that only the functions can read them (administrators only)',
+      're-encrypt the Slack, relay, power and vantage secrets under the key of the stack (administrators only)',
     )
     .option('--yes', 'do not ask for confirmation')
     .action(
