@@ -42,7 +42,7 @@ export const restrictLookup =
   };
 const publicLookup = restrictLookup(isPublic);
 
-const isAllowedUrl = (url: URL, scope: AlertScope): boolean => {
+export const isAllowedUrl = (url: URL, scope: AlertScope): boolean => {
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   if (scope === 'any') return true;
   if (scope === 'loopback') return url.protocol === 'http:' && host === '127.0.0.1';

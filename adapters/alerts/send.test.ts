@@ -3,8 +3,8 @@ import { epochMs, monotonicMs, type Clock } from '../../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../../test/support/relay.ts';
 import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
 import { toAlert, type Alert } from './alert.ts';
-import { publicHosts, type Destination, type AlertScope } from './index.ts';
-import { post } from './post.ts';
+import { publicHosts, type Destination } from './index.ts';
+import { isAllowedUrl, post } from './post.ts';
 import { sendTo, type SendOutcome } from './send.ts';
 
 /**
@@ -226,34 +226,32 @@ describe('a hostile server', () => {
 });
 
 describe('allowed addresses', () => {
-  const why = (url: string, reach: AlertScope): Promise<string> =>
-    post({ url, headers: {}, body: '{}' }, { reach, signal: AbortSignal.timeout(5_000) }).then(
-      ({ status }) => `status ${status}`,
-      (error: unknown) => (error as Error).message,
-    );
+  // These addresses are only checked, so that no test can contact them even if the check breaks.
   test.each([
-    'https://127.0.0.1/',
-    'https://[::1]/',
-    'https://169.254.169.254/latest/meta-data/',
-    'https://10.0.0.1:8443/',
-    'https://localhost/',
-    'http://93.184.215.14/',
-    'http://example.com/',
-  ])('%s is never called', async (url) => {
-    expect(await why(url, 'public')).toBe('it leads to an address that is not public');
+    ['public', 'https://127.0.0.1/'],
+    ['public', 'https://[::1]/'],
+    ['public', 'https://169.254.169.254/latest/meta-data/'],
+    ['public', 'https://10.0.0.1:8443/'],
+    ['public', 'http://93.184.215.14/'],
+    ['public', 'http://example.com/'],
+    ['loopback', 'https://127.0.0.1:1/'],
+    ['loopback', 'http://localhost:1/'],
+    ['loopback', 'http://10.0.0.1/'],
+    ['loopback', 'https://example.com/'],
+  ] as const)('the scope %s excludes %s', (scope, url) => {
+    expect(isAllowedUrl(new URL(url), scope)).toBe(false);
   });
-  test.each([
-    'https://127.0.0.1:1/',
-    'http://localhost:1/',
-    'http://10.0.0.1/',
-    'https://example.com/',
-  ])('the local cloud does not call %s', async (url) => {
-    expect(await why(url, 'loopback')).toBe('it leads to an address that is not public');
+  test('an excluded address receives nothing', async () => {
+    const request = { url: receivers.hosts().telegram, headers: {}, body: '{}' };
+    await expect(post(request, { reach: 'public', signal: never })).rejects.toThrow(
+      'it leads to an address that is not public',
+    );
+    expect(receivers.received).toEqual([]);
   });
   test('a name that resolves to a private address is refused without revealing it', async () => {
     const destination = {
       ...destinationFor('webhook'),
-      url: 'https://localhost/hookpathSECRET',
+      url: `https://localhost:${new URL(receivers.hosts().telegram).port}/hookpathSECRET`,
     } as Destination;
     const outcome = await sendTo(
       destination,
