@@ -190,6 +190,8 @@ describe('an alert is sent once', () => {
         return chains.probe(config, ...rest);
       },
     };
+    // The other shard tries again while the first is still publishing.
+    stack.publish = () => stack.clock.sleep(durationMs(12_000)).then(() => true);
     stack.watchers = [0, 1].map((shard) => ({ shard, shards: 2 }));
     await stack.add(solo, makeMonitored('other', 'west'));
     await stack.run(8);

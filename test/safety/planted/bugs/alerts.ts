@@ -4,7 +4,7 @@ import { edit, test, type Bug } from '../bug.ts';
 export const alertBugs: readonly Bug[] = [
   {
     name: 'health-alert-ignores-claim',
-    story: 'The next watcher publishes an alert that its predecessor is still publishing.',
+    story: 'A watcher publishes an alert that another shard is still publishing.',
     edits: [
       edit('functions/watch/deliver-alert.ts', 'const claimMs = 30_000;', 'const claimMs = 0;'),
     ],
