@@ -87,12 +87,12 @@ describe('computeVerdict', () => {
     [
       'ss ff ff ss ss',
       'suspect',
-      'Suspect: 2 of the last 4 probes saw no signature; 2 good ones in a row, 3 needed.',
+      'Suspect: 2 of the last 4 probes saw no signature. Healthy needs 3 good probes in a row, and it has 2.',
     ],
     [
       'ff ss ss',
       'healthy',
-      'Suspect: 1 of the last 3 probes saw no signature; 2 good ones in a row, 3 needed.',
+      'Suspect: 1 of the last 3 probes saw no signature. Healthy needs 3 good probes in a row, and it has 2.',
     ],
   ])('%s after %s has the message: %s', (text, before, expected) => {
     expect(computeVerdict(rounds(text), rule, before).sentence).toBe(expected);

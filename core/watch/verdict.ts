@@ -105,6 +105,6 @@ export const computeVerdict = (
   }
   return {
     state: 'suspect',
-    sentence: `Suspect: ${failing} of the last ${window.length} probes saw no signature; ${signingStreak} good ones in a row, ${rule.healthy} needed.`,
+    sentence: `Suspect: ${failing} of the last ${window.length} probes saw no signature. Healthy needs ${rule.healthy} good probes in a row, and it has ${signingStreak}.`,
   };
 };

@@ -11,7 +11,7 @@ import { makeWorld } from './world.ts';
 /** Adds `listen` to two running guards as docs/prometheus.md says. Started by `runIsolated`. */
 
 const text = { type: 'string', default: '' } as const;
-const { values } = parseArgs({ options: { dir: text, rootfs: text, group: text } });
+const { values } = parseArgs({ options: { dir: text, rootfs: text, group: text, release: text } });
 
 const main = async (): Promise<unknown> => {
   const scenario = defineScenario('listen', 'nothing fails', {

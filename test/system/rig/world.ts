@@ -76,6 +76,8 @@ export interface RigWorldOptions {
   readonly guarded: boolean;
   /** A control's edit to the fence document's script. */
   readonly fence: ((script: string) => string) | null;
+  /** The folder of the bundled guard, if it is not dist/guard. */
+  readonly release?: string;
 }
 
 /** What an operator puts on a node: the validator's unit and the guard's configuration. */
@@ -273,7 +275,7 @@ const makeNodes = (options: RigWorldOptions): { amber: RigNode; birch: RigNode }
   const { dir, rootfs, clock, group, scenario } = options;
   const binds: [string, string][] = [
     [process.execPath, '/usr/bin/node'],
-    [join(root, 'dist', 'guard'), '/mnt/guard'],
+    [options.release ?? join(root, 'dist', 'guard'), '/mnt/guard'],
   ];
   if (scenario.chain === 'cometbft') {
     binds.push([process.env['BATON_COMETBFT'] ?? '', '/usr/local/bin/cometbft']);
