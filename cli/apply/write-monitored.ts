@@ -6,7 +6,7 @@ const results: Readonly<Record<MonitoredChange['kind'], string>> = {
   add: 'monitored from the next minute on',
   change: 'configuration changed',
   unchanged: 'unchanged',
-  remove: 'no longer monitored',
+  kept: 'unchanged',
   protect: 'now protected by its nodes',
 };
 

@@ -4,7 +4,7 @@ import { text, count, validator } from './fields.ts';
 
 /** The JSON output of `plan`, `apply`, `init` and `cost`. */
 
-export const monitoredChangeKinds = ['add', 'change', 'unchanged', 'remove', 'protect'] as const;
+export const monitoredChangeKinds = ['add', 'change', 'unchanged', 'kept', 'protect'] as const;
 
 const fieldChange = z.object({
   op: z.enum(['+', '~', '-']),

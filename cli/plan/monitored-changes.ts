@@ -21,7 +21,7 @@ export interface MonitoredChange {
   readonly validator: ValidatorId;
   /** `protect`: the file gives it nodes, so its enrolment replaces it. */
   readonly kind: (typeof monitoredChangeKinds)[number];
-  /** Undefined for `remove` and `protect`. */
+  /** Undefined for `kept` and `protect`. */
   readonly config: MonitoredConfig | undefined;
   readonly storedHash: string | null;
   readonly fields: readonly FieldChange[];
@@ -73,19 +73,20 @@ export const diffAllMonitored = async (
   const gone = listed
     .filter((id) => !monitored.some((config) => config.id === id))
     .map((validator): MonitoredChange => {
-      const kind = withNodes.has(validator) ? 'protect' : 'remove';
+      const kind = withNodes.has(validator) ? 'protect' : 'kept';
       return { validator, kind, config: undefined, storedHash: null, fields: [] };
     });
   return [...inFile, ...gone];
 };
 
-export const isPending = ({ kind }: MonitoredChange): boolean => kind !== 'unchanged';
+export const isPending = ({ kind }: MonitoredChange): boolean =>
+  kind !== 'unchanged' && kind !== 'kept';
 
 const headings: Readonly<Record<MonitoredChange['kind'], (id: string) => string>> = {
   add: (id) => `+ ${id}: monitor; it has no nodes, so Baton only alerts`,
   change: (id) => `~ ${id}: change`,
   unchanged: (id) => `= ${id}: unchanged`,
-  remove: (id) => `- ${id}: not in this file; Baton stops monitoring it, and resolves its alerts`,
+  kept: (id) => `  ${id}: not in this file; it is monitored until you run: baton retire ${id}`,
   protect: (id) => `~ ${id}: it gains nodes, and keeps its duty health and open alerts`,
 };
 

@@ -65,7 +65,7 @@ const storeSoloVerdict = async (
 };
 
 describe('apply', () => {
-  test('adds, changes and removes one, without a key, a statement or a lease', async () => {
+  test('adds and changes one, without a key, a statement or a lease', async () => {
     expect(await baton('plan', writeFile(soloEntry), '--detailed-exitcode')).toBe(9);
     expect(printedJson).toMatchObject({
       changes: [],
@@ -85,14 +85,14 @@ describe('apply', () => {
     expect(text).toContain('~ solo: change\n  + health.mute.0: "NotInSet"');
     await apply(muted);
     expect((await records().monitored.read(solo))?.config.health).toEqual(muted.health);
+  });
 
-    await batonText('apply', writeFile(hubWithoutNodes));
-    expect(text).toContain('- solo: not in this file; Baton stops monitoring it');
-    expect(await records().monitored.list()).toEqual([solo]);
-    await apply(hubWithoutNodes);
-    expect(await records().monitored.list()).toEqual([hub]);
+  test("another team's file removes none", async () => {
     await apply(soloEntry);
-    expect(await records().monitored.list()).toEqual([solo]);
+    await apply(hubWithoutNodes);
+    expect(await records().monitored.list()).toEqual([solo, hub]);
+    expect(await batonText('plan', writeFile(hubWithoutNodes), '--detailed-exitcode')).toBe(0);
+    expect(text).toContain('solo: not in this file; it is monitored until you run: baton retire');
   });
 
   test('refuses a plan after somebody has changed one', async () => {
