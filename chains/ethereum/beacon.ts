@@ -217,10 +217,9 @@ export const beacon = {
     const synced = !data.is_syncing && data.is_optimistic !== true && data.el_offline !== true;
     return { headSlot: data.head_slot, nowSlot: data.head_slot + data.sync_distance, synced };
   },
-  /** True only for status 200. A syncing node returns 206. */
-  healthy: async (endpoint: Endpoint): Promise<boolean> =>
-    (await endpoint.cache.once('health', () => send(endpoint, '/eth/v1/node/health'))).status ===
-    200,
+  /** 200 if the node is healthy. A syncing node returns 206. */
+  healthStatus: async (endpoint: Endpoint): Promise<number> =>
+    (await endpoint.cache.once('health', () => send(endpoint, '/eth/v1/node/health'))).status,
   genesisRoot: async (endpoint: Endpoint): Promise<string> =>
     (
       await fetchCached(endpoint, '/eth/v1/beacon/genesis', genesis)

@@ -17,7 +17,7 @@ export const checkBeaconHealth = async (
     const endpoint = createEndpoint(url, signal);
     const { headSlot, synced } = await beacon.sync(endpoint);
     return {
-      synced: synced && (await beacon.healthy(endpoint)),
+      synced: synced && (await beacon.healthStatus(endpoint)) === 200,
       height: headSlot,
       isReachable: true,
     };

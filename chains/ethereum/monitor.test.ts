@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ConditionType } from '../../core/config/health.ts';
 import type { HealthReading } from '../../core/health/reading.ts';
+import { replay } from '../../test/support/beacon.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { epochSlot, MainnetNode } from '../../test/support/ethereum-mainnet.ts';
 import {
@@ -13,6 +14,7 @@ import {
 import { listKeys, toChainConfig } from '../../test/system/watch/ethereum-network.ts';
 import type { HttpRequest } from '../http.ts';
 import { RoundCache, type Endpoint } from '../round-cache.ts';
+import recorded from './fixtures/prysm-monitor.json' with { type: 'json' };
 import { ethereumMonitor } from './monitor.ts';
 
 const url = 'http://beacon.invalid';
@@ -134,6 +136,12 @@ describe('attestations', () => {
     const reader = new Reader({ watched: keys64, outages: [down(keys64, 1, 3)] });
     await reader.readUntil(6);
     expect(reader.changes).toEqual([]);
+  });
+
+  test('that a recovered key misses by chance do not reopen the alert', async () => {
+    const reader = new Reader({ watched: keys64, outages: [down([140], 0, 6), down([140], 8, 9)] });
+    await reader.readUntil(11);
+    expect(reader.changes).toEqual(['+MissingDuties', '-MissingDuties']);
   });
 
   test('that a key misses two times in three are reported', async () => {
@@ -334,5 +342,21 @@ describe('findValidator', () => {
     expect(await find('name', async () => ({ status: 404, text: '' }))).toBe(null);
     expect(await find('name', async () => ({ status: 200, text: '<html>' }))).toBe(null);
     await expect(find('7', async () => ({ status: 429, text: '' }))).rejects.toThrow('HTTP 429');
+  });
+});
+
+test('responses recorded from Prysm name the stopped key', async () => {
+  const endpoint = open(replay(recorded.replies));
+  const config = makeConfig({
+    chain: (await ethereumMonitor.findValidator(endpoint, recorded.query))?.chain,
+  });
+  const query = { config, endpoint, memory: {}, open: new Set<ConditionType>(), nowMs: 0 };
+  const { conditions, gauges, duties = [] } = await ethereumMonitor.readHealth(query);
+  expect(gauges).toMatchObject({ activeKeys: 4, failingKeys: 1, syncCommitteeKeys: 4 });
+  expect(conditions.MissingDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
+  expect(conditions.MissingSyncDuties?.message).toMatch(`Key ${recorded.stoppedKey} `);
+  expect(duties.findLast(({ kind }) => kind === 'attestation')).toMatchObject({
+    done: 3,
+    missed: 1,
   });
 });

@@ -140,14 +140,21 @@ describe('evidence against a failure', () => {
     expect(second.result.observation).toBe('signing');
     expect((await probe(after(second, 200_000))).result.observation).toBe('halted');
   });
+  test('includes a halt during which a request failed', async () => {
+    const still = await probe(after(await probeHeads(40), 59_000));
+    world.health = 502;
+    const failed = await probe(after(still));
+    world.health = 200;
+    expect((await probe(after(failed))).result.observation).toBe('halted');
+  });
 });
 
 describe('an unreadable response is unobservable', () => {
   test.each([
     ['a node that syncs', { syncing: true }, 'it is syncing'],
     ['a node that does not know its chain is valid', { optimistic: true }, 'it is syncing'],
-    ['a node that is not well', { health: 503 }, 'not healthy'],
-    ['a node that syncs, by its health', { health: 206 }, 'not healthy'],
+    ['a node that is not well', { health: 503 }, 'returns HTTP 503'],
+    ['a node that syncs, by its health', { health: 206 }, 'returns HTTP 206'],
     ['another chain', { chain: `0x${'0b'.repeat(32)}` }, 'it is on the chain of'],
     ['nonsense for the validators', { broken: '/states/head/validators' }, 'unexpected response'],
     ['nonsense for a block', { broken: 'blocks/' }, 'unexpected response'],

@@ -124,7 +124,8 @@ const observe = async (
   previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
   const sync = await readSync(parseConfig(config.chain), endpoint);
-  if (!(await beacon.healthy(endpoint))) throw new Error('it reports that it is not healthy');
+  const status = await beacon.healthStatus(endpoint);
+  if (status !== 200) throw new Error(`its health check returns HTTP ${status}`);
   if (previous === null) return probeKeys(config, endpoint, sync, undefined);
   const { memory } = previous;
   if (memory.head !== null && sync.headSlot <= memory.head) {
@@ -136,9 +137,20 @@ const observe = async (
     : probeKeys(config, endpoint, sync, memory);
 };
 
+/** A halt takes dozens of probes to establish, so one failed request must not restart the count. */
+const keepStillTime = (
+  { result, memory }: ProbeReading,
+  previous: PreviousProbe | null,
+): ProbeReading => ({
+  result,
+  memory: { ...memory, stillMs: previous?.memory.stillMs ?? 0 },
+});
+
 export const ethereumProbe: ChainProbe = {
   observe: (config, endpoint, previous) =>
-    observe(config, endpoint, previous).catch((error: unknown) => probeFailed(error, previous)),
+    observe(config, endpoint, previous).catch((error: unknown) =>
+      keepStillTime(probeFailed(error, previous), previous),
+    ),
   findSignature: (config, endpoint, above) =>
     searchSignature(parseConfig(config.chain), endpoint, above).catch(
       logAndReturn('Searching for a signature', { signed: false, head: null, whole: false }),

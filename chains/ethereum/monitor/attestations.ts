@@ -100,11 +100,12 @@ const describeFailing = (
   const inARow = active.length > largeSet ? 4 : 3;
   const isFailing = (position: number): boolean =>
     history.countOwnMisses(position, inARow) === inARow ||
-    (history.countOwnMisses(position) >= 5 && history.countMisses(position, 1) === 1) ||
+    (history.countOwnMisses(position) >= 5 && history.countMisses(position, 2) === 2) ||
     // A sick chain does not excuse a key that is never included: the leak hits that key hardest.
     history.countMisses(position) === 8;
   const isRecovering = (position: number): boolean =>
-    history.countMisses(position) >= 3 && history.countMisses(position, 2) > 0;
+    history.countMisses(position, 4) >= 3 ||
+    (history.countMisses(position) >= 5 && history.countMisses(position, 3) >= 2);
   const test = open.has('MissingDuties') ? isRecovering : isFailing;
   const failing = active.filter((key) => test(getPosition(key)));
   if (failing.length === 0) return null;

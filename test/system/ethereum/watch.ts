@@ -48,7 +48,7 @@ const log = (line: string): void => {
 const singleKey = 0;
 const stoppedKey = 64;
 const sets = { single: '0', many: '1-64' };
-const healthyEpochs = 6;
+const healthyEpochs = 5;
 const restartRounds = 15;
 const problemExitCode = 7;
 
@@ -176,7 +176,8 @@ const run = async (net: PrysmNet) => {
   const { proxy } = await plainMachine({ net, indices }, 'recorded');
   startClient(indices.length + 1, stoppedKey - indices.length - 1);
   const clients = [singleKey, stoppedKey].map((index) => startClient(index, 1));
-  await net.untilSlot(2 * net.slotsPerEpoch);
+  // Clients miss duties while they start, and the first reading looks three epochs back.
+  await net.untilSlot(5 * net.slotsPerEpoch);
   const watcher = new Watcher(await createSlotClock(net), await findFleet(net.url, sets));
   await watcher.run(healthyEpochs);
   const healthy = {
