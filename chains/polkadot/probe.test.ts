@@ -254,6 +254,15 @@ test.each([
   },
 );
 
+test('an offence is reported even if no block can be read', async () => {
+  relay.getStorage = (key) =>
+    key === disabledValidators ? `0x04${encodeNumber(109)}${encodeNumber(100_000)}` : null;
+  const { slashed, offences } = (await probe()).result;
+  relay.refused.add('chain_getBlock');
+  expect(slashed).toBeDefined();
+  expect((await probe()).result).toMatchObject({ observation: 'unobservable', slashed, offences });
+});
+
 test.each([eraFirstSession, activeEra])(
   'an offence keeps its name until the era changes',
   async (eraKey) => {

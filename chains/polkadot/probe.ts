@@ -141,6 +141,13 @@ const readSlashing = async (
   };
 };
 
+/** The head stays as it was, so the next probe continues the run of misses. */
+const toFailedReading = (error: unknown, previous: PreviousProbe | null): ProbeReading => {
+  const { result, memory } = probeFailed(error, previous);
+  const counts = previous?.memory.counts;
+  return { result, memory: { ...memory, ...(counts && { counts }) } };
+};
+
 const observeNewBlocks = async (
   config: MonitoredConfig,
   reader: ChainReader,
@@ -157,9 +164,13 @@ const observeNewBlocks = async (
   const recalled = recallSilence(previous, head.number);
   const from = recalled ? seen + 1 : head.number - maxBlocks + 1;
   const [blocks, slashing] = await Promise.all([
-    scanBlocks(reader, { head, from, stash }, (read) => !recalled && isConclusive(read)),
+    scanBlocks(reader, { head, from, stash }, (read) => !recalled && isConclusive(read)).catch(
+      (error: unknown) => toFailedReading(error, previous),
+    ),
     readSlashing(reader, head, stash),
   ]);
+  // An offence is read from storage, so an unreadable block must not hide it.
+  if (!Array.isArray(blocks)) return { ...blocks, result: { ...blocks.result, ...slashing } };
   const start = recalled ?? { since: blocks.at(-1)?.height ?? head.number, missed: 0 };
   const silence = blocks.reduceRight(extendSilence, start);
   const signed = blocks.find(isSigned);
@@ -239,10 +250,7 @@ export const polkadotProbe: ChainProbe = {
     try {
       return await withTip(await observe(config, reader, previous), reader);
     } catch (error) {
-      // The head stays as it was, so the next probe continues the run of misses.
-      const { result, memory } = probeFailed(error, previous);
-      const counts = previous?.memory.counts;
-      return { result, memory: { ...memory, ...(counts && { counts }) } };
+      return toFailedReading(error, previous);
     }
   },
   findSignature: (config, endpoint, above) =>
