@@ -1,5 +1,5 @@
 import type { Policy } from '../config/config.ts';
-import { evaluateSample, type NoDuty, type Sample } from './verdict.ts';
+import { evaluateSample, type NoDuty, type Observation, type Sample } from './verdict.ts';
 
 /**
  * Vantages receive a block at different moments, and a slow chain has none for several rounds. So
@@ -42,6 +42,22 @@ export const gatherSample = (
   return { sample: { observations }, uncounted: [] };
 };
 
+const hasObservation = ({ observations }: Sample, wanted: Observation): boolean =>
+  Object.values(observations).includes(wanted);
+
+const showsDuty = (sample: Sample): boolean =>
+  hasObservation(sample, 'signing') || hasObservation(sample, 'failing');
+
+/**
+ * The newest `count` samples. If none of them shows a duty and the last duty before them was missed,
+ * that sample stays too: a loss of sight or a halt does not refute a miss.
+ */
+export const trimSamples = (samples: readonly Sample[], count: number): readonly Sample[] => {
+  const newest = samples.slice(-count);
+  const last = newest.some(showsDuty) ? undefined : samples.findLast(showsDuty);
+  return last && !hasObservation(last, 'signing') ? [last, ...newest] : newest;
+};
+
 /**
  * The samples that still count after a round without a duty. The vantages follow the chain, so an
  * earlier halt or loss of sight is over. Misses stay until the validator leaves the set, even those
@@ -53,7 +69,5 @@ export const keepRelevantSamples = (
 ): readonly Sample[] => {
   if (noDuty === null) return samples;
   if (noDuty === 'inactive') return [];
-  return samples.filter(({ observations }) =>
-    Object.values(observations).some((seen) => seen === 'signing' || seen === 'failing'),
-  );
+  return samples.filter(showsDuty);
 };

@@ -1,10 +1,16 @@
 import type { RoundCache } from '../../chains/index.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { elapsedMs, type MonotonicMs } from '../../core/safety/time.ts';
-import { gatherSample, keepRelevantSamples, type Gathered } from '../../core/watch/gather.ts';
+import {
+  gatherSample,
+  keepRelevantSamples,
+  trimSamples,
+  type Gathered,
+} from '../../core/watch/gather.ts';
 import { unobservableRounds } from '../../core/reconcile/decide.ts';
 import {
   computeVerdict,
+  evaluateSample,
   type Sample,
   type Verdict,
   type VerdictState,
@@ -61,8 +67,25 @@ export const probeAgain = async (
   );
   const { sample, uncounted } = gatherSample(result, before.uncounted, config.policy.verdict);
   const kept = keepRelevantSamples(before.samples, result.noDuty);
-  const samples = [...kept, ...(sample ? [sample] : [])].slice(-options.maxSamples);
+  const samples = trimSamples([...kept, ...(sample ? [sample] : [])], options.maxSamples);
   return { samples, uncounted, memories: result.memories, probedMs, result };
+};
+
+/**
+ * A fast probe that finds the holder dead leaves no samples. If the next one is inconclusive, the
+ * verdict changes, so a sample must record the miss.
+ */
+const keepFastVerdict = (
+  { vantages, policy }: MonitoredConfig,
+  before: ProbeHistory & { readonly state: VerdictState },
+  samples: readonly Sample[],
+): readonly Sample[] => {
+  const [first] = samples;
+  if (before.state !== 'failing' || before.samples.length > 0 || !first) return samples;
+  const observation = evaluateSample(first, policy.verdict);
+  if (observation === 'signing' || observation === 'failing') return samples;
+  const observations = Object.fromEntries(vantages.map(({ name }) => [name, 'failing' as const]));
+  return [{ observations }, ...samples];
 };
 
 /** Probes once, and computes the verdict from the whole history. */
@@ -81,9 +104,10 @@ export const probeAndEvaluate = async (
   const history = await probeAgain(deps, { ...options, maxSamples }, signal);
   // If another watcher has taken over meanwhile, the result is no longer ours to report.
   signal.throwIfAborted();
-  const { samples, result } = history;
+  const samples = keepFastVerdict(options.config, options.before, history.samples);
   return {
     ...history,
-    verdict: computeVerdict(samples, rule, options.before.state, result.noDuty),
+    samples,
+    verdict: computeVerdict(samples, rule, options.before.state, history.result.noDuty),
   };
 };
