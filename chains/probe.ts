@@ -37,6 +37,8 @@ export interface ProbeResult {
   readonly head: number | null;
   readonly lastSigned: number | null;
   readonly sentence: string;
+  /** The newest missed duty, on chains where `failing` lasts until the next duty is due. */
+  readonly lastMissed?: number;
   /** For a halted chain: whose duty it is waiting for. Absent if unknown. */
   readonly waitsFor?: NonNullable<WaitsFor>;
   /** The head is an upgrade height. */

@@ -32,6 +32,8 @@ export interface DutyFinding {
   readonly state: 'signing' | 'failing' | 'undecided';
   readonly message: string;
   readonly lastSigned: number | null;
+  /** The newest slot with a miss. Set only with `failing`. */
+  readonly lastMissed?: number;
   /** The first head at which the finding may be different. */
   readonly validUntil: number;
 }
@@ -171,10 +173,12 @@ export const evaluateLatestDuties = async (
   }
   // The next blocks may still include the vote.
   const validUntil = head < newest.slot + inclusionSlots ? head + 1 : nextDue;
-  if (missed.length === 0) {
+  const [newestMiss] = missed;
+  if (newestMiss === undefined) {
     const message = `The chain includes too few attestations for slot ${newest.slot} to tell.`;
     return { state: 'undecided', message, lastSigned, validUntil };
   }
   const finding = await classifyRun(endpoint, query, { missed, lastSigned, slots });
-  return { ...finding, lastSigned, validUntil };
+  const lastMissed = finding.state === 'failing' && { lastMissed: newestMiss.slot };
+  return { ...finding, ...lastMissed, lastSigned, validUntil };
 };

@@ -65,10 +65,10 @@ const evaluateKeys = async (
 
 const toReading = (head: number, finding: Omit<DutyFinding, 'validUntil'> | null): ProbeReading => {
   if (finding === null) return notInSet(head, null, 'None of the keys is an active validator.');
-  const { state, lastSigned, message } = finding;
-  return state === 'undecided'
-    ? noDutyDue(head, lastSigned, message)
-    : advancedHead(head, lastSigned, state === 'signing', message);
+  const { state, lastSigned, lastMissed, message } = finding;
+  if (state === 'undecided') return noDutyDue(head, lastSigned, message);
+  const { result, memory } = advancedHead(head, lastSigned, state === 'signing', message);
+  return { result: { ...result, ...(lastMissed !== undefined && { lastMissed }) }, memory };
 };
 
 /** No duty has fallen due since the previous probe, so its finding holds without a request. */
@@ -77,8 +77,11 @@ const repeatFinding = (head: number, memory: ProbeMemory): ProbeReading | null =
   if (counts === undefined || head >= (counts['validUntil'] ?? 0)) return null;
   const repeat = (state: DutyFinding['state'], message: string): ProbeReading =>
     toReading(head, { state, lastSigned, message: `${message}, head ${head}.` });
-  if (counts['failing'] === 1)
-    return repeat('failing', 'Its latest attestations were not included');
+  const { lastMissed } = counts;
+  if (lastMissed !== undefined) {
+    const message = `Its latest attestations were not included, head ${head}.`;
+    return toReading(head, { state: 'failing', lastSigned, lastMissed, message });
+  }
   if (observation === 'signing') return repeat('signing', `Attested for slot ${lastSigned}`);
   if (noDuty === 'not-due') return repeat('undecided', 'No further attestation has been due');
   return noDuty === 'inactive' ? toReading(head, null) : null;
@@ -113,7 +116,7 @@ const probeKeys = async (
   const counts = {
     validUntil: Math.min(finding?.validUntil ?? Infinity, head + recheckSlots),
     checked,
-    ...(finding?.state === 'failing' && { failing: 1 }),
+    ...(finding?.lastMissed !== undefined && { lastMissed: finding.lastMissed }),
   };
   return { result: { ...result, ...describeSlashing(keys, chain) }, memory: { ...memory, counts } };
 };

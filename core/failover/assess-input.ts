@@ -42,6 +42,8 @@ export interface AssessInput {
   readonly waitsFor?: WaitsFor;
   /** The height that a standby must have passed to do better than the holder, if there is one. */
   readonly obstacle?: Obstacle | null;
+  /** The holder reports that it signs again, and the verdict rests on earlier misses. */
+  readonly awaitsDuty?: boolean;
   readonly paused: { readonly by: string; readonly reason: string } | null;
   /** Set while the circuit breaker freezes the fleet. */
   readonly frozen: Frozen | null;

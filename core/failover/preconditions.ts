@@ -111,6 +111,16 @@ const refuseIfJustEnrolled = (
   );
 };
 
+/** Verify has already waited for the duties of a holder that its execution moves on from. */
+const refuseIfAwaitingDuty = ({ config, awaitsDuty, request }: AssessInput): Refusal | null =>
+  awaitsDuty === true && !request.onward
+    ? refuse(
+        'CoolDown',
+        'The holder reports that it signs again, and no duty has been missed since. Baton moves it only if it misses the next one.',
+        `baton status ${config.id}`,
+      )
+    : null;
+
 const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionResult[] => {
   const { config, verdict, history, nowMs } = input;
   const unsettled = listUnsettledMoves(input, lease);
@@ -150,7 +160,8 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
     `${breakerReason}: a person must look first.`,
     `baton failover ${config.id}`,
   );
-  const recovered = verdict === 'healthy' || verdict === 'suspect' ? alive : null;
+  const recovered =
+    verdict === 'healthy' || verdict === 'suspect' ? alive : refuseIfAwaitingDuty(input);
   return [
     toResult('verdict', verdict, 'failing', verdict === 'unobservable' ? unobservable : recovered),
     toResult(

@@ -20,6 +20,11 @@ export const outage = z.object({
   /** Oldest first. */
   checks: z.array(z.enum(['signing', 'failing', 'halted', 'unobservable'])).max(maxChecks),
   reports: reportNotes.optional(),
+  /**
+   * Ethereum: the head at which each node that was down, a standby or paused during this outage was
+   * first seen signing. Null until then. See recovery.ts.
+   */
+  recoveries: z.record(z.string(), z.number().nullable()).optional(),
   /** The key of the page that Watch sent about it, so that a later watcher can resolve it. */
   page: z.string().max(40).optional(),
 });

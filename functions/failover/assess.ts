@@ -15,6 +15,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
+import { isAwaitingDuty } from '../../core/watch/recovery.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../queries/breaker.ts';
@@ -248,6 +249,11 @@ const observe = async (
     duty: getDutyNumbering(config),
     waitsFor,
     obstacle: isAutomaticMove ? findObstacle(verdict, outage) : null,
+    awaitsDuty: isAwaitingDuty(outage, {
+      holder: lease && reports[lease.holder],
+      lastMissed: verdict.lastMissed,
+      nowMs: deps.clock.epochMs(),
+    }),
     paused: getActivePause(pause, deps.clock.epochMs()) ?? null,
     frozen,
     history,

@@ -1,8 +1,8 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { findFreeze, addClearance } from '../../core/failover/breaker.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { estimateWatermark } from '../../core/safety/watermark.ts';
-import { birch, makeLease, robin, run, t, v } from '../../test/support/core.ts';
+import { amber, birch, makeLease, makeReport, robin, run, t, v } from '../../test/support/core.ts';
 import { FakeWorld } from '../../test/support/deps.ts';
 import { dutySlot, epochSlot, MainnetNode } from '../../test/support/ethereum-mainnet.ts';
 import { call, watchUntil } from '../../test/support/failover.ts';
@@ -58,6 +58,67 @@ test('two start a failover, and Assess confirms them in any later slot', async (
     expect(await call(world, assess, input, createDeps())).toMatchObject({ decision: 'proceed' });
     await world.clock.run(world.clock.sleep(durationMs(3 * slotMs)));
   }
+});
+
+describe('after two misses', () => {
+  const cause = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
+  const input = { validator: v, execution: run('one'), kind: 'failover', cause } as const;
+  const recover = (world: FakeWorld): void => {
+    world.silent.clear();
+    world.reports.set(amber, makeReport());
+    world.paused = undefined;
+  };
+  const pause = (world: FakeWorld): void => {
+    recover(world);
+    world.paused = { by: robin, reason: 'Maintenance.', atMs: 0 };
+  };
+  const stop = (world: FakeWorld): void => {
+    recover(world);
+    world.reports.set(amber, makeReport({ distress: 'ValidatorDown: no response' }));
+  };
+  const silence = (world: FakeWorld): void => void world.silent.add(amber);
+
+  const missTwice = async (fault: (world: FakeWorld) => void) => {
+    const { world, createDeps, getNowSlot } = setUp(down(epochSlot(0), Infinity));
+    const watchTo = async (slot: number): Promise<void> => {
+      while (getNowSlot() < slot) {
+        await watchUntil(world, world.clock.monotonicMs() + 40_000, createDeps());
+      }
+    };
+    const assessNow = (): Promise<unknown> => {
+      for (const [node, report] of world.reports) {
+        world.reports.set(node, { ...report, height: getNowSlot() });
+      }
+      return call(world, assess, input, createDeps());
+    };
+    fault(world);
+    await watchTo(dutySlot(key, 1) + 8);
+    return { world, getNowSlot, watchTo, assessNow };
+  };
+
+  test.each([
+    ['its node is back', stop],
+    ['its host is back', silence],
+    ['a pause has ended', pause],
+  ])('the holder gets one more duty when %s', async (_, fault) => {
+    const { world, getNowSlot, watchTo, assessNow } = await missTwice(fault);
+    recover(world);
+    expect(await assessNow()).toMatchObject({ decision: 'refused', code: 'CoolDown' });
+    await watchTo(getNowSlot() + 1);
+    expect(getNowSlot()).toBeLessThan(dutySlot(key, 2));
+    expect(await assessNow()).toMatchObject({ decision: 'refused', code: 'CoolDown' });
+    await watchTo(dutySlot(key, 2) + 8);
+    expect(await assessNow()).toMatchObject({ decision: 'proceed' });
+  });
+
+  test.each([
+    ['reports distress', stop],
+    ['is silent', silence],
+    ['has claimed to sign all along', recover],
+  ])('a holder that %s is replaced at once', async (_, fault) => {
+    const { assessNow } = await missTwice(fault);
+    expect(await assessNow()).toMatchObject({ decision: 'proceed' });
+  });
 });
 
 /** After a crash in the first epoch, the starting watermark blocks that epoch and the next. */

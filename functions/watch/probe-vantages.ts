@@ -40,6 +40,8 @@ export interface ProbeRound {
   readonly memories: ProbeMemories;
   readonly head: number | null;
   readonly lastSigned: number | null;
+  /** See `ProbeResult`. */
+  readonly lastMissed?: number | undefined;
   readonly messages: readonly string[];
   /** On a halted chain: whose duty it is waiting for, if the vantages agree. */
   readonly waitsFor: WaitsFor;
@@ -128,6 +130,7 @@ export const probeAll = async (
   const views = hasNodes(config) ? checked : fillInForBlind(checked);
   const heads = views.flatMap(({ head }) => head ?? []);
   const signed = probes.flatMap(({ result }) => result.lastSigned ?? []);
+  const missed = probes.flatMap(({ result }) => result.lastMissed ?? []);
   // A lagging vantage, which knows only the old offences, must not hide a new one.
   const countOffences = ({ result }: (typeof probes)[number]): number =>
     result.offences?.length ?? Number.MAX_SAFE_INTEGER;
@@ -136,6 +139,7 @@ export const probeAll = async (
     .sort((left, right) => countOffences(right) - countOffences(left));
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
+    ...(missed.length > 0 && { lastMissed: Math.max(...missed) }),
     sample: {
       observations: Object.fromEntries(views.map((view) => [view.name, view.observation])),
     },
@@ -169,6 +173,8 @@ const haltConfirmMs = durationMs(10_000);
 
 export interface FreshVerdict {
   readonly state: VerdictState;
+  /** See `ProbeResult`. */
+  readonly lastMissed?: number | undefined;
   readonly head: number | null;
   readonly waitsFor: WaitsFor;
   readonly upgradeHeight: number | null;
@@ -245,6 +251,7 @@ export const probeUntilVerdict = async (
     );
     latest = {
       state,
+      lastMissed: result.lastMissed ?? latest.lastMissed,
       head: result.head,
       waitsFor: result.waitsFor,
       upgradeHeight: result.upgradeHeight,

@@ -1,6 +1,8 @@
+import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import type { Outage } from '../../core/watch/outage.ts';
+import { noteRecoveries } from '../../core/watch/recovery.ts';
 import { readReports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
@@ -26,7 +28,12 @@ export const recordOutage = async (
     vantage,
     record,
     stored,
-  }: TrackedOutage & { readonly config: ValidatorConfig; readonly vantage: string },
+    paused = false,
+  }: TrackedOutage & {
+    readonly config: ValidatorConfig;
+    readonly vantage: string;
+    readonly paused?: boolean;
+  },
   signal: AbortSignal,
 ): Promise<TrackedOutage | null> => {
   const { state } = record;
@@ -40,9 +47,11 @@ export const recordOutage = async (
     const reports = await readReports(deps, config.id, nodes, signal).catch(
       logAndReturn(`Reading the reports of ${config.id}`, undefined),
     );
-    const next = reports
-      ? { ...record, reports: noteReports(record.reports, reports, atMs) }
-      : record;
+    const next = { ...record };
+    if (reports) next.reports = noteReports(record.reports, reports, atMs);
+    if (reports && getDutyNumbering(config).kind === 'eip3076') {
+      next.recoveries = noteRecoveries(next, { reports, paused, nowMs: atMs });
+    }
     await deps.records.journal.writeOutage(config.id, vantage, next, signal);
     return state === 'healthy' ? null : { record: next, stored: { state, atMs } };
   } catch (error) {

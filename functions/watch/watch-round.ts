@@ -28,7 +28,7 @@ const trackOutage = (
   signal: AbortSignal,
 ): Promise<TrackedOutage | null> | null => {
   const { vantage, before, probe } = options;
-  const { config, verdict, samples, nowMs } = options.observed;
+  const { config, verdict, samples, paused, nowMs } = options.observed;
   // A validator that has left the set misses nothing more.
   const state = verdict === 'inactive' ? 'healthy' : verdict;
   const known =
@@ -38,7 +38,7 @@ const trackOutage = (
   const record = updateOutage(known, { ...probe.result, state, checks, nowMs });
   return recordOutage(
     deps,
-    { config, vantage, record, stored: before.outage?.stored ?? null },
+    { config, vantage, record, paused, stored: before.outage?.stored ?? null },
     signal,
   );
 };
