@@ -1,8 +1,8 @@
 import { BatonError } from '../../core/errors.ts';
 import { toOneLine } from '../../core/safety/text.ts';
-import { joinUrl } from '../http.ts';
+import { detectChain, listClosest } from '../lookup.ts';
 import type { FoundValidator } from '../monitor.ts';
-import type { Endpoint } from '../round-cache.ts';
+import { fetchJson, type Endpoint } from '../round-cache.ts';
 import { normalizePastedKey, publicKey as publicKeySchema } from './config.ts';
 import { toAddress } from './identity.ts';
 import { nullIfUnsupported } from './sdk/abci.ts';
@@ -16,14 +16,8 @@ const maxCandidates = 5;
 const byKey =
   'Pass the key that "tendermint show-validator" or "cometbft show-validator" prints on its node.';
 
-/** Null if the endpoint serves something else. */
-const detectChain = async ({ url, request, signal }: Endpoint): Promise<Status | null> => {
-  const { status, text } = await request(joinUrl(url, '/status'), {}, signal);
-  if ([401, 403, 429].includes(status) || status >= 500) throw new Error(`HTTP ${status}`);
-  // NEAR has a `/status` with a `sync_info` too, but no `node_info`.
-  if (status !== 200 || !text.includes('"node_info"')) return null;
-  return parseStatus(JSON.parse(text));
-};
+const readStatus = async (endpoint: Endpoint): Promise<Status> =>
+  parseStatus(await fetchJson(endpoint, '/status'));
 
 const refuse = (message: string, fix: string): BatonError =>
   new BatonError('InputInvalid', message, { fix });
@@ -41,24 +35,20 @@ const listCandidates = (validators: readonly StakingValidator[]): string => {
 const normalize = (text: string): string =>
   text.normalize('NFKC').toLowerCase().replaceAll(/\s+/g, ' ').trim();
 
-const listPairs = (text: string): Set<string> =>
-  new Set(Array.from({ length: text.length - 1 }, (_, index) => text.slice(index, index + 2)));
-
-/** By the share of letter pairs that two names have in common. */
 const findSimilar = (
   validators: readonly StakingValidator[],
   query: string,
 ): StakingValidator[] => {
-  const wanted = listPairs(normalize(query));
-  const score = (text: string): number => {
-    const pairs = listPairs(normalize(text));
-    return [...pairs].filter((pair) => wanted.has(pair)).length / (pairs.size + wanted.size || 1);
-  };
-  return validators
-    .map((entry) => ({ entry, score: Math.max(score(entry.moniker), score(entry.operator)) }))
-    .sort((a, b) => b.score - a.score)
-    .slice(0, 3)
-    .map(({ entry }) => entry);
+  const listNames = ({ moniker, operator }: StakingValidator): string[] => [
+    normalize(moniker),
+    operator,
+  ];
+  const closest = listClosest(normalize(query), validators.flatMap(listNames));
+  return [
+    ...new Set(
+      closest.flatMap((name) => validators.filter((entry) => listNames(entry).includes(name))),
+    ),
+  ];
 };
 
 /** Amino's type prefix and length, which precede the key in a `valconspub` address. */
@@ -124,7 +114,7 @@ export const findValidator = async (
   endpoint: Endpoint,
   pasted: string,
 ): Promise<FoundValidator | null> => {
-  const status = await detectChain(endpoint);
+  const status = await detectChain(endpoint, readStatus);
   if (!status) return null;
   const { chainId, head } = status;
   const query = pasted.trim();
@@ -153,8 +143,10 @@ export const findValidator = async (
   const key = address === null ? null : (await findSetMember(endpoint, head, address))?.pub_key;
   if (key) return toFound(chainId, { publicKey: key.value, keyType: key.type, moniker: '' });
   if (all.length === 0) throw await refuseWithoutStaking(endpoint, { status, query, isConsumer });
+  const similar = findSimilar(all, query);
+  const hint = similar.length === 0 ? '' : `. The closest are ${listCandidates(similar)}`;
   throw refuse(
-    `no validator of ${quote(chainId)} matches ${quote(query)}. The closest are ${listCandidates(findSimilar(all, query))}`,
+    `no validator of ${quote(chainId)} matches ${quote(query)}${hint}`,
     'Pass its moniker, its operator, account or consensus address, or its consensus key.',
   );
 };

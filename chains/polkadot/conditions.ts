@@ -1,13 +1,12 @@
 import type { ConditionType } from '../../core/config/health.ts';
 import type { Condition, Conditions } from '../../core/health/reading.ts';
+import { formatPercent } from '../../core/view/format.ts';
 import { minParticipation, type BlockDuties } from './chain-reader.ts';
 import type { Points } from './points.ts';
 
 /** Polkadot's alert thresholds. Each is lower for a condition that is open, so that none flaps. */
 
 type Open = ReadonlySet<ConditionType>;
-
-export const formatPercent = (share: number): string => `${Math.round(share * 100)} %`;
 
 /** Sampled bitfields, oldest first, as `1` for signed and `0` for missed. */
 export type Samples = string;

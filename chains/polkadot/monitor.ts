@@ -1,5 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { HealthMemory, HealthReading, ValidatorStatus } from '../../core/health/reading.ts';
+import { formatPercent } from '../../core/view/format.ts';
 import { readNumber } from '../health-memory.ts';
 import type { ChainMonitor, HealthQuery } from '../monitor.ts';
 import { ChainReader, type Block, type BlockDuties, type Session } from './chain-reader.ts';
@@ -11,7 +12,6 @@ import {
   checkPoints,
   checkSeat,
   countMissed,
-  formatPercent,
   type Samples,
 } from './conditions.ts';
 import { parseConfig } from './config.ts';

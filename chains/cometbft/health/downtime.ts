@@ -1,10 +1,10 @@
 import type { Condition, Conditions } from '../../../core/health/reading.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
-import { formatDuration } from '../../../core/view/format.ts';
+import { formatDuration, formatPercent } from '../../../core/view/format.ts';
 import type { HealthQuery } from '../../monitor.ts';
 import type { SigningInfo } from '../sdk/slashing.ts';
 import { getReadingIntervalMs, type ChainFacts } from './chain-facts.ts';
-import { formatCount, formatPercent, type Findings } from './findings.ts';
+import { formatCount, type Findings } from './findings.ts';
 import {
   fillWindow,
   findCurrentSpan,

@@ -8,5 +8,3 @@ export interface Findings extends Partial<Pick<HealthReading, 'conditions' | 'ga
 const numberFormat = new Intl.NumberFormat('en-US');
 
 export const formatCount = (count: number): string => numberFormat.format(count);
-
-export const formatPercent = (share: number): string => `${Math.round(share * 100)} %`;

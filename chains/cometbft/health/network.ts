@@ -1,12 +1,12 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
-import { formatDuration } from '../../../core/view/format.ts';
+import { formatDuration, formatPercent } from '../../../core/view/format.ts';
 import type { HealthQuery } from '../../monitor.ts';
 import { isWidelyMissed, type Commit } from '../commit.ts';
 import { readPlan } from '../sdk/upgrade.ts';
 import { readCommits } from '../vantage-rpc.ts';
 import { getReadingIntervalMs, type ChainFacts } from './chain-facts.ts';
-import { formatPercent, type Findings } from './findings.ts';
+import type { Findings } from './findings.ts';
 
 /** What concerns every validator of the chain. */
 

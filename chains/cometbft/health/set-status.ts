@@ -6,6 +6,7 @@ import {
   type ValidatorStatus,
 } from '../../../core/health/reading.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
+import { formatPercent } from '../../../core/view/format.ts';
 import type { HealthQuery } from '../../monitor.ts';
 import type { Commit } from '../commit.ts';
 import { getIdentity } from '../identity.ts';
@@ -13,7 +14,7 @@ import type { SigningInfo } from '../sdk/slashing.ts';
 import { readStakingSet, type StakingSet, type StakingValidator } from '../sdk/staking.ts';
 import { findSetMember } from '../vantage-rpc.ts';
 import type { ChainFacts } from './chain-facts.ts';
-import { formatPercent, type Findings } from './findings.ts';
+import type { Findings } from './findings.ts';
 
 /** Whether the validator is in the active set, why not, and how safe its seat is. */
 
