@@ -115,7 +115,7 @@ const refuseIfJustEnrolled = (
 const refuseIfAwaitingDuty = ({ config, awaitsDuty, request }: AssessInput): Refusal | null =>
   awaitsDuty === true && !request.onward
     ? refuse(
-        'CoolDown',
+        'Recovered',
         'The holder reports that it signs again, and no duty has been missed since. Baton moves it only if it misses the next one.',
         `baton status ${config.id}`,
       )

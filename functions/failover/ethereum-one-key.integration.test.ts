@@ -103,10 +103,10 @@ describe('after two misses', () => {
   ])('the holder gets one more duty when %s', async (_, fault) => {
     const { world, getNowSlot, watchTo, assessNow } = await missTwice(fault);
     recover(world);
-    expect(await assessNow()).toMatchObject({ decision: 'refused', code: 'CoolDown' });
+    expect(await assessNow()).toMatchObject({ decision: 'refused', code: 'Recovered' });
     await watchTo(getNowSlot() + 1);
     expect(getNowSlot()).toBeLessThan(dutySlot(key, 2));
-    expect(await assessNow()).toMatchObject({ decision: 'refused', code: 'CoolDown' });
+    expect(await assessNow()).toMatchObject({ decision: 'refused', code: 'Recovered' });
     await watchTo(dutySlot(key, 2) + 8);
     expect(await assessNow()).toMatchObject({ decision: 'proceed' });
   });
