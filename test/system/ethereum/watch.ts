@@ -153,6 +153,19 @@ const runOnce = async ({ url }: PrysmNet): Promise<{ exitCode: number | null; ou
   return { exitCode: child.exitCode, output };
 };
 
+/** On a busy machine a running key may really lose its block, and that alert is true. */
+const dropLostBlocks = async ({ url }: PrysmNet, alerts: readonly Notice[]): Promise<string[]> => {
+  const messages: string[] = [];
+  for (const { message } of alerts.filter(({ over }) => !over)) {
+    const slot = /missed its proposal in slot (\d+)/.exec(message)?.[1];
+    const path = `/eth/v2/beacon/blocks/${slot}`;
+    const isLost =
+      slot !== undefined && (await send(createEndpoint(url, never), path)).status === 404;
+    if (!isLost) messages.push(message);
+  }
+  return messages;
+};
+
 const recordReading = async ({ url }: PrysmNet): Promise<void> => {
   const { replies, request } = createRecorder();
   const cache = new RoundCache().forVantage({ kind: 'ethereum', vantage: 'local', url });
@@ -181,7 +194,7 @@ const run = async (net: PrysmNet) => {
   const watcher = new Watcher(await createSlotClock(net), await findFleet(net.url, sets));
   await watcher.run(healthyEpochs);
   const healthy = {
-    alerts: watcher.alerts.map(({ message }) => message),
+    alerts: await dropLostBlocks(net, watcher.alerts),
     sets: watcher.summarize(),
   };
 
@@ -205,13 +218,15 @@ const run = async (net: PrysmNet) => {
   // On so small a chain every key is in the sync committee, and soon has a proposal.
   const [publicKey = ''] = await derivePublicKeys([stoppedKey]);
   const keyName = `Key ${stoppedKey} (${publicKey.slice(0, 10)}…) `;
-  const falseAlerts = watcher.alerts
-    .filter(({ over, validator }) => !over && validator !== 'single')
-    .map(({ message }) => message)
-    .filter((message) => !message.startsWith(`many: ${keyName}`));
+  const others = watcher.alerts.filter(({ validator }) => validator !== 'single');
+  const falseAlerts = (await dropLostBlocks(net, others)).filter(
+    (message) => !message.startsWith(`many: ${keyName}`),
+  );
   const ok =
     healthy.alerts.length + falseAlerts.length === 0 &&
-    healthy.sets.every(({ level, duties }) => level === 'ok' && duties['attestation']?.done) &&
+    healthy.sets.every(
+      ({ verdict, duties }) => verdict === 'healthy' && duties['attestation']?.done,
+    ) &&
     foundInSlots !== null &&
     resolvedInSlots !== null &&
     command.exitCode === problemExitCode &&
