@@ -162,7 +162,7 @@ const calls: readonly Denied[] = [
   ...deniedTo(role('Schedule'), {
     'the schedule releases a key': call('lambda:InvokeFunction', functionArn('release-key')),
     'the schedule starts a failover': startFailover,
-    'the schedule speaks for the topic': call('lambda:InvokeFunction', functionArn('relay')),
+    'the schedule approves': call('lambda:InvokeFunction', functionArn('answer')),
   }),
   ...deniedTo(role('Warm'), {
     'a warm-up approves under another name': call('lambda:InvokeFunction', functionArn('answer')),
