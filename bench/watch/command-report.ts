@@ -15,11 +15,10 @@ const tenChains = [1_000, 6_000].flatMap((blockMs) => Array<number>(5).fill(bloc
 
 /** Whole minutes, so that each case has the same share of duty health queries. */
 export const listCommandCases = (quick: boolean): CommandCase[] => {
-  const seconds = quick ? 60 : 120;
   const single = (quick ? [6_000] : [1_000, 6_000]).flatMap((blockMs) =>
-    [1, 100].map((perChain) => ({ blockMs: [blockMs], perChain, seconds })),
+    [1, 100].map((perChain) => ({ blockMs: [blockMs], perChain, seconds: 60 })),
   );
-  return [...single, { blockMs: tenChains, perChain: 100, seconds: quick ? 60 : 600 }];
+  return [...single, { blockMs: tenChains, perChain: 100, seconds: quick ? 60 : 300 }];
 };
 
 const countValidators = ({ blockMs, perChain }: CommandCase): number => blockMs.length * perChain;
@@ -67,7 +66,7 @@ export const formatCommandSection = (rows: readonly CommandRow[], caption: strin
   [
     '## baton watch',
     'The built command runs at a terminal, keeps its state file, and is scraped every 15 s. Each simulated Cosmos SDK chain has 180 validators and two vantages on loopback, without TLS.',
-    '*First table* is the time from the start of the process to the first verdict on the screen. The other figures cover the two minutes after a warm-up, and ten minutes for the last row; peak memory covers the whole run.',
+    '*First table* is the time from the start of the process to the first verdict on the screen. The other figures cover the minute after a warm-up, and five minutes for the last row; peak memory covers the whole run.',
     'Requests are counted at the busier vantage, and include duty health. Reading every commit takes at least 1.',
     '',
     formatCommandTable(rows),
