@@ -1,24 +1,46 @@
 import { expect, test } from 'vitest';
 import type { VerdictState } from '../watch/verdict.ts';
-import { emptyHealthRecord, isActive } from './record.ts';
+import { emptyHealthRecord, isFiring } from './record.ts';
 import { applyVerdict } from './verdict-conditions.ts';
 
 const probe = { details: '', head: 1, samples: [], uncounted: [], vantages: {}, memories: {} };
 
-test('after a relapse, NotSigning ends only when the validator has signed for ten minutes', () => {
-  const steps: [number, VerdictState, boolean][] = [
-    [0, 'failing', true],
-    [1, 'healthy', false],
-    [3, 'failing', true],
-    [4, 'healthy', true],
-    [13, 'healthy', true],
-    [14, 'healthy', false],
-    [30, 'failing', true],
-    [31, 'healthy', false],
-  ];
+/** Each step is the minute, the verdict, and whether `NotSigning` then alerts. */
+test.each<[string, [number, VerdictState, boolean][]]>([
+  [
+    'a short relapse does not alert again, and a later outage alerts at once',
+    [
+      [0, 'failing', true],
+      [1, 'healthy', false],
+      [3, 'failing', false],
+      [4, 'healthy', false],
+      [6, 'healthy', false],
+      [30, 'failing', true],
+      [31, 'healthy', false],
+    ],
+  ],
+  [
+    'a longer relapse alerts, until the validator has signed for ten minutes',
+    [
+      [0, 'failing', true],
+      [1, 'healthy', false],
+      [3, 'failing', false],
+      [5, 'failing', true],
+      [6, 'healthy', true],
+      [15, 'healthy', true],
+      [16, 'healthy', false],
+    ],
+  ],
+])('%s', (_, steps) => {
   let record = emptyHealthRecord;
-  for (const [minute, state, isOpen] of steps) {
-    record = applyVerdict(record, { ...probe, state, atMs: minute * 60_000 });
-    expect(record.conditions.some(isActive), `minute ${minute}`).toBe(isOpen);
+  for (const [minute, state, isAlerting] of steps) {
+    const atMs = minute * 60_000;
+    record = applyVerdict(record, { ...probe, state, atMs });
+    const firing = record.conditions.filter((condition) => isFiring(condition, atMs));
+    expect(firing.length > 0, `minute ${minute}`).toBe(isAlerting);
+    // As if each alert and its end were delivered at once.
+    const pending = record.conditions.filter(({ notified }) => !notified && !isAlerting);
+    const notified = firing.map((condition) => ({ ...condition, notified: condition.severity }));
+    record = { ...record, conditions: [...pending, ...notified] };
   }
 });

@@ -13,6 +13,7 @@ const unobservableWarningMs = 5 * 60_000;
 const unobservableCriticalMs = 20 * 60_000;
 const maxShadowFailovers = 10;
 const relapseMs = 10 * 60_000;
+const relapseDelayMs = 2 * 60_000;
 
 const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   const isConfirmed = Object.values(vantages).filter(Boolean).length >= 2;
@@ -43,11 +44,20 @@ const describeUnobservable = (record: HealthRecord, { details, atMs }: ProbeStat
 };
 
 /** A validator that misses about half of its duties fails and recovers every few minutes. */
-const isFlapping = ({ shadowFailovers = [] }: HealthRecord, { atMs }: ProbeState): boolean => {
+const isFlapping = (record: HealthRecord, { atMs }: ProbeState): boolean => {
+  const { shadowFailovers = [], conditions } = record;
+  if (!conditions.some(({ type, notified }) => type === 'NotSigning' && notified)) return false;
   const last = shadowFailovers.at(-1);
   const earlierEndMs = shadowFailovers.at(-2)?.endedMs;
   if (last === undefined || earlierEndMs === undefined) return false;
   return last.atMs - earlierEndMs < relapseMs && atMs - (last.endedMs ?? atMs) < relapseMs;
+};
+
+/** Operators already know that it keeps missing duties, so a short relapse is no news. */
+const getRelapseDelay = (record: HealthRecord, { atMs }: ProbeState): number => {
+  const endedMs = record.shadowFailovers?.findLast((entry) => entry.endedMs)?.endedMs ?? -Infinity;
+  const missing = record.conditions.find(({ type }) => type === 'MissingDuties');
+  return endedMs > (missing?.sinceMs ?? atMs) - relapseMs ? relapseDelayMs : 0;
 };
 
 /** Only signatures end `NotSigning`, and only new blocks end `ChainHalted`. */
@@ -61,7 +71,10 @@ const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
     case 'suspect':
       return advancing;
     case 'failing':
-      return { ...advancing, NotSigning: describeFailing(probe) };
+      return {
+        ...advancing,
+        NotSigning: { ...describeFailing(probe), forMs: getRelapseDelay(record, probe) },
+      };
     case 'halted':
       return { ChainHalted: describeHalt(probe), Unobservable: null };
     case 'unobservable':

@@ -60,6 +60,21 @@ const replay = (
   return { opened, duplicates, open: [...open.values()] };
 };
 
+/** The alerts that open an incident again, with no fault that began since it was last opened. */
+const listReopened = (
+  faults: readonly ScriptedFault[],
+  opened: readonly SentAlert[],
+): SentAlert[] =>
+  opened.filter((alert, index) => {
+    const before = opened
+      .slice(0, index)
+      .findLast(({ notice }) => notice.page === alert.notice.page);
+    const causes = faults.filter((fault) => explains(fault, alert));
+    return (
+      before !== undefined && causes.length > 0 && causes.every((fault) => explains(fault, before))
+    );
+  });
+
 export const scoreDay = (
   faults: readonly ScriptedFault[],
   alerts: readonly SentAlert[],
@@ -68,19 +83,16 @@ export const scoreDay = (
   const { opened, duplicates, open } = replay(alerts);
   const found: string[] = [];
   const missed: string[] = [];
-  const repeated = duplicates.map(describe);
+  const repeated = [...duplicates, ...listReopened(faults, opened)].map(describe);
   for (const fault of faults) {
     for (const [type, withinMs] of Object.entries(fault.expected)) {
-      const matching = opened.filter(
+      const first = opened.find(
         (alert) => getType(alert.notice) === type && explains(fault, alert),
       );
-      const [first] = matching;
       const delayMs = (first?.atMs ?? Infinity) - fault.fromMs;
       const result = `${fault.name}: ${type} ${first ? `after ${Math.round(delayMs / 1_000)} s` : 'never fired'}`;
       if (delayMs <= withinMs) found.push(result);
       else if (fault.fromMs + withinMs <= endMs) missed.push(result);
-      const isRepeat = ({ notice }: SentAlert): boolean => notice.page === first?.notice.page;
-      repeated.push(...matching.slice(1).filter(isRepeat).map(describe));
     }
   }
   const isOngoing = (fault: ScriptedFault): boolean =>
