@@ -160,10 +160,11 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
     `${breakerReason}: a person must look first.`,
     `baton failover ${config.id}`,
   );
+  const isUnconfirmed = verdict === 'unobservable' || verdict === 'inactive';
   const recovered =
     verdict === 'healthy' || verdict === 'suspect' ? alive : refuseIfAwaitingDuty(input);
   return [
-    toResult('verdict', verdict, 'failing', verdict === 'unobservable' ? unobservable : recovered),
+    toResult('verdict', verdict, 'failing', isUnconfirmed ? unobservable : recovered),
     toResult(
       'circuit-breaker',
       seen,
