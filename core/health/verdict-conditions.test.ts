@@ -20,22 +20,24 @@ test.each<[string, [number, VerdictState, boolean][]]>([
     ],
   ],
   [
-    'a longer relapse alerts, until the validator has signed for ten minutes',
+    'a relapse alerts after two minutes without a signature',
     [
       [0, 'failing', true],
       [1, 'healthy', false],
       [3, 'failing', false],
-      [5, 'failing', true],
-      [6, 'healthy', true],
-      [15, 'healthy', true],
-      [16, 'healthy', false],
+      [4, 'suspect', false],
+      [5, 'failing', false],
+      [7, 'failing', true],
+      [8, 'suspect', true],
+      [9, 'healthy', false],
     ],
   ],
 ])('%s', (_, steps) => {
   let record = emptyHealthRecord;
   for (const [minute, state, isAlerting] of steps) {
     const atMs = minute * 60_000;
-    record = applyVerdict(record, { ...probe, state, atMs });
+    const samples = [{ observations: { east: state === 'failing' ? state : 'signing' } } as const];
+    record = applyVerdict(record, { ...probe, state, atMs, samples });
     const firing = record.conditions.filter((condition) => isFiring(condition, atMs));
     expect(firing.length > 0, `minute ${minute}`).toBe(isAlerting);
     // As if each alert and its end were delivered at once.

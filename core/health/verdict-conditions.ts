@@ -43,17 +43,14 @@ const describeUnobservable = (record: HealthRecord, { details, atMs }: ProbeStat
   };
 };
 
-/** A validator that misses about half of its duties fails and recovers every few minutes. */
-const isFlapping = (record: HealthRecord, { atMs }: ProbeState): boolean => {
-  const { shadowFailovers = [], conditions } = record;
-  if (!conditions.some(({ type, notified }) => type === 'NotSigning' && notified)) return false;
-  const last = shadowFailovers.at(-1);
-  const earlierEndMs = shadowFailovers.at(-2)?.endedMs;
-  if (last === undefined || earlierEndMs === undefined) return false;
-  return last.atMs - earlierEndMs < relapseMs && atMs - (last.endedMs ?? atMs) < relapseMs;
-};
+/** One signature ends a relapse that has not alerted yet. */
+const isRelapseOver = ({ conditions }: HealthRecord, { samples }: ProbeState): boolean =>
+  Object.values(samples.at(-1)?.observations ?? {}).includes('signing') &&
+  conditions.some(
+    ({ type, sinceMs, dueMs, notified }) => type === 'NotSigning' && dueMs > sinceMs && !notified,
+  );
 
-/** Operators already know that it keeps missing duties, so a short relapse is no news. */
+/** A validator that misses half of its duties fails every few minutes, and operators already know. */
 const getRelapseDelay = (record: HealthRecord, { atMs }: ProbeState): number => {
   const endedMs = record.shadowFailovers?.findLast((entry) => entry.endedMs)?.endedMs ?? -Infinity;
   const missing = record.conditions.find(({ type }) => type === 'MissingDuties');
@@ -65,11 +62,10 @@ const toConditions = (record: HealthRecord, probe: ProbeState): Conditions => {
   const advancing = { ChainHalted: null, Unobservable: null };
   switch (probe.state) {
     case 'healthy':
-      return isFlapping(record, probe) ? advancing : { ...advancing, NotSigning: null };
     case 'inactive':
       return { ...advancing, NotSigning: null };
     case 'suspect':
-      return advancing;
+      return isRelapseOver(record, probe) ? { ...advancing, NotSigning: null } : advancing;
     case 'failing':
       return {
         ...advancing,
