@@ -51,8 +51,8 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
     .addHelpText('after', onceHelp)
     .action(
       runOffline(async (output, file, options) => {
-        const { watch } = await import('./watch.ts');
         limitHeapGrowth();
+        const { watch } = await import('./watch.ts');
         return watch(output, file, { ...options, ...program.opts() });
       }),
     );
