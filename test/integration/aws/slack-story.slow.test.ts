@@ -275,7 +275,7 @@ describe('when Slack', () => {
   test('is down at the end, the summary is posted when the event is redelivered', async () => {
     await requestDecision();
     fakeSlack().script = Array.from({ length: 6 }, () => ({ status: 500 }));
-    expect(await ended('ABORTED')).toMatchObject({ posted: 0, edited: 0 });
+    await expect(ended('ABORTED')).rejects.toMatchObject({ code: 'AlertFailed' });
     fakeSlack().script = [];
     expect(await ended('ABORTED')).toMatchObject({ posted: 1, edited: 1 });
     expect(getMessageJson()).toContain('Withdrawn: hub-1');
