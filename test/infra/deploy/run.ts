@@ -168,9 +168,21 @@ const beyondLinters = async (tools: Tools, template: Template): Promise<void> =>
   for (const release of releases) {
     await step(`an update from ${release} replaces no table, key or role`, () => {
       const before = loadTemplate(join(releasedTree(release), 'template.yaml'));
+      // The update itself sets the parameters that the release lacks.
+      const known = treeAt(before.tree, 'Parameters');
+      const asReleased = ({ parameters, ...rest }: Deployment): Deployment => ({
+        ...rest,
+        parameters: Object.fromEntries(
+          Object.entries(parameters).filter(([name]) => name in known),
+        ),
+      });
       const replaced = (after: Template): Finding[] =>
         deployments.flatMap((deployment) =>
-          replacementFindings(resolved(before, deployment), resolved(after, deployment), schemas),
+          replacementFindings(
+            resolved(before, asReleased(deployment)),
+            resolved(after, deployment),
+            schemas,
+          ),
         );
       return [...replaced(template), ...blind('replacements', replaced(moved))];
     });
