@@ -16,7 +16,7 @@ Exit codes of --once:
  */
 const limitHeapGrowth = (): void => {
   setFlagsFromString('--semi-space-growth-factor=1');
-  setFlagsFromString('--heap-growing-percent=25');
+  setFlagsFromString('--heap-growing-percent=60');
 };
 
 export const registerWatch = (program: Program, runOffline: RunOffline): void => {
