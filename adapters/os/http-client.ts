@@ -102,8 +102,10 @@ export const createAgents = (env: Environment): ((url: URL) => HttpAgent) => {
   const direct = create();
   const proxyEnv = readProxyEnv(env);
   const remote = proxyEnv ? create(proxyEnv) : direct;
-  return ({ protocol, hostname }) =>
-    (isLoopback(hostname) ? direct : remote)[protocol === 'https:' ? 'https' : 'http'];
+  return ({ protocol, hostname }) => {
+    const agents = isLoopback(hostname) ? direct : remote;
+    return protocol === 'https:' ? agents.https : agents.http;
+  };
 };
 
 /** @param env may name proxies: `https_proxy`, `http_proxy` and `no_proxy`. */

@@ -87,7 +87,7 @@ describe('a set that stops', () => {
     ['liveness', /liveness/, 400],
     ['rewards', /rewards/, 404],
     ['blinded blocks', /blinded/, 404],
-  ])('is told from a healthy one by a node without %s', async (_name, pattern, status) => {
+  ])('is distinguished from a healthy one by a node without %s', async (_name, pattern, status) => {
     const node = new MainnetNode({ watched: [10], outages: stopped([10], epochSlot(1)) });
     node.refuse = (path) => pattern.test(path) && status;
     expect(findFailure(await probeSlots(node, threeEpochs))).toBe(dutySlot(10, 2) + 2);

@@ -111,7 +111,7 @@ describe('bitfields', () => {
     expect([...open]).toEqual([]);
   });
 
-  test('a validator that owes none downloads no block, and its points are not judged', async () => {
+  test('a validator that owes none downloads no block, and its points are not evaluated', async () => {
     relay.listParaIndices = () => [1, 2, 3];
     setPoints((stash) => (stash === own ? 20 : 4_000));
     expect((await read()).summary).toBe('owes no bitfields; 20 points, average 3,993');

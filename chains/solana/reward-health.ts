@@ -18,8 +18,11 @@ const skipMargins = { raise: 0.1, clear: 0.05 };
 /** Null in the epoch of the migration to Alpenglow, which has an entry in each unit. */
 const getEpochCredits = ({ epochCredits }: VoteAccount, epoch: number): number | null => {
   const entries = epochCredits.filter(([number]) => number === epoch);
-  const [[, total, before] = [epoch, 0, 0]] = entries;
-  return entries.length > 1 ? null : total - before;
+  if (entries.length > 1) return null;
+  const [entry] = entries;
+  if (entry === undefined) return 0;
+  const [, total, before] = entry;
+  return total - before;
 };
 
 /**
@@ -99,9 +102,10 @@ export const checkSkips = (
   const isSameEpoch = knownSlot !== undefined && knownSlot >= firstSlot;
   const done = Math.max(0, own.blocks - (isSameEpoch ? knownBlocks : 0));
   const missed = Math.max(0, own.slots - (isSameEpoch ? knownSlots : 0) - done);
-  const excused = (isSameEpoch ? knownExcused : 0) + (chainWide ? missed : 0);
+  const newlyExcused = chainWide ? missed : 0;
+  const excused = (isSameEpoch ? knownExcused : 0) + newlyExcused;
   // Slots skipped since its last block. The epoch's rate alone would react late in an old epoch.
-  const run = done > 0 ? 0 : knownRun + (chainWide ? 0 : missed);
+  const run = done > 0 ? 0 : knownRun + missed - newlyExcused;
   const skipped = own.slots - own.blocks;
   const networkRate = total.slots > 0 ? getSkipRate(total) : 0;
   const isOpen = open.has('HighSkipRate');

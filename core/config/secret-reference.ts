@@ -26,7 +26,7 @@ export type SecretReference = z.infer<typeof secretReference>;
 export type ResolveSecret = (reference: SecretReference) => Promise<string>;
 
 /**
- * For `baton watch` only. A stored configuration must never select a variable, or whoever wrote it
+ * For `baton watch` only. A stored configuration must never select a variable, or its author
  * could have the reader's AWS credentials sent to any URL.
  */
 export const resolveFromEnv =

@@ -32,8 +32,10 @@ const getRewardsRatio = (
   for (const { index, validator } of keys) {
     const reward = rewards.get(index);
     if (reward === undefined) continue;
-    const [balance, gwei] = [...reward.ideals].findLast(([stake]) => stake > 0) ?? [1, 0];
     earned += reward.gwei;
+    const reference = [...reward.ideals].findLast(([stake]) => stake > 0);
+    if (reference === undefined) continue;
+    const [balance, gwei] = reference;
     ideal += (gwei * validator.effective_balance) / balance;
   }
   return ideal > 0 ? Math.round((1_000 * earned) / ideal) / 1_000 : undefined;
