@@ -30,7 +30,13 @@ Metadata:
       - { Label: { default: Vantages in your network }, Parameters: [ VantageSubnetIds, VantageSecurityGroupIds ] }
       - { Label: { default: Power switches in your network }, Parameters: [ PowerSubnetIds, PowerSecurityGroupIds ] }
       - Label: { default: People }
-        Parameters: [ CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled ]
+        Parameters:
+          - SingleOperator
+          - CreateHumanRoles
+          - PipelineRoleArn
+          - PermissionsBoundaryArn
+          - ApprovalsPerSecond
+          - SlackEnabled
       - Label: { default: Copies of the table in two more Regions }
         Parameters: [ ReplicaRegion1, ReplicaKeyArn1, ReplicaRegion2, ReplicaKeyArn2 ]
       - Label: { default: A vantage in another Region }
@@ -147,6 +153,11 @@ Parameters:
   RelayEnabled:
     Type: String
     Description: 'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the stack creates no relay.'
+    Default: 'false'
+    AllowedValues: [ 'true', 'false' ]
+  SingleOperator:
+    Type: String
+    Description: 'true: one person may approve their own requests, and gets one role for everything. Nobody else then checks a move or an attestation (docs/people.md). false: that takes two people.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   CreateHumanRoles:
@@ -390,6 +401,7 @@ Globals:
         BATON_HOME_REGION: !If [ Home, !Ref AWS::Region, !Ref HomeRegion ]
         BATON_DRY_RUN: !Ref DryRun
         BATON_APPROVAL_REQUIRED: !Ref ApprovalRequired
+        BATON_SINGLE_OPERATOR: !Ref SingleOperator
         BATON_FAILOVERS_PER_HOUR: !Ref FailoversPerHour
         BATON_FLEET_FAILOVERS_PER_HOUR: !Ref FleetFailoversPerHour
         BATON_VALIDATORS_MEASURED: !Ref ValidatorsMeasured

@@ -26,6 +26,8 @@ const variables = {
   BATON_HOME_REGION: z.string().min(4),
   BATON_DRY_RUN: flag,
   BATON_APPROVAL_REQUIRED: flag,
+  /** Absent in the stacks of earlier releases. */
+  BATON_SINGLE_OPERATOR: flag.prefault('false'),
   BATON_ALARM_PREFIX: z.string().min(1),
   /** Empty when the stack has no Slack. */
   BATON_SLACK_PARAMETER: z.string().regex(/^(\/[\w.-]{1,128}\/slack)?$/),

@@ -30,6 +30,7 @@ export const globals = {
         BATON_HOME_REGION: when('Home', ref('AWS::Region'), ref('HomeRegion')),
         BATON_DRY_RUN: ref('DryRun'),
         BATON_APPROVAL_REQUIRED: ref('ApprovalRequired'),
+        BATON_SINGLE_OPERATOR: ref('SingleOperator'),
         BATON_FAILOVERS_PER_HOUR: ref('FailoversPerHour'),
         BATON_FLEET_FAILOVERS_PER_HOUR: ref('FleetFailoversPerHour'),
         BATON_VALIDATORS_MEASURED: ref('ValidatorsMeasured'),

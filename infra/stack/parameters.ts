@@ -134,6 +134,11 @@ export const parameters = {
     'true: alerts also go to pagers, chats or webhooks. This needs the SSM ' +
       'parameter described in docs/alerts.md. false: the stack creates no relay.',
   ),
+  SingleOperator: flag(
+    false,
+    'true: one person may approve their own requests, and gets one role for everything. Nobody ' +
+      'else then checks a move or an attestation (docs/people.md). false: that takes two people.',
+  ),
   CreateHumanRoles: flag(
     true,
     'true: creates the roles requester, approver, custodian and deployer. false: only their ' +
@@ -272,6 +277,7 @@ export const parameterGroups: Readonly<Record<string, readonly ParameterName[]>>
   'Vantages in your network': ['VantageSubnetIds', 'VantageSecurityGroupIds'],
   'Power switches in your network': ['PowerSubnetIds', 'PowerSecurityGroupIds'],
   People: [
+    'SingleOperator',
     'CreateHumanRoles',
     'PipelineRoleArn',
     'PermissionsBoundaryArn',
