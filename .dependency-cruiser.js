@@ -17,6 +17,7 @@ const subfolders = {
   core: [
     'safety',
     '',
+    'self-test',
     'config',
     'guard',
     'compat',
@@ -40,6 +41,7 @@ const subfolders = {
     'operators',
     'failover',
     'drills',
+    'self-test',
   ],
 };
 

@@ -3531,6 +3531,59 @@ Resources:
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: ignore
 
+  SelfTestFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ self-test/self-test.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-self-test
+      Description: Tests the deployed stack with a throwaway validator and key.
+      Handler: self-test.handler
+      Role: !GetAtt SelfTestRole.Arn
+      Timeout: 110
+      MemorySize: 512
+      LoggingConfig: { LogGroup: !Ref SelfTestLogs }
+
+  SelfTestLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-self-test
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  SelfTestRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      RoleName: !Sub ${AWS::StackName}-self-test
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt SelfTestLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
   ApprovalsApi:
     Type: AWS::Serverless::HttpApi
     Condition: Home
@@ -5330,6 +5383,10 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-doctor
           - { Sid: SeeSubscribers, Effect: Allow, Action: sns:ListSubscriptionsByTopic, Resource: !Ref Topic }
           - { Sid: SeeConcurrency, Effect: Allow, Action: lambda:GetAccountSettings, Resource: '*' }
+          - Sid: SelfTest
+            Effect: Allow
+            Action: lambda:InvokeFunction
+            Resource: !GetAtt SelfTestFunction.Arn
 
   CustodianPolicy:
     Type: AWS::IAM::ManagedPolicy

@@ -13,6 +13,7 @@ import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
 import { toOneLine } from '../core/safety/text.ts';
 import { watermark } from '../core/safety/watermark.ts';
+import { selfTestRequest, selfTestResponse } from '../core/self-test/check.ts';
 import { isValidShard, shardFields } from '../core/watch/shard.ts';
 
 /**
@@ -519,3 +520,5 @@ export const fenceTest = {
     sentence,
   }),
 };
+
+export const selfTest = { input: selfTestRequest, output: selfTestResponse };

@@ -18,6 +18,7 @@ import { nodes } from './resources/nodes.ts';
 import { operators } from './resources/operators.ts';
 import { schedulerRoles } from './resources/scheduler-roles.ts';
 import { secrets } from './resources/secrets.ts';
+import { selfTest } from './resources/self-test.ts';
 import { slack } from './resources/slack.ts';
 import { stackAlarms } from './resources/stack-alarms.ts';
 import { survey } from './resources/survey.ts';
@@ -48,6 +49,7 @@ const resources = mergeResources(
   watch,
   survey,
   drills,
+  selfTest,
   approvals,
   alerts,
   slack,

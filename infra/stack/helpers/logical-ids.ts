@@ -14,6 +14,7 @@ export type FunctionId =
   | 'Relay'
   | 'ReleaseKey'
   | 'RequestApproval'
+  | 'SelfTest'
   | 'Settle'
   | 'Slack'
   | 'StartOnAlarm'

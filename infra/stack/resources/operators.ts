@@ -206,6 +206,8 @@ export const operators = {
       assumeReachRole('doctor'),
       allow('SeeSubscribers', 'sns:ListSubscriptionsByTopic', ref('Topic')),
       allow('SeeConcurrency', 'lambda:GetAccountSettings', '*'),
+      // The function takes nothing from its caller, and acts only on a throwaway validator.
+      allow('SelfTest', 'lambda:InvokeFunction', getArn('SelfTestFunction')),
     ],
   }),
 } satisfies Resources;

@@ -161,7 +161,7 @@ describe('clients and permissions', () => {
     if (!home) throw new Error('there is no deployment');
     const found = listAllowedServices(resolved(loadTemplate(join(root, 'template.yaml')), home));
     expect(found.get('settle')).toEqual(['dynamodb', 'logs', 'xray']);
-    expect(found.size).toBe(18);
+    expect(found.size).toBe(19);
   });
 });
 
@@ -243,6 +243,7 @@ describe('bundles', () => {
       'relay',
       'release-key',
       'request-approval',
+      'self-test',
       'settle',
       'slack',
       'start-on-alarm',

@@ -40,6 +40,7 @@ export const unseen: Readonly<Record<string, string>> = {
   ),
   'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
     'the same items as GetItem; a statement of its own would not fit into the policy',
+  'DoctorPolicy SelfTest ': 'the simulator does not run the self-test',
   'GateNodePolicy ': gate,
   'CustodianPolicy OpenAndClose ': gate,
   'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,

@@ -1,0 +1,24 @@
+import type { SelfTestCheck } from '../../core/self-test/check.ts';
+import { selfTest as contract } from '../contract.ts';
+import type { Deps } from '../middleware/deps.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
+import * as make from '../middleware/make.ts';
+
+type Need = 'clock';
+
+/** A group of checks. It reports a failure as a failed check, and never throws. */
+type CheckGroup = (deps: Pick<Deps, Need>, signal: AbortSignal) => Promise<SelfTestCheck[]>;
+
+const groups: readonly CheckGroup[] = [];
+
+/** Runs the checks of `baton doctor --self-test` that only a function inside the stack can run. */
+export const selfTest: Task<typeof contract, Need> = async (_input, deps, signal) => {
+  const checks = (await Promise.all(groups.map((group) => group(deps, signal)))).flat();
+  const failures = checks.filter(({ state }) => state === 'failed').length;
+  return { checks, sentence: `${failures} of ${checks.length} checks failed.` };
+};
+
+export const handler = createHandler({ name: 'SelfTest', ...contract }, selfTest, {
+  clock: make.clock,
+  metrics: make.metrics,
+});

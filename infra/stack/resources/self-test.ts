@@ -1,0 +1,15 @@
+/** The function behind `baton doctor --self-test`. */
+import type { Resources } from '../helpers/cloudformation.ts';
+import { lambda } from '../helpers/lambda.ts';
+
+export const selfTest = {
+  ...lambda('SelfTest', {
+    condition: 'Home',
+    entry: 'self-test/self-test.ts',
+    description: 'Tests the deployed stack with a throwaway validator and key.',
+    timeoutSeconds: 110,
+    memoryMb: 512,
+    namedRole: true,
+    statements: [],
+  }),
+} satisfies Resources;
