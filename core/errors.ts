@@ -146,6 +146,8 @@ export type ErrorCode = (typeof errorCodes)[number];
 export const errorReasons = [
   /** The validator is monitored without nodes, so it has no key and no lease. */
   'NoNodes',
+  /** The validator is prepared: it has nodes, but no lease, and signs with its own key. */
+  'NotEnrolled',
   /** The table responded, but other writers won the race on every try. Retry. */
   'WriteContention',
   /** Someone else changed the item after this command read it. */

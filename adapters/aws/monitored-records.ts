@@ -1,6 +1,12 @@
 import * as z from 'zod';
 import { hashJson } from '../../core/canonical.ts';
-import { monitoredConfig, type MonitoredConfig } from '../../core/config/config.ts';
+import {
+  hasNodes,
+  monitoredConfig,
+  validatorConfig,
+  type MonitoredConfig,
+  type ValidatorConfig,
+} from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { readIdList, updateIdList } from './config-records.ts';
 import { absent, fromItem, invalid, itemKeys, putIf, readItem, type Table } from './items.ts';
@@ -8,6 +14,11 @@ import { ParseCache } from './parse-cache.ts';
 
 const monitoredItem = z.strictObject({
   config: monitoredConfig,
+  /** The rest of a prepared validator's configuration. It is apart, so that Watch sees no nodes. */
+  prepared: validatorConfig
+    .pick({ custody: true, kmsKey: true, holder: true, nodes: true })
+    .optional(),
+  /** Of both parts. */
   hash: z.string().length(64),
   /** When it was applied. */
   atMs: z.number(),
@@ -16,8 +27,20 @@ const monitoredItem = z.strictObject({
 });
 export type StoredMonitored = z.infer<typeof monitoredItem>;
 
+/** The whole configuration of a prepared validator, or undefined for one without nodes. */
+export const toPreparedConfig = (
+  stored: StoredMonitored | undefined,
+): ValidatorConfig | undefined => stored?.prepared && { ...stored.config, ...stored.prepared };
+
+const splitConfig = (whole: MonitoredConfig): Pick<StoredMonitored, 'config' | 'prepared'> => {
+  if (!hasNodes(whole)) return { config: whole };
+  const { custody, kmsKey, holder, nodes, ...config } = whole;
+  return { config, prepared: { custody, kmsKey, holder, nodes } };
+};
+
 /**
- * The validators without nodes. They have their own list and items, so that no failover and no
+ * The validators that are not enrolled: those without nodes, and the prepared ones, which have nodes
+ * but sign with their own key. They have their own list and items, so that no failover and no
  * earlier release ever reads one.
  */
 export class MonitoredRecords {
@@ -28,7 +51,7 @@ export class MonitoredRecords {
     this.#table = table;
   }
 
-  /** An id that is also in the fleet has gained nodes, and must be ignored here. */
+  /** An id that is also in the fleet has been enrolled, and must be ignored here. */
   list(signal?: AbortSignal): Promise<ValidatorId[]> {
     return readIdList(this.#table, itemKeys.monitoredList(), signal);
   }
@@ -36,6 +59,14 @@ export class MonitoredRecords {
   async read(validator: ValidatorId, signal?: AbortSignal): Promise<StoredMonitored | undefined> {
     const stored = await this.readLast(validator, signal);
     return stored?.removed ? undefined : stored;
+  }
+
+  /** An interrupted enrolment leaves this behind, so an enrolled configuration takes precedence. */
+  async readPrepared(
+    validator: ValidatorId,
+    signal?: AbortSignal,
+  ): Promise<ValidatorConfig | undefined> {
+    return toPreparedConfig(await this.read(validator, signal));
   }
 
   /** Also returns a validator that has been removed. */
@@ -52,7 +83,8 @@ export class MonitoredRecords {
   }
 
   /**
-   * Watch finds a new validator only after `addToList`.
+   * A configuration with nodes is stored as prepared. Watch finds a new validator only after
+   * `addToList`.
    * @param options.over the hash of the configuration to replace, or null if there must be none.
    * @returns false if a different configuration is stored.
    */
@@ -64,7 +96,7 @@ export class MonitoredRecords {
       over === null
         ? { ...absent, text: `${absent.text} OR attribute_exists(#removed)` }
         : { text: '#hash = :over AND attribute_not_exists(#removed)', values: { ':over': over } };
-    const item = { config, hash: hashJson(config), atMs };
+    const item = { ...splitConfig(config), hash: hashJson(config), atMs };
     return putIf(this.#table, itemKeys.monitored(config.id), item, condition);
   }
 

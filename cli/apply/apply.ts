@@ -15,8 +15,15 @@ import {
   requirePlan,
   type Change,
   type Changes,
+  type DiffOptions,
 } from '../plan/changes.ts';
-import { findStackWarning, formatMonitoredChange, isPending } from '../plan/monitored-changes.ts';
+import {
+  findStackWarning,
+  formatLeftPrepared,
+  formatMonitoredChange,
+  isPending,
+  toMonitoredJson,
+} from '../plan/monitored-changes.ts';
 import {
   findFarWatermark,
   requireAccepted,
@@ -34,7 +41,7 @@ import { writeMonitored } from './write-monitored.ts';
 const minStatementLength = 20;
 const maxConcurrentReads = 20;
 
-export interface ApplyOptions {
+export interface ApplyOptions extends DiffOptions {
   readonly yes?: boolean;
   /** The operator's statement that no other copy of the key can sign. Required to enrol. */
   readonly attest?: string;
@@ -78,7 +85,7 @@ const requireStatement = (
   if (configs.length === 0) return;
   const names = configs.map(({ id }) => id).join(', ');
   const field = '--attest';
-  const fix = `Say after ${field} where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).`;
+  const fix = `Say after ${field} where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).${action === 'enrolling' ? ' To store only the nodes and test their fences first, add --prepare instead.' : ''}`;
   if (statement.length < minStatementLength) {
     throw new BatonError(
       'InputInvalid',
@@ -179,7 +186,7 @@ export const apply = async (
   file: string,
   options: ApplyOptions,
 ): Promise<CommandResult<'apply'>> => {
-  const stored = await diffFile(context, file);
+  const stored = await diffFile(context, file, options);
   const { id, monitored } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
   await reviewVantages(context, [...stored.changes, ...monitored]);
@@ -211,11 +218,14 @@ export const apply = async (
   );
   const pending = changes.filter(({ kind }) => kind !== 'unchanged');
   const warning = await findStackWarning(context, monitored);
-  const warnings = warning === null ? [] : [`! ${warning}`];
+  const warnings = [
+    ...(options.prepare ? [] : formatLeftPrepared(monitored)),
+    ...(warning === null ? [] : [`! ${warning}`]),
+  ];
   const json = {
     changes: changes.map(({ config, kind }) => ({ validator: config.id, kind })),
     ...(monitored.length > 0 && {
-      monitored: monitored.map(({ validator, kind }) => ({ validator, kind })),
+      monitored: monitored.map(toMonitoredJson),
     }),
     ...(warning !== null && { warning }),
   };
@@ -246,7 +256,7 @@ export const apply = async (
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
   const watermarks = await readStartingWatermarks(context, newKeys);
-  requirePlan((await diffFile(context, file)).id, id, file);
+  requirePlan((await diffFile(context, file, options)).id, id, file);
   // Before the configurations, so that Fence never meets a neighbour that it does not know.
   await context.records.machines.addNeighbours(await readFleetAfter(context, stored));
   const written: string[] = [];

@@ -8,11 +8,13 @@ const results: Readonly<Record<MonitoredChange['kind'], string>> = {
   unchanged: 'unchanged',
   kept: 'unchanged',
   protect: 'now protected by its nodes',
+  prepare: 'prepared. It keeps signing with its own key, and nothing can move',
+  unprepare: 'only monitored again. Guards that are still installed stay on their machines',
 };
 
 /**
- * Stores the validators without nodes. Call it after the enrolments, so that a validator that gains
- * nodes is watched throughout.
+ * Stores the validators that are not enrolled. Call it after the enrolments, so that a validator
+ * that is being enrolled is watched throughout.
  * @returns the lines for the operator.
  */
 export const writeMonitored = async (
@@ -31,7 +33,12 @@ export const writeMonitored = async (
       );
     }
   }
-  const added = pending.filter(({ kind }) => kind === 'add').map(({ validator }) => validator);
+  const added = pending
+    .filter(({ kind }) => kind === 'add' || kind === 'prepare')
+    .map(({ validator }) => validator);
   if (added.length > 0) await records.monitored.addToList(added);
-  return pending.map(({ validator, kind }) => `${validator}: ${results[kind]}`);
+  return pending.flatMap(({ validator, kind }) => [
+    `${validator}: ${results[kind]}`,
+    ...(kind === 'prepare' ? [`  next: baton fence-test ${validator}`] : []),
+  ]);
 };

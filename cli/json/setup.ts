@@ -4,7 +4,15 @@ import { text, count, validator } from './fields.ts';
 
 /** The JSON output of `plan`, `apply`, `init` and `cost`. */
 
-export const monitoredChangeKinds = ['add', 'change', 'unchanged', 'kept', 'protect'] as const;
+export const monitoredChangeKinds = [
+  'add',
+  'change',
+  'unchanged',
+  'kept',
+  'protect',
+  'prepare',
+  'unprepare',
+] as const;
 
 const fieldChange = z.object({
   op: z.enum(['+', '~', '-']),
@@ -12,11 +20,16 @@ const fieldChange = z.object({
   before: text.nullable(),
   after: text.nullable(),
 });
-const monitoredChange = z.object({ validator, kind: z.enum(monitoredChangeKinds) });
+const monitoredChange = z.object({
+  validator,
+  kind: z.enum(monitoredChangeKinds),
+  /** Set if it has nodes once the file is applied, but is not enrolled. */
+  prepared: z.literal(true).optional(),
+});
 
 export const applyJson = z.object({
   changes: z.array(z.object({ validator, kind: z.enum(['enrol', 'change', 'unchanged']) })),
-  /** The validators without nodes, if there are any. */
+  /** The validators that are only monitored or prepared, if there are any. */
   monitored: z.array(monitoredChange).optional(),
   /** Set if the stack is too old to monitor them. */
   warning: text.optional(),
@@ -38,7 +51,7 @@ export const planJson = z.object({
   ),
   /** Validators that are configured but not in the file. `apply` keeps them. */
   kept: z.array(validator),
-  /** The validators without nodes, if there are any. */
+  /** The validators that are only monitored or prepared, if there are any. */
   monitored: z.array(monitoredChange.extend({ fields: z.array(fieldChange) })).optional(),
   /** Set if the stack is too old to monitor them. */
   warning: text.optional(),

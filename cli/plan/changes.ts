@@ -41,7 +41,7 @@ export interface Change {
 
 export interface Changes {
   readonly changes: readonly Change[];
-  /** The validators that have no nodes, in the file or in the table. */
+  /** The validators that are only monitored or prepared, in the file or in the table. */
   readonly monitored: readonly MonitoredChange[];
   /** Validators that are stored but not in the file. They stay unchanged. */
   readonly kept: readonly ValidatorId[];
@@ -135,26 +135,65 @@ export const diffValidator = async (
   return { change, fingerprint };
 };
 
+export interface DiffOptions {
+  /** Enrol nobody: a validator that is not enrolled is stored as prepared. */
+  readonly prepare?: boolean | undefined;
+}
+
+/** @throws BatonError AlreadyEnrolled if it is too late for `--prepare`. */
+const staysUnenrolled = async (
+  { records }: ReadContext,
+  { config, kind, before }: Change,
+  { prepare = false }: DiffOptions,
+): Promise<boolean> => {
+  const { id } = config;
+  if (kind !== 'enrol') return false;
+  if (before && prepare) {
+    throw new BatonError(
+      'AlreadyEnrolled',
+      `${id} cannot be prepared, because its enrolment has begun and was interrupted; nothing was written`,
+      { field: '--prepare', fix: 'Finish the enrolment: run the same command without --prepare.' },
+    );
+  }
+  if (prepare) return true;
+  if (before || config.kmsKey !== undefined) return false;
+  if (!(await records.monitored.readPrepared(id))) return false;
+  return !((await records.vaults.readKey(id)) ?? (await records.vaults.readStaged(id)));
+};
+
 /**
  * Reads and validates the whole file, and compares it with what is stored.
  * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable
  * if the table does not respond.
  */
-export const diffFile = async (context: ReadContext, file: string): Promise<Changes> =>
-  diffText(context, await readValidatorsText(file), file);
+export const diffFile = async (
+  context: ReadContext,
+  file: string,
+  options: DiffOptions = {},
+): Promise<Changes> => diffText(context, await readValidatorsText(file), file, options);
 
 /** Like `diffFile`, for text that has not been written to the file yet. */
 export const diffText = async (
   context: ReadContext,
   text: string,
   file: string,
+  options: DiffOptions = {},
 ): Promise<Changes> => {
   const parsed = parseValidatorsFile(parseYaml(text, file), registry);
-  const configs = parsed.validators;
   const diffs: StoredChange[] = [];
-  for (const config of configs) diffs.push(await diffValidator(context, config));
+  const unenrolled = [...(parsed.monitored ?? [])];
+  for (const config of parsed.validators) {
+    const diff = await diffValidator(context, config);
+    if (await staysUnenrolled(context, diff.change, options)) unenrolled.push(config);
+    else diffs.push(diff);
+  }
+  const configs = diffs.map(({ change }) => change.config);
   const fleet = await context.records.readFleet();
-  const monitored = await diffAllMonitored(context, parsed, fleet);
+  const monitored = await diffAllMonitored(
+    context,
+    { validators: configs, monitored: unenrolled },
+    fleet,
+  );
   return {
     changes: diffs.map(({ change }) => change),
     monitored,

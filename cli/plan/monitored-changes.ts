@@ -1,7 +1,8 @@
+import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import { hashJson } from '../../core/canonical.ts';
-import type { MonitoredConfig, ValidatorsFile } from '../../core/config/config.ts';
+import { hasNodes, type MonitoredConfig, type ValidatorsFile } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { healthOwnerPrefix, homeVantage } from '../../core/watch/shard.ts';
@@ -15,13 +16,17 @@ import {
   type FieldChange,
 } from './fields.ts';
 
-/** Compares the file's validators without nodes with what is stored. Writes nothing. */
+/** Compares the validators that are not to be enrolled with what is stored. Writes nothing. */
 
 export interface MonitoredChange {
   readonly validator: ValidatorId;
-  /** `protect`: the file gives it nodes, so its enrolment replaces it. */
+  /**
+   * - `prepare`: it gains nodes, but is not enrolled.
+   * - `unprepare`: it loses those nodes again.
+   * - `protect`: its enrolment replaces it.
+   */
   readonly kind: (typeof monitoredChangeKinds)[number];
-  /** Undefined for `kept` and `protect`. */
+  /** With nodes for a prepared validator. Undefined for `kept` and `protect`. */
   readonly config: MonitoredConfig | undefined;
   readonly storedHash: string | null;
   readonly fields: readonly FieldChange[];
@@ -52,17 +57,22 @@ const diffMonitored = async (
   await requireUnprotected(context, config.id);
   const stored = await context.records.monitored.read(config.id);
   const common = { validator: config.id, config, storedHash: stored?.hash ?? null };
-  if (stored) requireNoUnknownFields(stored.config);
-  if (!stored || !isListed) return { ...common, kind: 'add', fields: diffFromDefaults(config) };
-  return stored.hash === hashJson(config)
-    ? { ...common, kind: 'unchanged', fields: [] }
-    : { ...common, kind: 'change', fields: diffFields(stored.config, config) };
+  const before = toPreparedConfig(stored) ?? stored?.config;
+  if (before) requireNoUnknownFields(before);
+  if (!before || !isListed) {
+    const kind = hasNodes(config) ? 'prepare' : 'add';
+    return { ...common, kind, fields: diffFromDefaults(config) };
+  }
+  if (common.storedHash === hashJson(config)) return { ...common, kind: 'unchanged', fields: [] };
+  const fields = diffFields(before, config);
+  if (hasNodes(before) === hasNodes(config)) return { ...common, kind: 'change', fields };
+  return { ...common, kind: hasNodes(config) ? 'prepare' : 'unprepare', fields };
 };
 
 /** @throws BatonError ConfigInvalid if a protected validator has lost its nodes. */
 export const diffAllMonitored = async (
   context: ReadContext,
-  { validators, monitored = [] }: ValidatorsFile,
+  { validators, monitored = [] }: Pick<ValidatorsFile, 'validators' | 'monitored'>,
   fleet: readonly ValidatorId[],
 ): Promise<MonitoredChange[]> => {
   const listed = await context.records.monitored.list();
@@ -82,12 +92,34 @@ export const diffAllMonitored = async (
 export const isPending = ({ kind }: MonitoredChange): boolean =>
   kind !== 'unchanged' && kind !== 'kept';
 
+export const isPrepared = ({ config }: Pick<MonitoredChange, 'config'>): boolean =>
+  config !== undefined && hasNodes(config);
+
+export const toMonitoredJson = (
+  change: MonitoredChange,
+): Pick<MonitoredChange, 'validator' | 'kind'> & { readonly prepared?: true } => ({
+  validator: change.validator,
+  kind: change.kind,
+  ...(isPrepared(change) && { prepared: true }),
+});
+
+/** Without `--prepare`, the operator may have expected an enrolment. */
+export const formatLeftPrepared = (changes: readonly MonitoredChange[]): string[] =>
+  changes
+    .filter(isPrepared)
+    .map(
+      ({ validator }) =>
+        `${validator} stays prepared, because no key is sealed. To enrol it, first run: baton seal ${validator} --key-file FILE`,
+    );
+
 const headings: Readonly<Record<MonitoredChange['kind'], (id: string) => string>> = {
   add: (id) => `+ ${id}: monitor; it has no nodes, so Baton only alerts`,
   change: (id) => `~ ${id}: change`,
   unchanged: (id) => `= ${id}: unchanged`,
   kept: (id) => `  ${id}: not in this file; it is monitored until you run: baton retire ${id}`,
-  protect: (id) => `~ ${id}: it gains nodes, and keeps its duty health and open alerts`,
+  protect: (id) => `~ ${id}: it is enrolled, and keeps its duty health and open alerts`,
+  prepare: (id) => `+ ${id}: prepare; it keeps signing with its own key, and nothing can move`,
+  unprepare: (id) => `~ ${id}: back to monitoring only; Baton forgets its nodes`,
 };
 
 export const formatMonitoredChange = ({ validator, kind, fields }: MonitoredChange): string[] => [

@@ -9,11 +9,20 @@ import {
   shortId,
   type Change,
   type ChangeKind,
+  type DiffOptions,
 } from './changes.ts';
-import { findStackWarning, formatMonitoredChange, isPending } from './monitored-changes.ts';
+import {
+  findStackWarning,
+  formatLeftPrepared,
+  formatMonitoredChange,
+  isPending,
+  isPrepared,
+  toMonitoredJson,
+  type MonitoredChange,
+} from './monitored-changes.ts';
 import { findFarWatermark, withWatermarkWarning } from './watermarks.ts';
 
-export interface PlanOptions {
+export interface PlanOptions extends DiffOptions {
   /** Exit with a distinct code if anything would change. */
   readonly detailedExitcode?: boolean;
 }
@@ -32,13 +41,20 @@ const toJson = ({ config, kind, fields, timing }: Change) => ({
   })),
 });
 
+const formatCount = (label: string, changes: readonly MonitoredChange[]): string[] => {
+  const pending = changes.filter(isPending).length;
+  return changes.length === 0
+    ? []
+    : [`${label}: ${pending} to write, ${changes.length - pending} unchanged.`];
+};
+
 /** `baton plan`: shows what `apply` would write, and the consequences. Changes nothing. */
 export const plan = async (
   context: Context,
   file: string,
   options: PlanOptions,
 ): Promise<CommandResult<'plan'>> => {
-  const { changes: stored, monitored, kept, id } = await diffFile(context, file);
+  const { changes: stored, monitored, kept, id } = await diffFile(context, file, options);
   await reviewVantages(context, [...stored, ...monitored]);
   const changes: Change[] = [];
   for (const change of stored)
@@ -63,11 +79,12 @@ export const plan = async (
       ...monitored.flatMap(formatMonitoredChange),
       ...formatKept(kept),
       `${counts.enrol} to enrol, ${counts.change} to change, ${counts.unchanged} unchanged, ${counts.kept} not in the file.`,
-      ...(monitored.length === 0
-        ? []
-        : [
-            `Without nodes: ${monitoredCount} to write, ${monitored.length - monitoredCount} unchanged.`,
-          ]),
+      ...formatCount('Prepared', monitored.filter(isPrepared)),
+      ...formatCount(
+        'Without nodes',
+        monitored.filter((change) => !isPrepared(change)),
+      ),
+      ...(options.prepare ? [] : formatLeftPrepared(monitored)),
       ...(warning === null ? [] : [`! ${warning}`]),
       ...(risky === 0 ? [] : [`Check carefully: ${risky} lines with an exclamation mark.`]),
       ...(counts.change > 0
@@ -78,7 +95,7 @@ export const plan = async (
       ...(pending
         ? [
             `Plan ${shortId(id)}. Nothing was written.`,
-            `  next: baton apply ${file} --plan ${shortId(id)}`,
+            `  next: baton apply ${file}${options.prepare ? ' --prepare' : ''} --plan ${shortId(id)}`,
           ]
         : ['Nothing to do.']),
     ],
@@ -89,10 +106,9 @@ export const plan = async (
       changes: changes.map(toJson),
       kept,
       ...(monitored.length > 0 && {
-        monitored: monitored.map(({ validator, kind, fields }) => ({
-          validator,
-          kind,
-          fields: [...fields],
+        monitored: monitored.map((change) => ({
+          ...toMonitoredJson(change),
+          fields: [...change.fields],
         })),
       }),
       ...(warning !== null && { warning }),

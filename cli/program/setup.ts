@@ -8,6 +8,7 @@ const registerPlan = (program: Program, run: Run): void => {
   program
     .command('plan <file>')
     .description('show what apply would change, and the consequences')
+    .option('--prepare', 'show what apply --prepare would change')
     .option('--detailed-exitcode', 'exit with 9 if anything would change')
     .action(
       run(async (context, file, options) => {
@@ -21,6 +22,7 @@ const registerApply = (program: Program, run: Run): void => {
   program
     .command('apply <file>')
     .description('validate validators.yaml, show what would change, then write it')
+    .option('--prepare', 'store the nodes of validators that are not enrolled, and enrol none')
     .option('--plan <id>', 'apply only if the plan still has this id, at least 8 digits')
     .option('--yes', 'do not ask for confirmation')
     .option(

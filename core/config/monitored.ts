@@ -1,6 +1,6 @@
 import { BatonError } from '../errors.ts';
 import { isRecord } from './chain-rules.ts';
-import type { MonitoredConfig, ValidatorsFile } from './config.ts';
+import type { MonitoredConfig, ValidatorConfig, ValidatorsFile } from './config.ts';
 import { fillPlaceholders } from './draft.ts';
 
 /** A validator without nodes: Baton monitors it, and has no key or lease for it. */
@@ -28,6 +28,8 @@ export const toMonitored = (config: MonitoredConfig): MonitoredConfig => {
 };
 
 export const addNodesCommand = 'baton init --add';
+export const prepareCommand = 'baton apply validators.yaml --prepare';
+export const enrolCommand = 'baton apply validators.yaml --wait';
 
 /** For a command that needs a key, a lease or a node. */
 export const noNodesError = (id: string): BatonError =>
@@ -35,6 +37,20 @@ export const noNodesError = (id: string): BatonError =>
     reason: 'NoNodes',
     fix: `To protect it, add its nodes under the same id (docs/validators.md): ${addNodesCommand}`,
   });
+
+/** For a command that needs a key or a lease. */
+export const notEnrolledError = ({ id, kmsKey }: ValidatorConfig): BatonError =>
+  new BatonError(
+    'ValidatorUnknown',
+    `${id} is prepared but not enrolled: it signs with its own key, which Baton cannot move`,
+    {
+      reason: 'NotEnrolled',
+      fix:
+        kmsKey === undefined
+          ? `To protect it, seal its key (baton seal ${id} --key-file FILE), then run: ${enrolCommand}`
+          : `To protect it, run: ${enrolCommand}`,
+    },
+  );
 
 /** @throws BatonError ValidatorUnknown if the file lists this validator without nodes. */
 export const requireNodesInFile = (

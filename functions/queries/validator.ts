@@ -1,6 +1,7 @@
 import type { StoredConfig } from '../../adapters/aws/config-records.ts';
-import type { MonitoredConfig } from '../../core/config/config.ts';
-import { noNodesError } from '../../core/config/monitored.ts';
+import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
+import type { MonitoredConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { noNodesError, notEnrolledError } from '../../core/config/monitored.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { TermOwner, Lease } from '../../core/safety/lease.ts';
@@ -31,17 +32,21 @@ export const requireAnyConfig = async (
 
 /**
  * Call this where a validator has no lease or key, before reporting that.
- * @throws BatonError ValidatorUnknown with the reason NoNodes if that is because it is only monitored.
+ * @throws BatonError ValidatorUnknown with the reason NoNodes or NotEnrolled if that is because it
+ * is only monitored or prepared.
  */
 export const rejectMonitored = async (
   { records }: Pick<Sources, 'records'>,
   validator: ValidatorId,
   signal?: AbortSignal,
 ): Promise<void> => {
-  if (await records.monitored.read(validator, signal)) throw noNodesError(validator);
+  const stored = await records.monitored.read(validator, signal);
+  if (!stored) return;
+  const prepared = toPreparedConfig(stored);
+  throw prepared ? notEnrolledError(prepared) : noNodesError(validator);
 };
 
-/** @throws BatonError ValidatorUnknown, with the reason NoNodes if it is only monitored. */
+/** @throws BatonError ValidatorUnknown, with a reason if it is only monitored or prepared. */
 export const requireConfig = async (
   deps: Pick<Sources, 'records'>,
   validator: ValidatorId,
@@ -49,6 +54,36 @@ export const requireConfig = async (
 ): Promise<StoredConfig> => {
   const stored = await deps.records.readConfig(validator, signal);
   if (stored) return stored;
+  await rejectMonitored(deps, validator, signal);
+  throw unknownValidator(validator);
+};
+
+export interface NodesConfig {
+  readonly config: ValidatorConfig;
+  /** It is not enrolled, and signs with its own key. */
+  readonly isPrepared: boolean;
+}
+
+/** The configuration of an enrolled or a prepared validator. Never for what can move a key. */
+export const readNodesConfig = async (
+  { records }: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  signal?: AbortSignal,
+): Promise<NodesConfig | undefined> => {
+  const enrolled = await records.readConfig(validator, signal);
+  if (enrolled) return { config: enrolled.config, isPrepared: false };
+  const config = await records.monitored.readPrepared(validator, signal);
+  return config && { config, isPrepared: true };
+};
+
+/** @throws BatonError ValidatorUnknown, with the reason NoNodes if it is only monitored. */
+export const requireNodesConfig = async (
+  deps: Pick<Sources, 'records'>,
+  validator: ValidatorId,
+  signal?: AbortSignal,
+): Promise<NodesConfig> => {
+  const found = await readNodesConfig(deps, validator, signal);
+  if (found) return found;
   await rejectMonitored(deps, validator, signal);
   throw unknownValidator(validator);
 };

@@ -156,7 +156,10 @@ const planAllKeys = async (
 ): Promise<AdmissionPlan> => {
   const mayPromote =
     purpose === 'enrol' || (purpose === 'restore' && !(await hasMatchingKey(context, config)));
-  const selected = await selectKey(context, config, { mayPromote });
+  const selected = await selectKey(context, config, {
+    mayPromote,
+    isEnrolling: purpose === 'enrol',
+  });
   const keys = listKeys(config, selected.vault);
   const isInService = purpose === 'use' || purpose === 'adopt';
   return {

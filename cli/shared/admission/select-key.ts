@@ -12,6 +12,8 @@ export interface SelectedKey {
   readonly staged: Vault | undefined;
 }
 
+const prepareHint = '. To store only its nodes and test their fences first, add --prepare.';
+
 export const isMatch = async (
   context: Context,
   config: ValidatorConfig,
@@ -26,7 +28,10 @@ export const isMatch = async (
 export const selectKey = async (
   context: Context,
   config: ValidatorConfig,
-  { mayPromote }: { readonly mayPromote: boolean },
+  {
+    mayPromote,
+    isEnrolling = false,
+  }: { readonly mayPromote: boolean; readonly isEnrolling?: boolean },
 ): Promise<SelectedKey> => {
   const { records, output } = context;
   await checkKmsKey(context, config);
@@ -44,7 +49,7 @@ export const selectKey = async (
     await requireNetwork(context, config);
   } else {
     throw new BatonError('KeyMissing', `${config.id}: no key is sealed`, {
-      fix: `baton seal ${config.id} --key-file FILE, then run this again`,
+      fix: `baton seal ${config.id} --key-file FILE, then run this again${isEnrolling ? prepareHint : ''}`,
     });
   }
   return { vault: sealed, staged: undefined };

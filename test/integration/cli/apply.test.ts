@@ -158,7 +158,7 @@ describe('apply', () => {
     expect(await applyAttested(writeValidators())).toBe(2);
     expectError({
       code: 'KeyMissing',
-      fix: 'baton seal hub-1 --key-file FILE, then run this again',
+      fix: 'baton seal hub-1 --key-file FILE, then run this again. To store only its nodes and test their fences first, add --prepare.',
     });
     expect(await records().readConfig(hub)).toBe(undefined);
   });
