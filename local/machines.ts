@@ -34,6 +34,11 @@ export interface MachineRecord extends Site {
   /** Its tag `baton`. */
   readonly tag?: string | undefined;
   readonly role?: string | undefined;
+  /**
+   * When its SSM agent first registers, on the cloud's monotonic clock. An agent that started
+   * without a role sleeps until then, unless it is restarted.
+   */
+  readonly agentWakesMs?: number | undefined;
 }
 
 export interface Machines {

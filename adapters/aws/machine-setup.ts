@@ -25,6 +25,8 @@ import {
   type SSMClient,
 } from '@aws-sdk/client-ssm';
 import { type NodeId, nodeId } from '../../core/safety/ids.ts';
+import { type Clock, durationMs } from '../../core/safety/time.ts';
+import { retry } from './poll.ts';
 
 export interface FoundMachine {
   /** The role of its instance profile or hybrid activation. */
@@ -44,6 +46,10 @@ interface SetupClients {
   readonly iam: IAMClient;
 }
 
+/** How long a new role or instance profile may stay unknown to EC2 and SSM. */
+const propagationMs = 120_000;
+const retryEveryMs = durationMs(2_000);
+
 const tagKey = 'baton';
 const isHybrid = (node: NodeId): boolean => node.startsWith('mi-');
 const managedInstance = (node: NodeId) =>
@@ -53,9 +59,17 @@ const withoutPath = (name: string | undefined): string | undefined => name?.spli
 /** Administrative operations on the machines of one site, both EC2 and hybrid. */
 export class MachineSetup {
   readonly #clients: SetupClients;
+  readonly #clock: Clock;
 
-  constructor(clients: SetupClients) {
+  constructor(clients: SetupClients, clock: Clock) {
     this.#clients = clients;
+    this.#clock = clock;
+  }
+
+  /** Repeats a request while it fails with the error by which a service rejects an unknown role. */
+  #withNewRole<T>(errorName: string, request: () => Promise<T>): Promise<T> {
+    const wait = { clock: this.#clock, limitMs: propagationMs, everyMs: retryEveryMs };
+    return retry(wait, request, (error) => (error as Error).name !== errorName);
   }
 
   async #findAgent(Key: string, value: string): Promise<InstanceInformation | undefined> {
@@ -102,11 +116,9 @@ export class MachineSetup {
   }
 
   async attachProfile(node: NodeId, name: string): Promise<void> {
-    await this.#clients.ec2.send(
-      new AssociateIamInstanceProfileCommand({
-        InstanceId: node,
-        IamInstanceProfile: { Name: name },
-      }),
+    const input = { InstanceId: node, IamInstanceProfile: { Name: name } };
+    await this.#withNewRole('InvalidParameterValue', () =>
+      this.#clients.ec2.send(new AssociateIamInstanceProfileCommand(input)),
     );
   }
 
@@ -174,12 +186,10 @@ export class MachineSetup {
       if (agent) return nodeId.parse(agent.InstanceId);
       await ssm.send(new DeleteActivationCommand({ ActivationId }));
     }
-    const { ActivationId: id = '', ActivationCode: code = '' } = await ssm.send(
-      new CreateActivationCommand({
-        DefaultInstanceName: name,
-        IamRole: role,
-        RegistrationLimit: 1,
-      }),
+    const input = { DefaultInstanceName: name, IamRole: role, RegistrationLimit: 1 };
+    const { ActivationId: id = '', ActivationCode: code = '' } = await this.#withNewRole(
+      'ValidationException',
+      () => ssm.send(new CreateActivationCommand(input)),
     );
     return { id, code };
   }

@@ -8,6 +8,9 @@ import {
   type UpdateStackInput,
 } from '@aws-sdk/client-cloudformation';
 import { type Clock, durationMs } from '../../core/safety/time.ts';
+import { BatonError } from '../../core/errors.ts';
+import { logAndReturn } from '../os/failure-log.ts';
+import { poll, retry, type Wait } from './poll.ts';
 
 type Values = Readonly<Record<string, string | undefined>>;
 
@@ -18,14 +21,18 @@ export interface DeployedStack {
 }
 
 const pollMs = durationMs(2_000);
-/** Half an hour. */
-const maxPolls = 900;
+const operationMs = 1_800_000;
+/** The first read shows whether CloudFormation can be reached at all, so it gives up sooner. */
+const firstReadMs = 60_000;
 /** A stack in one of these states can only be deleted. */
 const unusableStatuses = ['ROLLBACK_COMPLETE', 'ROLLBACK_FAILED', 'CREATE_FAILED', 'DELETE_FAILED'];
 
 /** CloudFormation distinguishes these cases only by the message. */
 const isValidationError = (error: unknown, text: string): boolean =>
   error instanceof Error && error.name === 'ValidationError' && error.message.includes(text);
+
+const isSettled = (stack: DeployedStack | undefined): boolean =>
+  !stack?.status.endsWith('_IN_PROGRESS');
 
 /**
  * The CloudFormation stacks of one site. Each method first waits for any operation that an
@@ -40,33 +47,46 @@ export class Stacks {
     this.#clock = clock;
   }
 
+  #wait(limitMs: number): Wait {
+    return { clock: this.#clock, limitMs, everyMs: pollMs };
+  }
+
+  async #describe(name: string): Promise<DeployedStack | undefined> {
+    const response = await this.#client
+      .send(new DescribeStacksCommand({ StackName: name }))
+      .catch((error: unknown) => {
+        if (!isValidationError(error, 'does not exist')) throw error;
+      });
+    const [stack] = response?.Stacks ?? [];
+    if (!stack) return undefined;
+    const { StackStatus: status = '', Parameters = [], Outputs = [] } = stack;
+    return {
+      status,
+      parameters: Object.fromEntries(
+        Parameters.map(({ ParameterKey = '', ParameterValue }) => [ParameterKey, ParameterValue]),
+      ),
+      outputs: Object.fromEntries(
+        Outputs.map(({ OutputKey = '', OutputValue }) => [OutputKey, OutputValue]),
+      ),
+    };
+  }
+
+  async #awaitSettled(name: string): Promise<DeployedStack | undefined> {
+    const stack = await poll(this.#wait(operationMs), () => this.#describe(name), isSettled);
+    if (isSettled(stack)) return stack;
+    throw await this.#stackError(name, `stack ${name} is still in progress after half an hour`);
+  }
+
+  async #stackError(name: string, message: string): Promise<BatonError> {
+    const region = await this.#client.config.region();
+    return new BatonError('SetupFailed', message, {
+      fix: `Find the cause with: aws cloudformation describe-stack-events --stack-name ${name} --region ${region}. Correct it, then run the same command again.`,
+    });
+  }
+
   async read(name: string): Promise<DeployedStack | undefined> {
-    for (let poll = 0; poll < maxPolls; poll += 1) {
-      const response = await this.#client
-        .send(new DescribeStacksCommand({ StackName: name }))
-        .catch((error: unknown) => {
-          if (!isValidationError(error, 'does not exist')) throw error;
-        });
-      const [stack] = response?.Stacks ?? [];
-      if (!stack) return undefined;
-      const { StackStatus: status = '', Parameters = [], Outputs = [] } = stack;
-      if (!status.endsWith('_IN_PROGRESS')) {
-        return {
-          status,
-          parameters: Object.fromEntries(
-            Parameters.map(({ ParameterKey = '', ParameterValue }) => [
-              ParameterKey,
-              ParameterValue,
-            ]),
-          ),
-          outputs: Object.fromEntries(
-            Outputs.map(({ OutputKey = '', OutputValue }) => [OutputKey, OutputValue]),
-          ),
-        };
-      }
-      await this.#clock.sleep(pollMs);
-    }
-    throw new Error(`stack ${name} is still in progress after half an hour`);
+    const stack = await retry(this.#wait(firstReadMs), () => this.#describe(name));
+    return isSettled(stack) ? stack : this.#awaitSettled(name);
   }
 
   /** Creates the stack, or updates it to this template and these parameters. */
@@ -120,16 +140,17 @@ export class Stacks {
   }
 
   async #require(name: string, expectedStatus: string | undefined): Promise<void> {
-    const status = (await this.read(name))?.status;
+    const status = (await this.#awaitSettled(name))?.status;
     if (status === expectedStatus) return;
-    const { StackEvents = [] } = await this.#client.send(
-      new DescribeStackEventsCommand({ StackName: name }),
-    );
+    const { StackEvents = [] } = await retry(this.#wait(firstReadMs), () =>
+      this.#client.send(new DescribeStackEventsCommand({ StackName: name })),
+    ).catch(logAndReturn("Reading the stack's events", { StackEvents: undefined }));
     const cause = StackEvents.find(
       ({ ResourceStatus, ResourceStatusReason }) =>
         ResourceStatus?.endsWith('_FAILED') && !ResourceStatusReason?.includes('cancelled'),
     );
-    throw new Error(
+    throw await this.#stackError(
+      name,
       `stack ${name} is ${status}${cause ? `; ${cause.LogicalResourceId}: ${cause.ResourceStatusReason}` : ''}`,
     );
   }

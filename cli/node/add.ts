@@ -12,13 +12,14 @@ import {
   connectAdmin,
   requireInstalls,
 } from './admin.ts';
+import { suggestRestart, whenOnline } from './agents.ts';
 import { listChainDifferences } from './chain-differences.ts';
 import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } from './entries.ts';
 import { type GuardFile, readGuardFile } from './guard-file.ts';
-import { buildGuardJob, type Installed, uploadFile, requireAgent, runJob } from './installer.ts';
+import { buildGuardJob, type Installed, uploadFile, runJob } from './installer.ts';
 import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from './node-role.ts';
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
-import { setupFailed, pollUntil, runStep } from './step.ts';
+import { setupFailed, pollUntil, runStep, withRetries } from './step.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../shared/output.ts';
 
@@ -29,8 +30,6 @@ export interface AddOptions extends AdminOptions, NodeChoice {
 
 type NewNode = NodeEntry & { readonly guard: GuardFile };
 
-/** An SSM agent takes some minutes to notice a new role. */
-const agentMs = 600_000;
 /** A new role takes a while to propagate, and a standby reports only twice a minute. */
 const reportMs = 120_000;
 
@@ -77,7 +76,8 @@ const describePlan = async (admin: Admin, entry: NodeEntry): Promise<string> => 
   return `${entryLabel(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s`}, ${remainingSteps}`;
 };
 
-const grantIdentity = async (admin: Admin, entry: NodeEntry, file: string): Promise<void> => {
+/** Tags the machine, and gives it the role through which its SSM agent and its guard reach AWS. */
+const attachMachineRole = async (admin: Admin, entry: NodeEntry): Promise<void> => {
   const { node } = entry;
   const site = admin.at(node);
   const { role } = await findMachine(admin, entry);
@@ -91,8 +91,12 @@ const grantIdentity = async (admin: Admin, entry: NodeEntry, file: string): Prom
       `arn:${admin.home.partition}:iam::${site.account}:policy/${shared}`,
     );
   }
+};
+
+const createNodeRole = async (admin: Admin, entry: NodeEntry, file: string): Promise<void> => {
+  if (hasOwnRole(admin, entry.node)) return;
   await addToRole(admin, entry);
-  await writeField(file, entry, 'principal', getNodeRole(admin, node).principal);
+  await writeField(file, entry, 'principal', getNodeRole(admin, entry.node).principal);
 };
 
 /** The installer stops the validator. Only a CometBFT node that has no guard yet keeps running. */
@@ -153,18 +157,10 @@ const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promis
   });
 };
 
-const addNode = async (
-  admin: Admin,
-  entry: NewNode,
-  { file, stop = false }: AddOptions,
-): Promise<void> => {
+const startGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<void> => {
   const { config, node } = entry;
   const label = entryLabel(entry);
-  const readReport = () => admin.records.readReport(config.id, node.id);
-  await runStep(admin, `${label}: 1/4 role and tag`, () => grantIdentity(admin, entry, file));
-  await runStep(admin, `${label}: 2/4 waiting for its SSM agent`, () =>
-    requireAgent(admin, entry, agentMs),
-  );
+  const readReport = () => withRetries(admin, () => admin.records.readReport(config.id, node.id));
   const earlier = await readReport();
   await runStep(admin, `${label}: 3/4 installing the guard`, () =>
     installGuard(admin, entry, stop),
@@ -185,6 +181,31 @@ const addNode = async (
     `${label}: its guard runs, but no report arrives`,
     `The node must reach STS, DynamoDB and KMS in ${admin.home.region}. On the node, run: journalctl -u baton-guard@${config.id}.`,
   );
+};
+
+/** Every machine gets its role first, so that the waits for their SSM agents overlap. */
+export const setUpNodes = async (
+  admin: Admin,
+  entries: readonly NewNode[],
+  { file, stop = false }: Pick<AddOptions, 'file' | 'stop'>,
+): Promise<void> => {
+  // One machine may serve several validators, and EC2 shows a new profile only after a while.
+  const attached = new Set<string>();
+  for (const entry of entries) {
+    const key = `${entry.node.id} ${hasOwnRole(admin, entry.node)}`;
+    if (attached.has(key)) continue;
+    attached.add(key);
+    await runStep(admin, `${entryLabel(entry)}: 1/4 the machine's role and tag`, async () => {
+      await attachMachineRole(admin, entry);
+      await suggestRestart(admin, entry);
+    });
+  }
+  for (const entry of entries) {
+    await runStep(admin, `${entryLabel(entry)}: 2/4 the node's role`, () =>
+      createNodeRole(admin, entry, file),
+    );
+  }
+  for await (const entry of whenOnline(admin, entries)) await startGuard(admin, entry, stop);
 };
 
 const registerCommand = ({ id, code }: HybridActivation, region: string): string =>
@@ -225,6 +246,7 @@ export const addNodes = async (
 
   for (const site of sites) await deploySite(admin, site);
   const nodes: JsonOutput<'node'>['nodes'][number][] = [];
+  const registered: NewNode[] = [];
   for (const entry of entries) {
     const { config, node } = entry;
     const site = admin.at(node);
@@ -243,9 +265,10 @@ export const addNodes = async (
       continue;
     }
     await writeField(file, entry, 'id', id);
-    await addNode(admin, { ...entry, node: { ...node, id } }, options);
+    registered.push({ ...entry, node: { ...node, id } });
     nodes.push({ validator: config.id, name: node.name, id, register: null });
   }
+  await setUpNodes(admin, registered, options);
   const needsRegistration = nodes.some(({ register }) => register !== null);
   return {
     lines: [

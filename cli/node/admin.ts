@@ -128,11 +128,14 @@ export const connectAdmin = async (context: Context, options: AdminOptions): Pro
         new CloudFormationClient({ ...requestLimits(requestMs), ...place }),
         context.clock,
       ),
-      machines: new MachineSetup({
-        ec2: ec2(place),
-        ssm: ssm(place),
-        iam: new IAMClient({ ...requestLimits(requestMs), ...place }),
-      }),
+      machines: new MachineSetup(
+        {
+          ec2: ec2(place),
+          ssm: ssm(place),
+          iam: new IAMClient({ ...requestLimits(requestMs), ...place }),
+        },
+        context.clock,
+      ),
       install: new Command({
         client: ssm(place),
         document: `${home.stack}-install`,

@@ -1,11 +1,9 @@
 import * as z from 'zod';
-import { formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { Admin } from './admin.ts';
 import { entryLabel, type NodeEntry } from './entries.ts';
 import { setupFailed, pollUntil } from './step.ts';
-import { isOlder } from './versions.ts';
 
 /** Runs jobs on a node through the SSM document `install`. */
 
@@ -32,8 +30,6 @@ export type InstallJob = Readonly<Record<string, string | undefined>>;
 
 /** The document's timeout plus its delivery time. */
 const jobMs = 1_000_000;
-/** The first SSM agent that passes parameters as environment variables. */
-const minAgentVersion = '3.3.2746.0';
 
 const encodeJob = (job: InstallJob): string => {
   const lines = Object.entries(job)
@@ -41,28 +37,6 @@ const encodeJob = (job: InstallJob): string => {
     .join('');
   // Whole groups of three bytes need no padding.
   return Buffer.from(lines + '\n'.repeat(3 - (Buffer.byteLength(lines) % 3))).toString('base64url');
-};
-
-export const requireAgent = async (admin: Admin, entry: NodeEntry, waitMs = 0): Promise<void> => {
-  const { node } = entry;
-  const version = await pollUntil(
-    admin,
-    waitMs,
-    () => admin.at(node).machines.agentVersion(node.id),
-    Boolean,
-  );
-  if (version === undefined) {
-    throw setupFailed(
-      `${entryLabel(entry)}: its SSM agent is not online`,
-      'Its role needs AmazonSSMManagedInstanceCore. An agent that started without a role may need a restart. For a lost machine, node remove takes --gone.',
-    );
-  }
-  if (isOlder(version, minAgentVersion)) {
-    throw setupFailed(
-      `${entryLabel(entry)}: its SSM agent is ${version}: expected ${minAgentVersion} or later`,
-      `aws ssm send-command --document-name AWS-UpdateSSMAgent --instance-ids ${node.id}${formatSiteHint(node)}  `,
-    );
-  }
 };
 
 /** @returns what is installed afterwards. */

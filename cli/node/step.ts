@@ -1,5 +1,6 @@
+import { isRefusal, poll, retry } from '../../adapters/aws/poll.ts';
 import { BatonError } from '../../core/errors.ts';
-import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../shared/context.ts';
 
 /**
@@ -12,6 +13,36 @@ export const rerunHint = 'Then run the same command again: it continues from her
 export const setupFailed = (message: string, fix: string): BatonError =>
   new BatonError('SetupFailed', message, { fix: `${fix} ${rerunHint}` });
 
+/** The name and message of an error from AWS or the network. */
+export const describeFailure = (error: unknown): string => {
+  const { name, message } = error as Error;
+  return [name === 'Error' ? '' : name, message].filter(Boolean).join(': ');
+};
+
+const suggestFix = (error: unknown): string => {
+  const { name, code, $fault } = error as Error & { code?: string; $fault?: string };
+  if (/AccessDenied|Unauthorized/.test(name)) return 'Use an administrator of that account.';
+  if (/Throttl|RequestLimitExceeded|SlowDown/.test(name) || $fault === 'server') {
+    return 'AWS is limiting or failing requests, so wait a few minutes.';
+  }
+  if (isRefusal(error) && !name.startsWith('Validation')) {
+    return 'Renew your AWS credentials, and check them with: aws sts get-caller-identity.';
+  }
+  if (name === 'TimeoutError' || /^E(CONN|TIMEDOUT|NOTFOUND|AI_|NET|HOST|PIPE)/.test(code ?? '')) {
+    return 'Check that this machine reaches AWS, and set https_proxy if it needs a proxy.';
+  }
+  return 'Correct what the message names. With --verbose, Baton prints every failed request.';
+};
+
+/** Adds the step's name and a next step to an error from AWS. */
+export const toStepError = (step: string, cause: unknown): BatonError => {
+  if (cause instanceof BatonError) return cause;
+  return new BatonError('SetupFailed', `${step}: ${describeFailure(cause)}`, {
+    cause,
+    fix: `${suggestFix(cause)} ${rerunHint}`,
+  });
+};
+
 /** Prints the step's name, and adds it to any error from AWS. */
 export const runStep = async <T>(
   { output }: Pick<Context, 'output'>,
@@ -22,31 +53,27 @@ export const runStep = async <T>(
   try {
     return await action();
   } catch (cause) {
-    if (cause instanceof BatonError) throw cause;
-    const { name: kind, message } = cause as Error;
-    const fix = /AccessDenied|Unauthorized/.test(kind)
-      ? 'Use an administrator of that account.'
-      : 'Mend that.';
-    throw new BatonError('SetupFailed', `${name}: ${message || kind}`, {
-      cause,
-      fix: `${fix} ${rerunHint}`,
-    });
+    throw toStepError(name, cause);
   }
 };
 
-const pollMs = durationMs(1_000);
+const everyMs = durationMs(1_000);
+const retryMs = 60_000;
 
-/** Polls until `isDone` or the time is up. @returns the last value. */
-export const pollUntil = async <T>(
+/**
+ * Polls until `isDone` or the time is up. A failed read counts as not done.
+ * @returns the last value.
+ * @throws a refusal, or the failure of the last read.
+ */
+export const pollUntil = <T>(
   { clock }: Pick<Context, 'clock'>,
   limitMs: number,
   read: () => Promise<T>,
   isDone: (value: T) => boolean,
-): Promise<T> => {
-  const startedMs = clock.monotonicMs();
-  for (;;) {
-    const value = await read();
-    if (isDone(value) || elapsedMs(startedMs, clock.monotonicMs()) >= limitMs) return value;
-    await clock.sleep(pollMs);
-  }
-};
+): Promise<T> => poll({ clock, limitMs, everyMs }, read, isDone);
+
+/** Repeats a failed request for a minute, unless AWS has refused it. */
+export const withRetries = <T>(
+  { clock }: Pick<Context, 'clock'>,
+  read: () => Promise<T>,
+): Promise<T> => retry({ clock, limitMs: retryMs, everyMs }, read);

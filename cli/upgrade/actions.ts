@@ -7,13 +7,8 @@ import type { Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { Admin } from '../node/admin.ts';
 import { entryLabel } from '../node/entries.ts';
-import {
-  buildGuardJob,
-  type Installed,
-  uploadFile,
-  requireAgent,
-  runJob,
-} from '../node/installer.ts';
+import { buildGuardJob, type Installed, uploadFile, runJob } from '../node/installer.ts';
+import { requireAgent } from '../node/agents.ts';
 import { pollUntil, runStep } from '../node/step.ts';
 import type { ClientTarget } from './client.ts';
 import { type RollActions, upgradeStopped } from './roll.ts';

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { type Machines, getMachineRecord } from '../machines.ts';
+import { type LocalMachine, type Machines, getMachineRecord } from '../machines.ts';
 import { ServiceError, getText, type Caller, type Service } from './server.ts';
 import { CommandLog, type SentCommand } from './ssm-commands.ts';
 
@@ -123,6 +123,13 @@ export class LocalSsm implements Service {
     this.#commands = new CommandLog(() => options.clock.monotonicMs(), options.visibleAfterMs);
   }
 
+  /** SSM knows a machine only once its agent has registered. */
+  #findRegistered(id: string): LocalMachine | undefined {
+    const { machines, clock } = this.#options;
+    const { agentWakesMs = -Infinity } = getMachineRecord(machines, id);
+    return clock.monotonicMs() < agentWakesMs ? undefined : machines.get(id);
+  }
+
   async #run(
     command: SentCommand,
     script: string,
@@ -171,7 +178,7 @@ export class LocalSsm implements Service {
     if (!document) throw new ServiceError('InvalidDocument', `document ${name} does not exist`);
     const nodes = (input['InstanceIds'] ?? []) as string[];
     const node = nodes[0];
-    if (nodes.length !== 1 || node === undefined || !this.#options.machines.get(node)) {
+    if (nodes.length !== 1 || node === undefined || !this.#findRegistered(node)) {
       throw new ServiceError('InvalidInstanceId', `instance ${nodes.join(', ')} is not registered`);
     }
     const parameters = checkParameters(
@@ -235,7 +242,7 @@ export class LocalSsm implements Service {
       );
     }
     const agents = filter.Values.flatMap((id) => {
-      const machine = this.#options.machines.get(id);
+      const machine = this.#findRegistered(id);
       const IamRole = id.startsWith('mi-')
         ? getMachineRecord(this.#options.machines, id).role
         : undefined;

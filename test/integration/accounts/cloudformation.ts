@@ -1,4 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import type { Clock } from '../../../core/safety/time.ts';
 import { type Site, siteName } from '../../../core/config/site.ts';
 import { type Caller, type Service, ServiceError, getText } from '../../../local/aws/server.ts';
 import { getCallSite } from '../../../local/aws/sites.ts';
@@ -38,8 +40,6 @@ const samStack = {
 };
 const busyMs = 300;
 const invalid = (message: string) => new ServiceError('ValidationError', message);
-const getStatus = ({ status, atMs }: Deployed): string =>
-  Date.now() < atMs + busyMs ? status.replace('COMPLETE', 'IN_PROGRESS') : status;
 const listParameters = ({ resolved }: Version) =>
   Object.entries(resolved.parameters).map(([ParameterKey, value]) => ({
     ParameterKey,
@@ -54,8 +54,16 @@ export class CloudFormation implements Service {
   readonly #hooks: Hooks | undefined;
   #changeSet: Version | null = null;
 
-  constructor(hooks?: Hooks) {
+  readonly #clock: Clock;
+
+  constructor(hooks?: Hooks, clock: Clock = systemClock) {
     this.#hooks = hooks;
+    this.#clock = clock;
+  }
+
+  #getStatus({ status, atMs }: Deployed): string {
+    const isBusy = this.#clock.epochMs() < atMs + busyMs;
+    return isBusy ? status.replace('COMPLETE', 'IN_PROGRESS') : status;
   }
 
   live(): Resolved[] {
@@ -66,8 +74,8 @@ export class CloudFormation implements Service {
 
   /** Null when nothing would change. */
   #next(site: Site, input: Input, before: Deployed | undefined): Version | null {
-    if (before && !/^(CREATE|UPDATE)_COMPLETE/.test(getStatus(before))) {
-      throw invalid(`Stack is in ${getStatus(before)} state and can not be updated.`);
+    if (before && !/^(CREATE|UPDATE)_COMPLETE/.test(this.#getStatus(before))) {
+      throw invalid(`Stack is in ${this.#getStatus(before)} state and can not be updated.`);
     }
     if (!Object.values(input).includes('CAPABILITY_NAMED_IAM')) {
       throw new ServiceError('InsufficientCapabilitiesException', 'CAPABILITY_NAMED_IAM');
@@ -105,7 +113,7 @@ export class CloudFormation implements Service {
     if (this.failing !== null && key.includes(this.failing)) {
       [status, this.failing] = ['ROLLBACK_COMPLETE', null];
     }
-    this.stacks.set(key, { ...version, status, atMs: Date.now() });
+    this.stacks.set(key, { ...version, status, atMs: this.#clock.epochMs() });
     this.#hooks?.onDeployed(version.resolved);
     return { StackId: key };
   }
@@ -120,7 +128,12 @@ export class CloudFormation implements Service {
       }));
       return {
         Stacks: [
-          { StackName, StackStatus: getStatus(found), Parameters: listParameters(found), Outputs },
+          {
+            StackName,
+            StackStatus: this.#getStatus(found),
+            Parameters: listParameters(found),
+            Outputs,
+          },
         ],
       };
     }

@@ -3,7 +3,8 @@ import { type Service, ServiceError, getText } from '../../../local/aws/server.t
 import { findResourcesByType, getCallSite } from '../../../local/aws/sites.ts';
 import type { MachineRecord } from '../../../local/machines.ts';
 import type { Resolved } from '../../../local/template/index.ts';
-import { randomHex } from '../../../adapters/os/clock.ts';
+import type { Clock } from '../../../core/safety/time.ts';
+import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
 import { xml } from './xml.ts';
 
 /**
@@ -15,7 +16,14 @@ type Input = Record<string, unknown>;
 /** An action that returns undefined passes the call on to the local cloud's service. */
 type Actions = Record<string, (input: Input, site: Site) => unknown>;
 
+/** The longest that an agent sleeps after it found no role. */
+const agentSleepMs = 30 * 60_000;
+/** How long EC2 and SSM reject a new role, counted from its first use. */
+const propagationMs = 3_000;
+
 export class Inventory {
+  /** The machines whose operator restarts the SSM agent as soon as it has a role. */
+  readonly restartsAgent = new Set<string>();
   readonly records = new Map<string, MachineRecord>();
   readonly attached = new Map<string, string[]>();
   readonly activations = new Map<
@@ -23,9 +31,26 @@ export class Inventory {
     Site & { name: string; role: string; code: string; node?: string }
   >();
   readonly #stacks: () => readonly Resolved[];
+  readonly #clock: Clock;
+  readonly #firstUsedMs = new Map<string, number>();
 
-  constructor(stacks: () => readonly Resolved[]) {
+  constructor(stacks: () => readonly Resolved[], clock: Clock = systemClock) {
     this.#stacks = stacks;
+    this.#clock = clock;
+  }
+
+  /** Simulates restarting a machine's SSM agent. Without a role, it goes back to sleep. */
+  restartAgent(id: string): void {
+    const record = this.records.get(id);
+    if (record?.role !== undefined) this.records.set(id, { ...record, agentWakesMs: undefined });
+  }
+
+  #hasPropagated({ account }: Site, name: string): boolean {
+    const key = `${account}/${name}`;
+    const nowMs = this.#clock.monotonicMs();
+    const firstUsedMs = this.#firstUsedMs.get(key) ?? nowMs;
+    this.#firstUsedMs.set(key, firstUsedMs);
+    return nowMs - firstUsedMs >= propagationMs;
   }
 
   /** Simulates running the printed registration command on a machine. */
@@ -78,9 +103,14 @@ export class Inventory {
       if (this.#at(site, input['InstanceId']).role) {
         throw new ServiceError('IncorrectState', 'There is an existing association');
       }
-      this.#change(site, input['InstanceId'], {
-        role: this.#existing(site, 'InstanceProfile', getText(input, 'IamInstanceProfile.Name')),
-      });
+      const id = getText(input, 'InstanceId');
+      const name = getText(input, 'IamInstanceProfile.Name');
+      const role = this.#existing(site, 'InstanceProfile', name);
+      if (!this.#hasPropagated(site, role)) {
+        throw new ServiceError('InvalidParameterValue', 'Invalid IAM Instance Profile name');
+      }
+      this.#change(site, id, { role, agentWakesMs: this.#clock.monotonicMs() + agentSleepMs });
+      if (this.restartsAgent.has(id)) this.restartAgent(id);
     },
     DisassociateIamInstanceProfile: (input, site) =>
       this.#change(site, getText(input, 'AssociationId').replace('iip-assoc-', ''), {
@@ -113,6 +143,9 @@ export class Inventory {
       ),
     }),
     CreateActivation: (input, site) => {
+      if (!this.#hasPropagated(site, getText(input, 'IamRole'))) {
+        throw new ServiceError('ValidationException', 'Nonexistent role');
+      }
       const ActivationId = randomHex(16);
       const code = randomHex(10);
       this.activations.set(ActivationId, {

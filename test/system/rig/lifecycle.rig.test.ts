@@ -204,6 +204,7 @@ beforeAll(async () => {
   cpSync(join(root, 'local/ticker/tickctl.mjs'), join(dir, 'tick/tickctl.mjs'));
   await Promise.all([boot('amber'), boot('birch')]);
   aws.inventory.records.set(ids.amber, homeSite);
+  aws.inventory.restartsAgent.add(ids.amber);
 }, 900_000);
 
 beforeEach(({ onTestFailed }) => {

@@ -1,0 +1,198 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
+import { EC2Client } from '@aws-sdk/client-ec2';
+import { IAMClient } from '@aws-sdk/client-iam';
+import { SSMClient } from '@aws-sdk/client-ssm';
+import { expect, onTestFinished, test } from 'vitest';
+import { stringify } from 'yaml';
+import { MachineSetup } from '../../../adapters/aws/machine-setup.ts';
+import { Command } from '../../../adapters/aws/ssm-command.ts';
+import { Stacks } from '../../../adapters/aws/stacks.ts';
+import { setUpNodes } from '../../../cli/node/add.ts';
+import type { Admin, AdminSite } from '../../../cli/node/admin.ts';
+import { chooseNodes } from '../../../cli/node/entries.ts';
+import { deploySite, machineRole } from '../../../cli/node/sites.ts';
+import { localEc2 } from '../../../local/aws/ec2.ts';
+import { type Call, rootArn, ServiceError, startAwsServer } from '../../../local/aws/server.ts';
+import { homeSite } from '../../../local/aws/sites.ts';
+import { LocalSsm, readDocument } from '../../../local/aws/ssm.ts';
+import type { LocalMachine, Machines } from '../../../local/machines.ts';
+import { yaml } from '../../support/core.ts';
+import { SkippingClock } from '../../support/skipping-clock.ts';
+import { CloudFormation } from './cloudformation.ts';
+import { Inventory } from './inventory.ts';
+
+/** The steps of `baton node add` on two EC2 instances without a role, in virtual time. */
+
+const amber = 'i-0a11ce0000000001';
+const birch = 'i-0b0b000000000002';
+const minuteMs = 60_000;
+const infra = join(import.meta.dirname, '../../../infra');
+
+const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefined) => {
+  const clock = new SkippingClock();
+  const lines: string[] = [];
+  const installedAtMs = new Map<string, number>();
+  const unreachable = new Set<string>();
+  const cloudFormation = new CloudFormation(undefined, clock);
+  const inventory = new Inventory(() => cloudFormation.live(), clock);
+  for (const id of [amber, birch]) inventory.records.set(id, homeSite);
+  const createMachine = (id: string): LocalMachine => ({
+    reachable: () => !unreachable.has(id) && inventory.records.get(id)?.role !== undefined,
+    state: () => 'running',
+    powerOff: async () => undefined,
+    run: async (_, { SSM_Nonce: nonce, SSM_Job: job = '' }) => {
+      if (Buffer.from(job, 'base64url').includes('act=guard')) {
+        installedAtMs.set(id, clock.monotonicMs());
+      }
+      const absent = ['release', 'config', 'guard', 'unit', 'clientVersion', 'clientMark'];
+      const fields = Object.fromEntries(absent.map((name) => [name, '']));
+      const stdout = JSON.stringify({ nonce, arch: 'x86_64', hasNode: true, ...fields });
+      return { exitCode: 0, stdout, stderr: '' };
+    },
+  });
+  const machines: Machines = { get: createMachine, getRecord: (id) => inventory.records.get(id) };
+  const documents = { install: readDocument(join(infra, 'documents/install.yaml')) };
+  const own = [
+    localEc2({ machines, clock, settleMs: 0, lagMs: 0 }),
+    new LocalSsm({ machines, clock, documents, visibleAfterMs: 3_000 }),
+  ];
+  const aws = await startAwsServer([...inventory.services(own), cloudFormation], (call) => {
+    onCall(call, clock.monotonicMs());
+  });
+  const dir = mkdtempSync(join(tmpdir(), 'baton-add-'));
+  onTestFinished(async () => {
+    await aws.close();
+    rmSync(dir, { recursive: true });
+  });
+  const options = {
+    endpoint: aws.endpoint,
+    region: homeSite.region,
+    credentials: aws.principal(rootArn),
+    maxAttempts: 1,
+  };
+  const ssm = new SSMClient(options);
+  const install = new Command({ client: ssm, document: 'install', deliverySeconds: 60 });
+  const site: AdminSite = {
+    ...homeSite,
+    stacks: new Stacks(new CloudFormationClient(options), clock),
+    machines: new MachineSetup(
+      { ssm, ec2: new EC2Client(options), iam: new IAMClient(options) },
+      clock,
+    ),
+    install,
+    fence: install,
+    boundary: undefined,
+  };
+  const admin = {
+    clock,
+    at: () => site,
+    output: { progress: (line: string) => lines.push(line) },
+    home: { ...homeSite, stack: 'baton', partition: 'aws', externalId: 'id' },
+    stack: {
+      parameters: { NodeRolePrefix: 'baton-node-', PermissionsBoundaryArn: '' },
+      outputs: { NodePolicyArn: `arn:aws:iam::${homeSite.account}:policy/node` },
+    },
+    table: { table: 'baton' },
+    ejected: { folder: infra, release: 'new', guardArchive: async () => Buffer.from('guard') },
+    bucket: { publish: async () => ({ url: 'url', sum: 'sum' }) },
+    lease: { read: async () => undefined },
+    records: {
+      readReport: async (_: string, id: string) =>
+        installedAtMs.has(id) ? { writer: id, sequence: 1 } : undefined,
+    },
+  } as unknown as Admin;
+  const file = join(dir, 'validators.yaml');
+  const [validator] = (yaml() as { validators: [object] }).validators;
+  const nodes = [
+    { name: 'amber', id: amber },
+    { name: 'birch', id: birch },
+  ];
+  writeFileSync(file, stringify({ version: 1, validators: [{ ...validator, nodes }] }));
+  const add = async (): Promise<void> => {
+    const entries = await chooseNodes([], { file, all: true });
+    await deploySite(admin, site);
+    const guard = { unit: 'gaiad.service' };
+    await setUpNodes(
+      admin,
+      entries.map((entry) => ({ ...entry, guard })),
+      { file },
+    );
+  };
+  const getMinute = (id: string): number => Math.floor((installedAtMs.get(id) ?? NaN) / minuteMs);
+  return { add, admin, site, clock, lines, inventory, unreachable, getMinute };
+};
+
+test('agents that sleep for 30 minutes are awaited together, after the restart command is shown', async () => {
+  const { add, lines, getMinute } = await setUp();
+  await add();
+  expect([getMinute(amber), getMinute(birch)]).toEqual([30, 30]);
+  const beforeRoles = lines.slice(0, lines.indexOf("hub-1/amber: 2/4 the node's role"));
+  expect(beforeRoles.filter((line) => line.includes('restart amazon-ssm-agent'))).toHaveLength(2);
+  const progress = lines.filter((line) => line.startsWith('Waiting for the SSM agent'));
+  expect(progress[0]).toBe(
+    'Waiting for the SSM agent of hub-1/amber, hub-1/birch: up to 31 min more',
+  );
+  expect(progress).toHaveLength(30);
+});
+
+test('a restarted agent gets its guard at once, although an earlier machine never comes online', async () => {
+  const { add, clock, inventory, unreachable, getMinute } = await setUp();
+  inventory.restartsAgent.add(birch);
+  unreachable.add(amber);
+  await expect(add()).rejects.toMatchObject({
+    code: 'SetupFailed',
+    message: 'after 31 minutes, hub-1/amber: its SSM agent is not online',
+    fix: expect.stringContaining('sudo systemctl restart amazon-ssm-agent') as string,
+  });
+  expect(getMinute(birch)).toBe(0);
+  expect(Math.floor(clock.monotonicMs() / minuteMs)).toBe(31);
+});
+
+test('an activation waits until SSM knows the new role', async () => {
+  const { admin, site } = await setUp();
+  await deploySite(admin, site);
+  expect(await site.machines.register('birch', machineRole(admin, site))).toHaveProperty('code');
+});
+
+test.each(['DescribeStacks', 'DescribeInstanceInformation'])(
+  'the installation succeeds although two of three %s requests are throttled',
+  async (throttled) => {
+    let count = 0;
+    const { add, inventory, getMinute } = await setUp(({ action }) => {
+      if (action !== throttled) return;
+      count += 1;
+      if (count % 3 !== 0) throw new ServiceError('ThrottlingException', 'Rate exceeded');
+    });
+    inventory.restartsAgent.add(amber).add(birch);
+    await add();
+    expect(count).toBeGreaterThan(3);
+    expect(Math.max(getMinute(amber), getMinute(birch))).toBeLessThan(3);
+  },
+);
+
+test('a wait whose polls keep failing ends at its deadline, and names the last failure', async () => {
+  const { add } = await setUp(({ action }, nowMs) => {
+    if (action === 'DescribeInstanceInformation' && nowMs > minuteMs) {
+      throw new ServiceError('ThrottlingException', 'Rate exceeded');
+    }
+  });
+  await expect(add()).rejects.toThrow(/after 31 minutes.*ThrottlingException: Rate exceeded/);
+});
+
+test.each(['DescribeStacks', 'DescribeInstanceInformation'])(
+  'a denied %s is not waited out',
+  async (denied) => {
+    const { add, clock, inventory } = await setUp(({ action }) => {
+      if (action === denied) throw new ServiceError('AccessDeniedException', 'not authorized');
+    });
+    inventory.restartsAgent.add(amber).add(birch);
+    await expect(add()).rejects.toMatchObject({
+      message: expect.stringContaining('AccessDeniedException') as string,
+      fix: expect.stringContaining('Use an administrator') as string,
+    });
+    expect(clock.monotonicMs()).toBeLessThan(minuteMs / 2);
+  },
+);
