@@ -79,10 +79,14 @@ const toFunction = (
     `${logicalId}.Handler`,
     properties['Handler'],
   ).split('.');
-  const variables = requireTree(
-    `${logicalId}.Environment`,
-    requireTree(logicalId, properties['Environment'])['Variables'],
-  );
+  const variables = {
+    ...requireTree(
+      `${logicalId}.Environment`,
+      requireTree(logicalId, properties['Environment'])['Variables'],
+    ),
+    // Read by lambda/bootstrap.mjs, which decides what the function can reach.
+    ...(isTree(properties['VpcConfig']) && { LOCAL_IN_VPC: 'true' }),
+  };
   return {
     logicalId,
     name,
