@@ -257,7 +257,7 @@ export const contextFromEnvironment = (output: Output): Context => {
 
 /** @throws BatonError InputInvalid when credentials, Region or stack are missing. */
 export const connect = async (output: Output, options: GlobalOptions): Promise<Context> => {
-  await loadSettings(options);
+  await loadSettings(options, (line) => output.progress(line));
   return contextFromEnvironment(output);
 };
 

@@ -6,6 +6,7 @@ import type { AwsCredentials } from '../../adapters/aws/reach.ts';
 import { BatonError, type ErrorReason } from '../../core/errors.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import type { GlobalOptions } from './global-options.ts';
+import { readDeployTarget, samconfigFile, type DeployTarget } from './samconfig.ts';
 import { promptAtTerminal } from './terminal.ts';
 
 /**
@@ -54,6 +55,12 @@ const findRegion = async (): Promise<string | undefined> => {
     // The SDK throws if it finds no Region.
     return process.env['AWS_DEFAULT_REGION'] ?? process.env['BATON_STATE_MACHINE']?.split(':')[3];
   }
+};
+
+/** The Region that the AWS profile or the variables name. */
+export const findProfileRegion = (options: GlobalOptions): Promise<string | undefined> => {
+  loadVariables(options);
+  return findRegion();
 };
 
 /** If the profile requires MFA, the operator is prompted for the code. */
@@ -154,15 +161,48 @@ export const readStackVariables = async (
   };
 };
 
+/** A role may describe only its own stack, so it is denied wherever that stack is not. */
+const isStackElsewhere = (error: unknown): boolean =>
+  error instanceof BatonError &&
+  ['ValidationError', 'AccessDenied'].includes(String((error.cause as Error | undefined)?.name));
+
+/** Looks where the profile points, and then where samconfig.toml deploys. Options always hold. */
+const findStackVariables = async (
+  options: GlobalOptions,
+  saved: DeployTarget,
+  warn: (line: string) => void,
+): Promise<Record<string, string | undefined>> => {
+  const { env } = process;
+  const named = options.stack ?? env['BATON_STACK'];
+  const first = { stack: named ?? defaultStack, region: env['AWS_REGION'] };
+  const stack = named ?? saved.stack ?? defaultStack;
+  const region = options.region ?? saved.region ?? first.region;
+  if (stack === first.stack && region === first.region) return readStackVariables(stack);
+  try {
+    const variables = await readStackVariables(first.stack);
+    warn(
+      `! Using stack ${first.stack} in ${first.region}, but ${samconfigFile} deploys ${stack} in ${region}. Choose with --stack and --region.`,
+    );
+    return variables;
+  } catch (error) {
+    if (!isStackElsewhere(error)) throw error;
+    env['AWS_REGION'] = region;
+    return readStackVariables(stack);
+  }
+};
+
 /**
- * `--stack` comes first, then the variables, then BATON_STACK, then the stack `baton`. Two sources
- * are never mixed.
+ * `--stack` comes first, then the variables, then BATON_STACK, then the stack `baton`, then the
+ * ejected folder's samconfig.toml. Two sources are never mixed.
  * @throws BatonError InputInvalid, which names everything that is missing.
  */
-export const loadSettings = async (options: GlobalOptions): Promise<void> => {
+export const loadSettings = async (
+  options: GlobalOptions,
+  warn: (line: string) => void = () => undefined,
+): Promise<void> => {
   const { env } = process;
-  loadVariables(options);
-  const region = await findRegion();
+  const saved = await readDeployTarget();
+  const region = (await findProfileRegion(options)) ?? saved.region;
   if (region) env['AWS_REGION'] = region;
   const usesVariables =
     options.stack === undefined &&
@@ -198,9 +238,6 @@ export const loadSettings = async (options: GlobalOptions): Promise<void> => {
     });
   }
   if (!usesVariables) {
-    Object.assign(
-      env,
-      await readStackVariables(options.stack ?? env['BATON_STACK'] ?? defaultStack),
-    );
+    Object.assign(env, await findStackVariables(options, saved, warn));
   }
 };

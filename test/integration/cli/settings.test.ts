@@ -1,13 +1,16 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
+import { text } from 'node:stream/consumers';
+import { afterAll, afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
 import { loadSettings } from '../../../cli/shared/settings.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
+import { closeServer, listen } from '../../../local/loopback.ts';
 import { savedForms } from '../../support/saved-forms.ts';
-import { tempDirForFile } from '../../support/temp-dir.ts';
+import { tempDirForFile, tempDirForTest } from '../../support/temp-dir.ts';
 
 const deployment = loadLocalDeployment();
 const aws = await startAwsServer([localCloudFormation(deployment, () => 'http://127.0.0.1:1')]);
@@ -74,6 +77,81 @@ test('a missing stack and refused credentials give different errors', async () =
   await expect(load({ AWS_ACCESS_KEY_ID: 'OTHER' })).rejects.toThrow(
     'AWS refuses your credentials',
   );
+});
+describe('in a folder whose samconfig.toml deploys ours in eu-west-1', () => {
+  const outputs = ['LeaseTableArn', 'CustodyKeyArn', 'StateMachineArn', 'TopicArn', 'ApprovalsUrl'];
+
+  /** @returns the stack that was found, as NAME@REGION, and the warnings. */
+  const find = async (
+    stacks: readonly string[],
+    variables: object,
+    { options = {}, refusal = 'ValidationError', isEjected = true } = {},
+  ): Promise<string[]> => {
+    const server = createServer((request, response) => {
+      void text(request).then((body) => {
+        const region = request.headers.authorization?.split('/')[2];
+        const stack = `${new URLSearchParams(body).get('StackName')}@${region}`;
+        if (!stacks.includes(stack)) {
+          response.writeHead(400);
+          response.end(`<ErrorResponse><Error><Code>${refusal}</Code></Error></ErrorResponse>`);
+          return;
+        }
+        const members = outputs.map(
+          (key) =>
+            `<member><OutputKey>${key}</OutputKey><OutputValue>${stack}</OutputValue></member>`,
+        );
+        response.end(
+          `<DescribeStacksResponse><DescribeStacksResult><Stacks><member><Outputs>${members.join('')}</Outputs></member></Stacks></DescribeStacksResult></DescribeStacksResponse>`,
+        );
+      });
+    });
+    const previous = process.cwd();
+    process.chdir(tempDirForTest('ejected-'));
+    onTestFinished(() => {
+      process.chdir(previous);
+      return closeServer(server);
+    });
+    writeFileSync(
+      'samconfig.toml',
+      '[default.deploy.parameters]\nstack_name = "ours"\nregion = "eu-west-1"\n',
+    );
+    mkdirSync('guard');
+    if (isEjected) writeFileSync('guard/VERSION', '');
+    Object.assign(env, loggedIn, variables, { AWS_ENDPOINT_URL: await listen(server) });
+    const warnings: string[] = [];
+    await loadSettings({ json: false, verbose: false, ...options }, (line) => warnings.push(line));
+    expect(env['BATON_TABLE']).toContain(`@${env['AWS_REGION']}`);
+    return [String(env['BATON_TABLE']), ...warnings];
+  };
+  const ours = 'ours@eu-west-1';
+  const elsewhere = { AWS_REGION: 'us-east-1' };
+
+  test('that stack is used if no Region is set', async () => {
+    expect(await find([ours], {})).toEqual([ours]);
+  });
+  test.each(['ValidationError', 'AccessDenied'])(
+    'that stack is used after a %s where the profile points',
+    async (refusal) => {
+      expect(await find([ours], elsewhere, { refusal })).toEqual([ours]);
+    },
+  );
+  test('a stack where the profile points still comes first, with a warning', async () => {
+    expect(await find([ours, 'baton@us-east-1'], elsewhere)).toEqual([
+      'baton@us-east-1',
+      expect.stringContaining('samconfig.toml deploys ours in eu-west-1'),
+    ]);
+  });
+  test.each([
+    [{ region: 'us-east-1' }, 'ours in us-east-1'],
+    [{ stack: 'other' }, 'other in eu-west-1'],
+  ])('%j is never overridden', async (options, where) => {
+    await expect(find([ours], elsewhere, { options })).rejects.toThrow(`no stack ${where}`);
+  });
+  test('the file of another application is ignored', async () => {
+    await expect(find([ours], elsewhere, { isEjected: false })).rejects.toThrow(
+      'no stack baton in us-east-1',
+    );
+  });
 });
 test.each(savedForms)('a .env saved as %s is read', async (_, save) => {
   const settings = join(dir, '.env');
