@@ -79,6 +79,7 @@ export const findValidator = async (
       'InputInvalid',
       'the endpoint serves a chain without BABE, such as Asset Hub or another parachain',
       {
+        field: '--rpc',
         fix: 'Give the RPC URL of the relay chain, where validators sign.',
       },
     );

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { firstIssue } from '../../core/parse.ts';
+import { toPrintable } from '../../core/safety/text.ts';
 import { openPrompt } from '../shared/terminal.ts';
 
 /** Line-based prompts at a terminal. */
@@ -25,7 +26,7 @@ export const openTerminal = (): Terminal => {
   const lines = openPrompt();
   return {
     ask: (question) => lines.question(question),
-    print: (line) => void process.stderr.write(`${line}\n`),
+    print: (line) => void process.stderr.write(`${toPrintable(line)}\n`),
     close: () => {
       lines.close();
     },
@@ -79,10 +80,12 @@ export const withBackNavigation = async <T>(
 export interface Question<S extends z.ZodType> {
   /** The field's name in validators.yaml. */
   readonly field: string;
+  /** One line that explains the question. */
+  readonly help?: string | undefined;
   readonly text: string;
   readonly schema: S;
   /** The value of an empty answer. */
-  readonly fallback?: string;
+  readonly fallback?: string | undefined;
   /** Converts the line before the schema validates it. */
   readonly read?: (line: string) => unknown;
 }
@@ -90,7 +93,7 @@ export interface Question<S extends z.ZodType> {
 const tooManyTries = (field: string): BatonError =>
   new BatonError('InputInvalid', `${field} was answered wrongly ${maxTries} times`, {
     field,
-    fix: 'Read README.md, validators.yaml, and run baton init again.',
+    fix: 'Nothing was written. See docs/validators.md, and run the command again.',
   });
 
 /**
@@ -101,7 +104,8 @@ export const prompt = async <S extends z.ZodType>(
   terminal: Terminal,
   question: Question<S>,
 ): Promise<z.input<S>> => {
-  const { field, text, schema, fallback, read = (line) => line } = question;
+  const { field, help, text, schema, fallback, read = (line) => line } = question;
+  if (help !== undefined) terminal.print(`\n${help}`);
   for (let tries = 0; tries < maxTries; tries += 1) {
     const line = (
       await terminal.ask(`${text}${fallback === undefined ? '' : ` [${fallback}]`}: `)
@@ -137,6 +141,27 @@ export const splitList = (line: string): string[] =>
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '');
+
+/**
+ * Repeats an attempt that prompts and then uses the answer, until it throws no BatonError.
+ * @param mayRetry returns false for an error that another answer cannot fix.
+ */
+export const promptUntilAccepted = async <T>(
+  terminal: Terminal,
+  attempt: (isFirstTry: boolean) => Promise<T>,
+  mayRetry: (error: BatonError) => boolean = () => true,
+): Promise<T> => {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await attempt(tries === 1);
+    } catch (error) {
+      if (!(error instanceof BatonError) || tries === maxTries || !mayRetry(error)) throw error;
+      // The same checks serve the options of `baton watch`.
+      terminal.print(`  ${error.message.replace(/^--rpc/, 'The endpoint')}.`);
+      terminal.print(`  ${error.fix.replace('--validator ', '')}`);
+    }
+  }
+};
 
 /**
  * Repeats a group of prompts until their answers are valid together.

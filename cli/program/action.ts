@@ -24,3 +24,9 @@ export type RunOffline = ActionWrapper<Output>;
 
 /** For commands that need a connection to the stack. */
 export type Run = ActionWrapper<Context>;
+
+/** The parser of an option that may be repeated. */
+export const collect = (value: string, previous: readonly string[] = []): string[] => [
+  ...previous,
+  value,
+];

@@ -83,7 +83,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton gate remove hub-1 cedar',
     'baton gate close hub-1',
   ],
-  eject: ['baton eject baton-stack'],
+  eject: ['baton eject baton-stack', 'baton eject . --region eu-west-1 --email ops@example.com'],
   local: [
     'baton local',
     'baton local --file validators.yaml',

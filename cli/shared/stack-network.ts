@@ -10,6 +10,9 @@ const readHasSubnets = async (stack: string): Promise<boolean> => {
   return Boolean(subnets?.ParameterValue);
 };
 
+export const resolveHost = async (host: string): Promise<string[]> =>
+  (await lookup(host, { all: true })).map(({ address }) => address);
+
 /** Makes each query once, because the validators of a fleet share their vantages. */
 export const createStackNetwork = (stack: string): StackNetwork => {
   let hasSubnets: Promise<boolean> | undefined;
@@ -17,9 +20,7 @@ export const createStackNetwork = (stack: string): StackNetwork => {
   return {
     hasSubnets: () => (hasSubnets ??= readHasSubnets(stack)),
     resolve: (host) => {
-      const found =
-        addresses.get(host) ??
-        lookup(host, { all: true }).then((all) => all.map(({ address }) => address));
+      const found = addresses.get(host) ?? resolveHost(host);
       addresses.set(host, found);
       return found;
     },

@@ -58,7 +58,7 @@ const findProblem = async (
 /** @param network undefined in the local cloud, which runs on this machine. */
 export const listUnreachable = async (
   network: StackNetwork | undefined,
-  { vantages }: MonitoredConfig,
+  { vantages }: { readonly vantages: readonly Vantage[] },
 ): Promise<string[]> => {
   if (network === undefined) return [];
   const problems = await Promise.all(vantages.map((vantage) => findProblem(network, vantage)));

@@ -1,8 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import { Option } from 'commander';
-import type { Program, RunOffline } from '../program/action.ts';
-
-const collect = (value: string, previous: readonly string[] = []): string[] => [...previous, value];
+import { collect, type Program, type RunOffline } from '../program/action.ts';
 
 const onceHelp = `
 Exit codes of --once:

@@ -39,7 +39,7 @@ const maxParallelQueries = 4;
 
 /** Asks every chain's monitor at once. The first that recognizes the endpoint decides. */
 const detect = async (
-  { monitors }: DiscoverDeps,
+  { monitors }: Pick<DiscoverDeps, 'monitors'>,
   { vantage, endpoint: plain }: Pick<Match, 'vantage' | 'endpoint'>,
   query: string,
 ): Promise<Match> => {
@@ -143,6 +143,35 @@ const deriveId = ({ chain, name }: FoundValidator, query: string, taken: string[
   return toUniqueName(name ?? '', taken, fallback);
 };
 
+const toTarget = (
+  { connect }: Pick<DiscoverDeps, 'connect'>,
+  vantage: Vantage,
+  signal: AbortSignal,
+): Pick<Match, 'vantage' | 'endpoint'> => ({
+  vantage,
+  endpoint: { url: toBaseUrl(vantage.url), signal, cache: noCache, request: connect(vantage) },
+});
+
+/**
+ * Checks that an endpoint serves a known chain, before the validator is known. A monitor rejects a
+ * name only after it has recognized its chain.
+ * @throws BatonError InputInvalid or EndpointUnreachable.
+ */
+export const checkEndpoint = async (
+  deps: Pick<DiscoverDeps, 'connect' | 'monitors'>,
+  vantage: Vantage,
+): Promise<void> => {
+  const done = new AbortController();
+  setMaxListeners(0, done.signal);
+  try {
+    await detect(deps, toTarget(deps, vantage, done.signal), 'no such validator');
+  } catch (error) {
+    if (!(error instanceof BatonError) || error.field === '--rpc') throw error;
+  } finally {
+    done.abort();
+  }
+};
+
 /** @throws BatonError InputInvalid or EndpointUnreachable. */
 export const discover = async (
   deps: DiscoverDeps,
@@ -160,10 +189,7 @@ export const discover = async (
   const done = new AbortController();
   const { signal } = done;
   setMaxListeners(0, signal);
-  const targets = vantages.map((vantage) => {
-    const url = toBaseUrl(vantage.url);
-    return { vantage, endpoint: { url, signal, cache: noCache, request: deps.connect(vantage) } };
-  });
+  const targets = vantages.map((vantage) => toTarget(deps, vantage, signal));
   try {
     const match = await detectOnAll(deps, targets, { query, waitMs: options.waitMs, signal });
     const rest = await mapAll(others, maxParallelQueries, (other) => findAnother(match, other));

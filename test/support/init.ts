@@ -1,5 +1,10 @@
+import { systemClock } from '../../adapters/os/clock.ts';
+import type { HttpRequest } from '../../chains/http.ts';
+import { monitors } from '../../chains/monitors.ts';
+import type { LookupDeps } from '../../cli/init/lookup.ts';
 import type { Terminal } from '../../cli/init/terminal.ts';
 import { amber } from './core.ts';
+import { PlainCometbft } from './plain-cometbft.ts';
 
 /** Scripted input for `baton init`, line by line. */
 
@@ -29,6 +34,22 @@ export const scriptedTerminal = (
     close: () => undefined,
   };
   return { terminal, questions, printed, remaining };
+};
+
+export const hubChain = new PlainCometbft(systemClock);
+
+/** Every other host serves `hubChain`. */
+const hosts: Readonly<Record<string, HttpRequest>> = {
+  'testnet.example': new PlainCometbft(systemClock, { chainId: 'testnet' }).request,
+  'website.example': async () => ({ status: 200, text: '<html></html>' }),
+  'dead.example': () => Promise.reject(new Error('connection refused')),
+};
+
+export const fakeLookup: LookupDeps = {
+  clock: systemClock,
+  monitors,
+  connect: ({ url }) => hosts[new URL(url).hostname] ?? hubChain.request,
+  resolve: async () => [],
 };
 
 export const hub = ['hub-1', '', 'cosmoshub-4', 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=', ''];
