@@ -13,15 +13,16 @@ import { LocalKms } from './aws/kms.ts';
 import { createSecureParameter } from './aws/parameters.ts';
 import { startAwsServer, type AwsServer, type OnCall, type Service } from './aws/server.ts';
 import { perSite, homeOnly, homeSite, findResourcesByType } from './aws/sites.ts';
-import { localSns, localSts, type Published } from './aws/sts-sns.ts';
+import { localSns, localSts, type Published, type Subscriber } from './aws/sts-sns.ts';
 import { parseDocument, LocalSsm } from './aws/ssm.ts';
-import { localCloudFormation, localCloudWatch, localLambda, localScheduler } from './aws/stack.ts';
+import { localCloudFormation, localLambda, localScheduler } from './aws/stack.ts';
 import { LocalStates } from './aws/states.ts';
 import { Deliveries, toPublished, listSubscriptions } from './aws/subscriptions.ts';
 import { account, region, stack, type Artifacts, type Deployment } from './deployment.ts';
 import { startDynamo } from './dynamo.ts';
 import { LambdaPool } from './lambda/pool.ts';
 import type { Machines } from './machines.ts';
+import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { ownPace, type CloudPace } from './pace.ts';
 import { runSchedules } from './schedules.ts';
 import type { Resolved } from './template/index.ts';
@@ -65,6 +66,9 @@ export interface Cloud {
   readonly states: LocalStates;
   readonly kms: LocalKms;
   readonly lambda: LambdaPool;
+  readonly monitoring: Monitoring;
+  /** The topic's subscriptions. The first is the process that runs the cloud. */
+  readonly subscribers: readonly Subscriber[];
   credentials(arn: string): { accessKeyId: string; secretAccessKey: string };
   /**
    * Puts the CloudWatch alarm of this name into ALARM, and routes its event by the template's
@@ -111,7 +115,7 @@ const credentialsEnv = (credentials: {
 export const buildEndpoints = (dynamo: string, aws: AwsServer): Record<string, string> => ({
   AWS_ENDPOINT_URL_DYNAMODB: dynamo,
   ...Object.fromEntries(
-    ['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS'].map((service) => [
+    ['SFN', 'SSM', 'KMS', 'EC2', 'SNS', 'STS', 'CLOUDWATCH', 'CLOUDWATCH_LOGS'].map((service) => [
       `AWS_ENDPOINT_URL_${service}`,
       aws.endpoint,
     ]),
@@ -188,6 +192,15 @@ const createSsm = (options: CloudOptions, deployment: Deployment, signal: AbortS
   });
 };
 
+const listSubscribers = (deployment: Deployment): Subscriber[] =>
+  [
+    { protocol: 'email', endpoint: 'operator@example.com' },
+    ...listSubscriptions(deployment).map(({ name }) => ({
+      protocol: 'lambda',
+      endpoint: `arn:aws:lambda:${region}:${account}:function:${name}`,
+    })),
+  ].map((item, index) => ({ ...item, arn: `${deployment.topicArn}:${index}`, isConfirmed: true }));
+
 const createServices = (
   options: CloudOptions,
   deployment: Deployment,
@@ -247,20 +260,21 @@ const createServices = (
     policy: buildKeyPolicy(deployment),
     grantDelayMs: 300_000,
   });
+  const subscribers = listSubscribers(deployment);
+  const sns = localSns(onPublish, subscribers);
+  const monitoring = createMonitoring({ deployment, clock, sns, onCall: options.onCall });
   const atHome = [
     states,
     kms,
-    localSns(
-      onPublish,
-      // The process that runs the cloud counts as a subscriber too.
-      ['person', ...listSubscriptions(deployment).keys()].map(
-        (id) => `${deployment.topicArn}:${id}`,
-      ),
-    ),
+    sns,
     localCloudFormation(deployment, () => late.approvalsUrl),
-    localCloudWatch(deployment, clock),
+    monitoring.cloudWatch,
+    monitoring.logs,
     localScheduler(deployment),
-    localLambda(deployment, async (name, event) => late.lambda?.invoke(name, event) ?? notStarted),
+    localLambda(
+      deployment,
+      () => late.lambda ?? { invoke: async () => notStarted, concurrencyLimit: 0 },
+    ),
   ];
   const all = [
     ...atHome.map(homeOnly),
@@ -270,7 +284,7 @@ const createServices = (
     ),
     createSsm(options, deployment, shared.signal),
   ];
-  return { states, kms, all, late };
+  return { states, kms, monitoring, subscribers, all, late };
 };
 
 export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
@@ -279,7 +293,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   const dynamo = await startDynamo(deployment.table);
   const published: Published[] = [];
   const stop = new AbortController();
-  const { states, kms, all, late } = createServices(options, deployment, {
+  const { states, kms, monitoring, subscribers, all, late } = createServices(options, deployment, {
     published,
     signal: stop.signal,
     open: (arn) => aws.principal(arn),
@@ -299,6 +313,7 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
   const pool = new LambdaPool({
     clock,
     logFile: join(dir, 'functions.log'),
+    listener: monitoring.listener,
     functions: deployment.functions.map(
       ({ name, variables, timeoutMs, principal, handler: [, exported] }) => ({
         name,
@@ -343,6 +358,8 @@ export const startCloud = async (options: CloudOptions): Promise<Cloud> => {
     states,
     kms,
     lambda: pool,
+    monitoring,
+    subscribers,
     credentials: (arn) => aws.principal(arn),
     triggerAlarm: async (alarm) => {
       const at = new Date(clock.epochMs()).toISOString();

@@ -1,4 +1,3 @@
-import type { Clock } from '../../core/safety/time.ts';
 import { stack, type Deployment } from '../deployment.ts';
 import type { LambdaPool } from '../lambda/pool.ts';
 import { escapeXml, ServiceError, getText, type RestReply, type Service } from './server.ts';
@@ -7,14 +6,6 @@ import { escapeXml, ServiceError, getText, type RestReply, type Service } from '
  * Fakes of the AWS calls that describe the deployed stack, derived from the template. Used by
  * `--stack`, `doctor` and `fence-test`.
  */
-
-const listProperties = (
-  { resolved }: Deployment,
-  type: string,
-): Readonly<Record<string, unknown>>[] =>
-  Object.values(resolved.resources)
-    .filter(({ Type }) => Type === type)
-    .map(({ Properties }) => Properties);
 
 const requireAction = (served: string, action: string): void => {
   if (action !== served) throw new ServiceError('InvalidAction', `${action} is not served here`);
@@ -38,36 +29,14 @@ export const localCloudFormation = (
       ([key, { Value }]) =>
         `<member><OutputKey>${key}</OutputKey><OutputValue>${escapeXml(Value)}</OutputValue></member>`,
     );
-    const header = `<StackName>${stack}</StackName><StackStatus>CREATE_COMPLETE</StackStatus>`;
+    const parameters = Object.entries(resolved.parameters).map(
+      ([key, value]) =>
+        `<member><ParameterKey>${key}</ParameterKey><ParameterValue>${escapeXml(String(value))}</ParameterValue></member>`,
+    );
+    const header = `<StackName>${stack}</StackName><StackStatus>CREATE_COMPLETE</StackStatus><Parameters>${parameters.join('')}</Parameters>`;
     return `<Stacks><member>${header}<Outputs>${outputs.join('')}</Outputs></member></Stacks>`;
   },
 });
-
-/** No metric is evaluated here, so every alarm stays without data. */
-export const localCloudWatch = (deployment: Deployment, clock: Clock): Service => {
-  const state = { StateValue: 'INSUFFICIENT_DATA', StateUpdatedTimestamp: clock.epochMs() / 1_000 };
-  return {
-    target: 'GraniteServiceVersion20100801',
-    handle: async (action, input) => {
-      requireAction('DescribeAlarms', action);
-      const alarms = (type: string): object[] =>
-        listProperties(deployment, type)
-          .filter(({ AlarmName }) =>
-            String(AlarmName).startsWith(getText(input, 'AlarmNamePrefix')),
-          )
-          .map(({ AlarmName, AlarmActions, ActionsEnabled = true }) => ({
-            AlarmName,
-            AlarmActions,
-            ActionsEnabled,
-            ...state,
-          }));
-      return {
-        MetricAlarms: alarms('AWS::CloudWatch::Alarm'),
-        CompositeAlarms: alarms('AWS::CloudWatch::CompositeAlarm'),
-      };
-    },
-  };
-};
 
 export const localScheduler = (deployment: Deployment): Service => ({
   target: 'Scheduler',
@@ -87,7 +56,10 @@ export const localScheduler = (deployment: Deployment): Service => ({
 
 const invocation = /^\/2015-03-31\/functions\/([\w-]+)\/invocations$/;
 
-export const localLambda = ({ functions }: Deployment, invoke: LambdaPool['invoke']): Service => ({
+export const localLambda = (
+  { functions }: Deployment,
+  pool: () => Pick<LambdaPool, 'invoke' | 'concurrencyLimit'>,
+): Service => ({
   target: 'Lambda',
   actionAt: (path) => {
     if (path.startsWith('/2016-08-19/account-settings')) return 'GetAccountSettings';
@@ -95,15 +67,23 @@ export const localLambda = ({ functions }: Deployment, invoke: LambdaPool['invok
   },
   handle: async (action, input): Promise<RestReply> => {
     if (action === 'GetAccountSettings') {
-      return { body: { AccountLimit: { UnreservedConcurrentExecutions: 1_000 } } };
+      const limit = pool().concurrencyLimit;
+      return {
+        body: {
+          AccountLimit: { ConcurrentExecutions: limit, UnreservedConcurrentExecutions: limit },
+        },
+      };
     }
     const [, name = ''] = invocation.exec(getText(input, 'path')) ?? [];
     if (!functions.some((deployed) => deployed.name === name)) {
       throw new ServiceError('ResourceNotFoundException', `Function not found: ${name}`);
     }
-    const result = await invoke(name, JSON.parse(getText(input, 'body') || '{}'));
+    const result = await pool().invoke(name, JSON.parse(getText(input, 'body') || '{}'));
     if (result.ok) return { body: result.payload };
     const { errorType, errorMessage } = result;
+    if (errorType === 'Lambda.TooManyRequestsException') {
+      throw new ServiceError('TooManyRequestsException', errorMessage);
+    }
     return { body: { errorType, errorMessage }, headers: { 'x-amz-function-error': 'Unhandled' } };
   },
 });

@@ -1,6 +1,6 @@
 import type { Clock } from '../../core/safety/time.ts';
 import type { Resolved } from '../template/index.ts';
-import { ServiceError, getText, type Service, type AwsServer } from './server.ts';
+import { escapeXml, ServiceError, getText, type Service, type AwsServer } from './server.ts';
 import { findResourcesByType, getCallSite } from './sites.ts';
 
 /** Fakes of the STS and SNS calls that Baton makes. */
@@ -66,19 +66,28 @@ const parseAttributes = (input: Record<string, unknown>): Record<string, string>
   return attributes;
 };
 
+export interface Subscriber {
+  readonly arn: string;
+  readonly protocol: string;
+  readonly endpoint: string;
+  isConfirmed: boolean;
+}
+
+/** SNS lists a placeholder instead of the ARN until the subscriber confirms. */
+const formatSubscriber = ({ arn, protocol, endpoint, isConfirmed }: Subscriber): string =>
+  `<member><SubscriptionArn>${isConfirmed ? arn : 'PendingConfirmation'}</SubscriptionArn>` +
+  `<Protocol>${protocol}</Protocol><Endpoint>${escapeXml(endpoint)}</Endpoint></member>`;
+
 export const localSns = (
   onPublish: (published: Published) => void,
-  subscriptions: readonly string[] = [],
+  subscribers: readonly Subscriber[] = [],
 ): Service => {
   let count = 0;
   return {
     target: '2010-03-31',
     handle: async (action, input) => {
       if (action === 'ListSubscriptionsByTopic') {
-        const members = subscriptions.map(
-          (arn) => `<member><SubscriptionArn>${arn}</SubscriptionArn></member>`,
-        );
-        return `<Subscriptions>${members.join('')}</Subscriptions>`;
+        return `<Subscriptions>${subscribers.map(formatSubscriber).join('')}</Subscriptions>`;
       }
       if (action !== 'Publish') {
         throw new ServiceError('InvalidAction', `sns:${action} is not served here`);

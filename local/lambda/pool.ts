@@ -27,6 +27,12 @@ export interface FunctionSpec {
   readonly timeoutMs: number;
 }
 
+export interface PoolListener {
+  /** Receives the complete lines that a function has printed. */
+  readonly onOutput: (name: string, lines: readonly string[]) => void;
+  readonly onThrottle: () => void;
+}
+
 interface Job {
   readonly id: string;
   readonly event: unknown;
@@ -53,6 +59,10 @@ const readJson = async (request: IncomingMessage): Promise<unknown> => {
 };
 
 export class LambdaPool {
+  /** The account's limit on concurrent invocations, of all functions together. */
+  concurrencyLimit = 1_000;
+  #running = 0;
+  readonly #listener: PoolListener | undefined;
   readonly #specs: Map<string, FunctionSpec>;
   readonly #clock: Clock;
   readonly #log: WriteStream;
@@ -67,7 +77,13 @@ export class LambdaPool {
     });
   });
 
-  constructor(options: { functions: readonly FunctionSpec[]; clock: Clock; logFile: string }) {
+  constructor(options: {
+    functions: readonly FunctionSpec[];
+    clock: Clock;
+    logFile: string;
+    listener?: PoolListener;
+  }) {
+    this.#listener = options.listener;
     this.#specs = new Map(options.functions.map((spec) => [spec.name, spec]));
     this.#clock = options.clock;
     this.#log = createWriteStream(options.logFile, { flags: 'a' });
@@ -115,8 +131,12 @@ export class LambdaPool {
     this.#sandboxes.add(sandbox);
     child.stdin.on('error', () => undefined);
     for (const stream of [child.stdout, child.stderr]) {
-      stream.on('data', (chunk: Buffer) => {
+      let partialLine = '';
+      stream.setEncoding('utf8').on('data', (chunk: string) => {
         this.#log.write(chunk);
+        const lines = `${partialLine}${chunk}`.split('\n');
+        partialLine = lines.pop() ?? '';
+        if (lines.length > 0) this.#listener?.onOutput(spec.name, lines);
       });
     }
     child.once('exit', () => {
@@ -207,13 +227,15 @@ export class LambdaPool {
     }
     const queue = this.#queues.get(name) ?? [];
     this.#queues.set(name, queue);
-    if (queue.length >= maxQueue) {
+    if (queue.length >= maxQueue || this.#running >= this.concurrencyLimit) {
+      this.#listener?.onThrottle();
       return Promise.resolve({
         ok: false,
         errorType: 'Lambda.TooManyRequestsException',
-        errorMessage: 'the queue is full',
+        errorMessage: 'Rate Exceeded.',
       });
     }
+    this.#running += 1;
     const result = new Promise<InvokeResult>((done) => {
       queue.push({
         id: randomHex(16),
@@ -227,7 +249,9 @@ export class LambdaPool {
     if (!sandboxes.some(({ waiting }) => waiting) && sandboxes.length < maxSandboxes)
       this.#spawn(spec);
     this.#dispatch(name);
-    return result;
+    return result.finally(() => {
+      this.#running -= 1;
+    });
   }
 
   /** Ends every process by its id. */

@@ -1,3 +1,4 @@
+import { logsTarget } from '../../../local/aws/logs.ts';
 import { ServiceError, type Call as LocalCall } from '../../../local/aws/server.ts';
 import { getCallSite } from '../../../local/aws/sites.ts';
 import type { Deployment } from '../../../local/deployment.ts';
@@ -6,6 +7,7 @@ import type { Resolved } from '../../../local/template/index.ts';
 import type { Call } from '../../safety/sim/clients.ts';
 import { keyId, tableName } from '../../safety/sim/guard-run.ts';
 import { evaluateAccess, type Identity, type AccessRequest } from './ask.ts';
+import { toAlarmRequests, toCloudWatchRequests, toLogsRequests } from './monitoring-requests.ts';
 import { machineContext, buildSession, combineStacks } from './other-stacks.ts';
 import { toAccessRequests } from './requests.ts';
 import type { Stack } from './stack.ts';
@@ -19,7 +21,6 @@ const services: Readonly<Record<string, Call['service']>> = {
   TrentService: 'kms',
   '2016-11-15': 'ec2',
   '2010-03-31': 'sns',
-  GraniteServiceVersion20100801: 'cloudwatch',
   Scheduler: 'scheduler',
   Lambda: 'lambda',
 };
@@ -114,8 +115,14 @@ export class PolicyEnforcer {
     );
   }
 
-  #toAccessRequests({ caller, target, action, input }: LocalCall): AccessRequest[] {
+  #toAccessRequests(localCall: LocalCall): AccessRequest[] {
+    const { caller, target, action, input } = localCall;
+    if (caller.arn === 'cloudwatch.amazonaws.com') return toAlarmRequests(this.#stack, caller.arn);
     const identity = this.#who(caller.arn);
+    if (target === logsTarget) return toLogsRequests(this.#stack, identity, localCall);
+    if (target === 'GraniteServiceVersion20100801') {
+      return toCloudWatchRequests(this.#stack, identity, localCall);
+    }
     const site = getCallSite(caller);
     if (action === 'AssumeRole') {
       const given = ['RoleSessionName', 'ExternalId'].filter((name) => name in input);
@@ -128,7 +135,7 @@ export class PolicyEnforcer {
         },
       ];
     }
-    if (action === 'DescribeStacks') {
+    if (action === 'DescribeStacks' || action === 'DescribeStackEvents') {
       return [
         {
           who: identity,
@@ -190,7 +197,7 @@ export class PolicyEnforcer {
       );
       throw new ServiceError(
         'AccessDeniedException',
-        `not authorized to perform: ${question.action}`,
+        `User: ${caller.arn} is not authorized to perform: ${question.action} on resource: ${question.resource}`,
       );
     }
   }
