@@ -1,5 +1,5 @@
-import { BatonError } from '../../core/errors.ts';
-import { type Clock, type DurationMs, elapsedMs } from '../../core/safety/time.ts';
+import { BatonError, type ErrorCode } from '../../core/errors.ts';
+import { type Clock, type DurationMs, durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { logFailure } from '../os/failure-log.ts';
 
 /**
@@ -7,16 +7,29 @@ import { logFailure } from '../os/failure-log.ts';
  * about what is awaited, so the wait goes on. A refusal ends it at once.
  */
 
-const refusalPattern =
-  /AccessDenied|Unauthorized|AuthFailure|ExpiredToken|InvalidClientTokenId|UnrecognizedClient|CredentialsProvider|^Validation(Error|Exception)$/;
+const credentialErrors =
+  /AuthFailure|ExpiredToken|InvalidClientTokenId|UnrecognizedClient|CredentialsProvider/;
+const permissionErrors = /AccessDenied|Unauthorized/;
+const requestErrors = /^(Validation(Error|Exception)|Invalid(InstanceId|Document|Parameters))$/;
+/** The codes with which Baton wraps a failed request. Any other code is a conclusion of its own. */
+const requestFailures: readonly ErrorCode[] = [
+  'LeaseUnreachable',
+  'WorkflowFailed',
+  'CommandFailed',
+  'KeyServiceFailed',
+];
 
-/** Whether repeating the request cannot help: AWS refused it, or Baton rejected the response. */
-export const isRefusal = (error: unknown): boolean => {
-  if (!(error instanceof Error)) return false;
-  if (refusalPattern.test(error.name)) return true;
-  if (error.cause !== undefined) return isRefusal(error.cause);
-  return error instanceof BatonError && error.reason !== 'ServiceUnreachable';
+/** What AWS objected to, if repeating the request cannot help. */
+export const findRefusal = (error: unknown): 'credentials' | 'permission' | 'request' | null => {
+  if (!(error instanceof Error)) return null;
+  if (credentialErrors.test(error.name)) return 'credentials';
+  if (permissionErrors.test(error.name)) return 'permission';
+  if (requestErrors.test(error.name)) return 'request';
+  if (error instanceof BatonError && !requestFailures.includes(error.code)) return 'request';
+  return findRefusal(error.cause);
 };
+
+export const isRefusal = (error: unknown): boolean => findRefusal(error) !== null;
 
 export interface Wait {
   readonly clock: Clock;
@@ -25,43 +38,59 @@ export interface Wait {
   readonly signal?: AbortSignal | undefined;
 }
 
-/**
- * Repeats a request until it succeeds.
- * @throws the last failure, once the time is up or `isFinal` holds.
- */
-export const retry = async <T>(
-  { clock, limitMs, everyMs, signal }: Wait,
-  request: () => Promise<T>,
-  isFinal: (error: unknown) => boolean = isRefusal,
-): Promise<T> => {
+/** Bounds a wait by its time, and by its number of pauses in case the clock stands still. */
+const startWait = ({ clock, limitMs, everyMs, signal }: Wait) => {
   const startedMs = clock.monotonicMs();
-  for (;;) {
-    try {
-      return await request();
-    } catch (error) {
-      if (isFinal(error) || elapsedMs(startedMs, clock.monotonicMs()) >= limitMs) throw error;
-      logFailure('A request that will be repeated', error);
-    }
-    await clock.sleep(everyMs, signal);
-  }
+  let pausedMs = 0;
+  return {
+    isOver: (): boolean => Math.max(pausedMs, elapsedMs(startedMs, clock.monotonicMs())) >= limitMs,
+    pause: (): Promise<void> => {
+      pausedMs += everyMs;
+      return clock.sleep(everyMs, signal);
+    },
+  };
 };
 
 /**
- * Reads until `isDone` holds or the time is up.
+ * Reads until `isDone` holds or the time is up. A failed read counts as not done.
  * @returns the last value.
- * @throws a refusal, or the failure of the last read.
+ * @throws a failure for which `isFinal` holds, or the failure of the last read.
  */
 export const poll = async <T>(
   wait: Wait,
   read: () => Promise<T>,
   isDone: (value: T) => boolean,
+  isFinal: (error: unknown) => boolean = isRefusal,
 ): Promise<T> => {
-  const { clock, limitMs, everyMs, signal } = wait;
-  const startedMs = clock.monotonicMs();
-  const getLeftMs = (): number => limitMs - elapsedMs(startedMs, clock.monotonicMs());
+  const { isOver, pause } = startWait(wait);
   for (;;) {
-    const value = await retry({ ...wait, limitMs: getLeftMs() }, read);
-    if (isDone(value) || getLeftMs() <= 0) return value;
-    await clock.sleep(everyMs, signal);
+    try {
+      const value = await read();
+      if (isDone(value) || isOver()) return value;
+    } catch (error) {
+      if (isFinal(error) || isOver()) throw error;
+      logFailure('A request that will be repeated', error);
+    }
+    await pause();
   }
 };
+
+/**
+ * Repeats a request until it succeeds.
+ * @throws the last failure, once the time is up or `isFinal` holds.
+ */
+export const retry = <T>(
+  wait: Wait,
+  request: () => Promise<T>,
+  isFinal?: (error: unknown) => boolean,
+): Promise<T> => poll(wait, request, () => true, isFinal);
+
+const retryEveryMs = durationMs(1_000);
+const retryLimitMs = 60_000;
+
+/** Repeats a failed request for a minute, unless AWS has refused it. */
+export const withRetries = <T>(
+  { clock }: { readonly clock: Clock },
+  request: () => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> => retry({ clock, limitMs: retryLimitMs, everyMs: retryEveryMs, signal }, request);

@@ -99,13 +99,6 @@ describe('sending', () => {
   });
   test.each<[string, FakeResponse, FakeResponse, string, object]>([
     [
-      'a search that is refused',
-      new Refusal('AccessDeniedException'),
-      {},
-      'AccessDeniedException',
-      { name: 'AccessDeniedException' },
-    ],
-    [
       'an order that is refused',
       {},
       new Refusal('InvalidInstanceId'),
@@ -132,10 +125,16 @@ describe('sending', () => {
       });
     },
   );
-  test('nothing is sent if the search failed, because it may have been sent before', async () => {
-    const { sent, command } = serving(() => lost);
-    await expect(command.sendOnce(send)).rejects.toThrow('could not be sent');
-    expect(sent.map(({ action }) => action)).toEqual(['ListCommands']);
+  test.each([lost, new Refusal('ThrottlingException'), new Refusal('AccessDeniedException')])(
+    'a failed search does not block the command: %o',
+    async (failure) => {
+      expect(await serving(() => failure).command.sendOnce(send)).toBe(id);
+    },
+  );
+  test('a new nonce is sent without a search', async () => {
+    const { sent, command } = serving(() => ({}));
+    await command.sendOnce({ ...send, isNew: true });
+    expect(sent.map(({ action }) => action)).toEqual(['SendCommand']);
   });
 });
 
@@ -176,8 +175,14 @@ describe('the result', () => {
       ...(status !== 'InProgress' && { isQueued: true }),
     });
   });
-  test('a command that SSM does not know yet is pending', async () => {
-    expect(await getResult(new Refusal('InvocationDoesNotExist'))).toEqual({ outcome: 'pending' });
+  test.each<[string, FakeResponse]>([
+    ['InvocationDoesNotExist', new Refusal('InvocationDoesNotExist')],
+    ['InvalidPluginName', new Refusal('InvalidPluginName')],
+    ['ThrottlingException', new Refusal('ThrottlingException')],
+    ['InternalServerError', new Refusal('InternalServerError')],
+    ['Error', lost],
+  ])('a poll that fails with %s is pending', async (failure, answer) => {
+    expect(await getResult(answer)).toEqual({ outcome: 'pending', failure });
   });
   test.each<[string, Record<string, string>, string]>([
     [
@@ -217,8 +222,7 @@ describe('the result', () => {
       'the last line of its output is not JSON',
     ],
     ['success without output', invocation('Success'), 'the last line of its output is not JSON'],
-    ['a refusal', new Refusal('ThrottlingException'), 'ThrottlingException'],
-    ['no answer', lost, 'Error'],
+    ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ])('%s is unknown', async (_, answer, reason) => {
     expect(await getResult(answer)).toEqual({ outcome: 'unknown', reason });
   });

@@ -9,6 +9,8 @@ import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import { toOneLine } from '../../core/safety/text.ts';
+import { logAndReturn } from '../os/failure-log.ts';
+import { isRefusal } from './poll.ts';
 import type { RemoteClients } from './reach.ts';
 import { withSignal } from './signal.ts';
 
@@ -18,8 +20,11 @@ import { withSignal } from './signal.ts';
  */
 export type CommandResult =
   | { readonly outcome: 'done'; readonly output: unknown }
-  /** `isQueued` is set if SSM says that the agent has not received it. */
-  | { readonly outcome: 'pending'; readonly isQueued?: true }
+  /**
+   * `isQueued` is set if SSM says that the agent has not received it. `failure` names the error of
+   * a poll that got no status, and therefore shows nothing about the agent.
+   */
+  | { readonly outcome: 'pending'; readonly isQueued?: true; readonly failure?: string }
   /** The document ran and failed. `code` is the error code that it printed. */
   | { readonly outcome: 'failed'; readonly reason: string; readonly code?: string }
   | { readonly outcome: 'unknown'; readonly reason: string };
@@ -45,6 +50,14 @@ const pageSize = 50;
 const queuedStatuses: readonly string[] = ['Pending', 'Delayed'];
 // A command that is being cancelled may still succeed.
 const sentStatuses: readonly string[] = ['InProgress', 'Cancelling'];
+
+/** Why a command that did not succeed has no usable result. */
+export const explainCommand = (result: Exclude<CommandResult, { outcome: 'done' }>): string => {
+  if (result.outcome !== 'pending') return result.reason;
+  return result.failure === undefined
+    ? 'the node did not respond in time'
+    : `its status could not be read from SSM (${result.failure})`;
+};
 
 const lastLine = (text: string): string => {
   const trimmed = text.trimEnd();
@@ -118,7 +131,8 @@ export class Command {
   }
 
   /**
-   * Sends the command to this node, or finds an earlier send with the same nonce. The `inspect`
+   * Sends the command to this node, or finds an earlier send with the same nonce. If that search
+   * fails, the command is sent anyway, because every document is safe to run twice. The `inspect`
    * document takes no term.
    * @throws BatonError CommandFailed. The command may still have been sent.
    */
@@ -127,13 +141,19 @@ export class Command {
       validator: ValidatorId;
       term?: Term;
       nonce: string;
+      /** The nonce has never been sent, so there is nothing to search for. */
+      isNew?: boolean;
       extraParameters?: Readonly<Record<string, string>>;
     },
     signal?: AbortSignal,
   ): Promise<string> {
     const comment = `baton ${request.nonce}`;
     try {
-      const earlier = await this.#findEarlierSend(request, comment, signal);
+      const earlier = request.isNew
+        ? undefined
+        : await this.#findEarlierSend(request, comment, signal).catch(
+            logAndReturn('Searching for an earlier command', undefined),
+          );
       if (earlier !== undefined) return earlier;
       const { Command: sent } = await this.#clientAt(request.site).send(
         new SendCommandCommand({
@@ -166,7 +186,10 @@ export class Command {
     }
   }
 
-  /** The status of a command on exactly this node. Never throws: an error becomes `unknown`. */
+  /**
+   * The status of a command on exactly this node. Never throws: a refusal becomes `unknown`, and any
+   * other error `pending`. SSM does not know a command for a moment after it was sent.
+   */
   async result(
     request: CommandTarget & { commandId: string },
     signal?: AbortSignal,
@@ -195,8 +218,10 @@ export class Command {
       if (status !== 'Success') return { outcome: 'unknown', reason: `SSM says ${details}` };
       return parseSuccess(outputLine);
     } catch (cause) {
-      if ((cause as Error).name === 'InvocationDoesNotExist') return { outcome: 'pending' };
-      return { outcome: 'unknown', reason: (cause as Error).name };
+      const { name } = cause as Error;
+      return isRefusal(cause)
+        ? { outcome: 'unknown', reason: name }
+        : { outcome: 'pending', failure: name };
     }
   }
 }

@@ -1,3 +1,4 @@
+import { withRetries } from '../../adapters/aws/poll.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { dayWindow, findOpenWindow } from '../../core/config/daily-window.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -192,7 +193,9 @@ class RealDrill {
       status,
       error,
       cause,
-      timings: computeTimings(await workflow.history(execution)),
+      timings: computeTimings(
+        await withRetries(this.#context, () => workflow.history(execution), this.#signal),
+      ),
     };
     this.#open = null;
     this.legs.push(leg);
@@ -212,10 +215,11 @@ class RealDrill {
     // Reports are a few seconds old, so compare each new one with the head from before it was
     // written.
     let headBefore = await head();
-    let before = await readReports(this.#context, config.id, nodes, this.#signal);
+    const read = () => readReports(this.#context, config.id, nodes, this.#signal);
+    let before = await withRetries(this.#context, read, this.#signal);
     for (let poll = 1; ; poll += 1) {
       await clock.sleep(pollMs, this.#signal);
-      const after = await readReports(this.#context, config.id, nodes, this.#signal);
+      const after = await withRetries(this.#context, read, this.#signal);
       const silent = findSilentNodes([node], [before, after]).length > 0;
       const reason = explainNotReady({
         config,

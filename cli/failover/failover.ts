@@ -1,5 +1,6 @@
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { Execution } from '../../adapters/aws/workflow.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import { isRefusal } from '../../adapters/aws/poll.ts';
+import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { wasWithdrawn, type Ending } from '../../core/failover/history.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -56,6 +57,9 @@ const parseMoveWindow = (
 
 const pollMs = durationMs(1_000);
 const maxPolls = 7_200;
+/** Step Functions is eventually consistent, so it may not know a new execution for a moment. */
+const maxMissingPolls = 30;
+const reportAfterFailures = 5;
 
 /** The approval or attestation that this execution is waiting for, if any. */
 const findOpenQuestion = async (
@@ -103,8 +107,30 @@ export interface EndedExecution extends Execution {
   readonly ending: Ending;
 }
 
+type Progress =
+  | { readonly described: Execution; readonly events: readonly WorkflowEvent[] }
+  | { readonly failure: BatonError };
+
+/** @throws BatonError if repeating the requests cannot help. */
+const readProgress = async (
+  { workflow }: Context,
+  execution: ExecutionName,
+  poll: number,
+): Promise<Progress> => {
+  try {
+    const described = await workflow.describe(execution);
+    return { described, events: await workflow.history(execution) };
+  } catch (error) {
+    if (!(error instanceof BatonError) || isRefusal(error)) throw error;
+    const isMissing = (error.cause as Error | undefined)?.name === 'ExecutionDoesNotExist';
+    if (isMissing && poll >= maxMissingPolls) throw error;
+    logFailure('Following an execution', error);
+    return { failure: error };
+  }
+};
+
 /**
- * Prints each step as it ends, until the execution ends.
+ * Prints each step as it ends, until the execution ends. A failed poll is repeated.
  * @throws the abort reason of `signal`. The execution keeps running.
  */
 export const followExecution = async (
@@ -114,9 +140,21 @@ export const followExecution = async (
 ): Promise<EndedExecution> => {
   let printedSteps = 0;
   let promptedExpiryMs = 0;
+  let failures: BatonError[] = [];
   for (let poll = 0; poll < maxPolls; poll += 1) {
-    const described = await context.workflow.describe(execution);
-    const events = await context.workflow.history(execution);
+    const progress = await readProgress(context, execution, poll);
+    if ('failure' in progress) {
+      failures.push(progress.failure);
+      if (failures.length === reportAfterFailures) {
+        context.output.progress(
+          `! ${progress.failure.message}. The execution is not affected, and this command keeps trying.`,
+        );
+      }
+      await context.clock.sleep(pollMs, signal);
+      continue;
+    }
+    failures = [];
+    const { described, events } = progress;
     const steps = listOperatorSteps(events);
     for (const step of steps.slice(printedSteps)) context.output.progress(formatStep(step));
     printedSteps = Math.max(printedSteps, steps.length);
@@ -133,7 +171,12 @@ export const followExecution = async (
     }
     await context.clock.sleep(pollMs, signal);
   }
-  throw new BatonError('WorkflowFailed', `${execution} is still running after ${maxPolls} checks`, {
+  const cause = failures.at(-1);
+  const message = cause
+    ? `${execution} may still be running after ${maxPolls} checks: ${cause.message}`
+    : `${execution} is still running after ${maxPolls} checks`;
+  throw new BatonError('WorkflowFailed', message, {
+    cause,
     reason: 'StillRunning',
     fix: `baton explain ${execution}`,
   });

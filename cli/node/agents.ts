@@ -1,10 +1,10 @@
-import { isRefusal } from '../../adapters/aws/poll.ts';
+import { isRefusal, withRetries } from '../../adapters/aws/poll.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { formatSiteHint } from '../../core/config/site.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Admin } from './admin.ts';
 import { entryLabel, type NodeEntry } from './entries.ts';
-import { describeFailure, withRetries, setupFailed, toStepError } from './step.ts';
+import { describeFailure, setupFailed, toStepError } from './step.ts';
 import { isOlder } from './versions.ts';
 
 /** The SSM agents of the nodes, through which Baton installs. */

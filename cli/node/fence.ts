@@ -1,3 +1,5 @@
+import { withRetries } from '../../adapters/aws/poll.ts';
+import { explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { NodeConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
@@ -15,20 +17,17 @@ const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<P
   // A repeated `node remove` must send a new command, not find the one that failed.
   const attempt = admin.clock.epochMs();
   const nonce = deriveFenceNonce(lease, attempt);
-  const commandId = await fence.sendOnce({ node: holder, validator, term, nonce });
+  const commandId = await withRetries(admin, () =>
+    fence.sendOnce({ node: holder, validator, term, nonce }),
+  );
   const result = await pollUntil(
     admin,
     commandMs,
     () => fence.result({ commandId, node: holder }),
     ({ outcome }) => outcome !== 'pending',
   );
-  if (result.outcome !== 'done') {
-    return {
-      outcome: 'none',
-      reason: 'reason' in result ? result.reason : 'the node did not respond',
-    };
-  }
-  const report = await admin.records.readReport(validator, holder);
+  if (result.outcome !== 'done') return { outcome: 'none', reason: explainCommand(result) };
+  const report = await withRetries(admin, () => admin.records.readReport(validator, holder));
   const { output } = result;
   const atMs = admin.clock.epochMs();
   return proveStopped(

@@ -1,4 +1,7 @@
 import * as z from 'zod';
+import { withRetries } from '../../adapters/aws/poll.ts';
+import { type CommandResult, explainCommand } from '../../adapters/aws/ssm-command.ts';
+import { formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { Admin } from './admin.ts';
@@ -39,6 +42,19 @@ const encodeJob = (job: InstallJob): string => {
   return Buffer.from(lines + '\n'.repeat(3 - (Buffer.byteLength(lines) % 3))).toString('base64url');
 };
 
+const toJobError = (entry: NodeEntry, commandId: string, result: CommandResult): BatonError => {
+  const { node } = entry;
+  const show = `aws ssm get-command-invocation --command-id ${commandId} --instance-id ${node.id}${formatSiteHint(node)}`;
+  const reason =
+    result.outcome === 'done' ? 'the job printed an unexpected result' : explainCommand(result);
+  return setupFailed(
+    `${entryLabel(entry)}: ${reason}`,
+    result.outcome === 'failed'
+      ? `Correct that on ${node.name}. This shows the job's whole output: ${show}.`
+      : `The job may still run on ${node.name}. This shows its status: ${show}.`,
+  );
+};
+
 /** @returns what is installed afterwards. */
 export const runJob = async (
   admin: Admin,
@@ -48,12 +64,10 @@ export const runJob = async (
   const { install } = admin.at(entry.node);
   const node = entry.node.id;
   const nonce = randomHex(16);
-  const commandId = await install.sendOnce({
-    node,
-    validator: entry.config.id,
-    nonce,
-    extraParameters: { Job: encodeJob({ ...job, runtime: admin.ejected.runtime }) },
-  });
+  const extraParameters = { Job: encodeJob({ ...job, runtime: admin.ejected.runtime }) };
+  const commandId = await withRetries(admin, () =>
+    install.sendOnce({ node, validator: entry.config.id, nonce, extraParameters }),
+  );
   const result = await pollUntil(
     admin,
     jobMs,
@@ -72,10 +86,7 @@ export const runJob = async (
       { fix: `baton status ${entry.config.id}` },
     );
   }
-  throw setupFailed(
-    `${entryLabel(entry)}: ${'reason' in result ? result.reason : 'the node gave no answer'}`,
-    'Mend that.',
-  );
+  throw toJobError(entry, commandId, result);
 };
 
 /** Uploads a file to the stack's bucket. @returns the job fields that refer to it. */

@@ -1,4 +1,4 @@
-import { isRefusal, poll, retry } from '../../adapters/aws/poll.ts';
+import { findRefusal, poll } from '../../adapters/aws/poll.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../shared/context.ts';
@@ -7,6 +7,8 @@ import type { Context } from '../shared/context.ts';
  * The steps of `baton node` and `baton upgrade`. Each detects what is already done, so no state is
  * kept between runs.
  */
+
+export { withRetries } from '../../adapters/aws/poll.ts';
 
 export const rerunHint = 'Then run the same command again: it continues from here.';
 
@@ -21,11 +23,12 @@ export const describeFailure = (error: unknown): string => {
 
 const suggestFix = (error: unknown): string => {
   const { name, code, $fault } = error as Error & { code?: string; $fault?: string };
-  if (/AccessDenied|Unauthorized/.test(name)) return 'Use an administrator of that account.';
+  const refusal = findRefusal(error);
+  if (refusal === 'permission') return 'Use an administrator of that account.';
   if (/Throttl|RequestLimitExceeded|SlowDown/.test(name) || $fault === 'server') {
     return 'AWS is limiting or failing requests, so wait a few minutes.';
   }
-  if (isRefusal(error) && !name.startsWith('Validation')) {
+  if (refusal === 'credentials') {
     return 'Renew your AWS credentials, and check them with: aws sts get-caller-identity.';
   }
   if (name === 'TimeoutError' || /^E(CONN|TIMEDOUT|NOTFOUND|AI_|NET|HOST|PIPE)/.test(code ?? '')) {
@@ -58,7 +61,6 @@ export const runStep = async <T>(
 };
 
 const everyMs = durationMs(1_000);
-const retryMs = 60_000;
 
 /**
  * Polls until `isDone` or the time is up. A failed read counts as not done.
@@ -71,9 +73,3 @@ export const pollUntil = <T>(
   read: () => Promise<T>,
   isDone: (value: T) => boolean,
 ): Promise<T> => poll({ clock, limitMs, everyMs }, read, isDone);
-
-/** Repeats a failed request for a minute, unless AWS has refused it. */
-export const withRetries = <T>(
-  { clock }: Pick<Context, 'clock'>,
-  read: () => Promise<T>,
-): Promise<T> => retry({ clock, limitMs: retryMs, everyMs }, read);

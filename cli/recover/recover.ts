@@ -1,3 +1,4 @@
+import { withRetries } from '../../adapters/aws/poll.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -84,11 +85,10 @@ const waitForNextStep = async (
   config: ValidatorConfig,
   options: { node: NodeConfig; caller: string; wait: boolean },
 ): Promise<{ reading: RecoveryReading; next: Exclude<NextStep, { step: 'wait' }> }> => {
+  const read = () =>
+    readRecoveryState(context, config.id, { to: options.node, caller: options.caller });
   for (let count = 1; ; count += 1) {
-    const reading = await readRecoveryState(context, config.id, {
-      to: options.node,
-      caller: options.caller,
-    });
+    const reading = await (count === 1 ? read() : withRetries(context, read));
     const next = decideNextStep(reading.state);
     if (count === 1) printFindings(context, { config, caller: options.caller }, reading);
     if (next.step !== 'wait') return { reading, next };

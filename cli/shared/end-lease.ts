@@ -1,3 +1,4 @@
+import { withRetries } from '../../adapters/aws/poll.ts';
 import type { Retirement } from '../../adapters/aws/past-configs.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -102,7 +103,7 @@ const seekEvidence = async (
     const waitedMs = elapsedMs(startedMs, clock.monotonicMs());
     const seekers: Partial<Record<EvidenceKind, () => Promise<Proof>>> = {
       relinquished: async () => proveRelinquished(lease, report, { atMs: clock.epochMs() }),
-      lapsed: () => proveLapse(context, config, lease, waitedMs),
+      lapsed: () => withRetries(context, () => proveLapse(context, config, lease, waitedMs)),
       // As in a failover, the guard is asked first.
       ...(stop && waitedMs >= config.timing.softFenceMs ? { stopped: () => stop(lease) } : {}),
     };
@@ -114,7 +115,7 @@ const seekEvidence = async (
       reasons.push(`${kind}: ${proof.reason}`);
     }
     await clock.sleep(pollMs);
-    report = await records.readReport(lease.validator, lease.holder);
+    report = await withRetries(context, () => records.readReport(lease.validator, lease.holder));
   }
   return { reasons, liveReport: report?.sequence === first?.sequence ? undefined : report };
 };

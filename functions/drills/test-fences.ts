@@ -1,3 +1,4 @@
+import { explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
@@ -60,7 +61,10 @@ const testStopCommand = async ({
     clock,
     send: () => {
       nonce = deps.randomHex(nonceBytes);
-      return inspectCommand.sendOnce({ node, site, validator: config.id, nonce }, signal);
+      return inspectCommand.sendOnce(
+        { node, site, validator: config.id, nonce, isNew: true },
+        signal,
+      );
     },
     result: (commandId) => inspectCommand.result({ commandId, node, site }, signal),
     isFinal: ({ outcome }) => outcome === 'failed',
@@ -77,8 +81,11 @@ const testStopCommand = async ({
       how: `The inspect document failed on the node: ${result.reason}`,
     };
   }
-  if (result.outcome === 'unknown') {
-    return { code: 'CommandNotRun', how: `The result of the command is unknown: ${result.reason}` };
+  if (result.outcome === 'unknown' || result.failure !== undefined) {
+    return {
+      code: 'CommandNotRun',
+      how: `The result of the command is unknown: ${explainCommand(result)}`,
+    };
   }
   return { code: 'CommandNotRun', how: 'The agent did not run the command in time.' };
 };

@@ -66,6 +66,11 @@ test.each<[string, Machine, number]>([
   ['the ping has failed on the machine', { ping: failed }, 28_750],
   ['the agent is alive, and cannot stop the validator', { ping: done, command: failed }, 250],
   ['SSM does not show the ping', { ping: { outcome: 'unknown', reason: 'Throttled' } }, 10_000],
+  [
+    'the poll of the ping fails',
+    { ping: { outcome: 'pending', failure: 'ThrottlingException' } },
+    10_000,
+  ],
   ['the ping is from before an approval', { ping: inProgress, pingAgeMs: 300_000 }, 10_000],
   ['there is no ping, and the command is not delivered', { command: queued }, 2_000],
   ['there is no ping, and the command may be running', {}, 10_000],

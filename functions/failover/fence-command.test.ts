@@ -166,3 +166,16 @@ test('a command stored and sent by an earlier release is picked up', async () =>
     evidence: { by: 'SSM command old' },
   });
 });
+
+test('a failed poll ends no command: it is named, and the proof is taken from the next poll', async () => {
+  const commands: SentCommands = { sent: [], ends: new Map() };
+  results['c-1'] = { outcome: 'pending', failure: 'ThrottlingException' };
+  await poll(2_000, commands);
+  expect(await poll(20_000, commands)).toEqual({
+    outcome: 'none',
+    reason: 'the command was sent, but its status could not be read from SSM (ThrottlingException)',
+  });
+  results['c-1'] = done(0);
+  expect((await poll(21_000, commands)).outcome).toBe('proof');
+  expect(sent()).toEqual(nonces(1));
+});

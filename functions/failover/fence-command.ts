@@ -1,5 +1,5 @@
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
-import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
+import { type CommandResult, explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
@@ -52,6 +52,8 @@ export interface FenceCommandContext {
   readonly signal: AbortSignal;
 }
 
+const onItsWay = 'the command is on its way';
+
 const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
 /** Reads the commands sent in this term, including those of earlier invocations. */
@@ -88,7 +90,8 @@ const send = async (
   const nonce = deriveFenceNonce(lease, attempt);
   // The first command keeps the stored format that the first release reads.
   const intent = sent[attempt] ?? (attempt === 0 ? { nonce } : { nonce, waitedMs });
-  if (!sent[attempt]) {
+  const isNew = !sent[attempt];
+  if (isNew) {
     await records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt);
   }
   sent[attempt] = intent;
@@ -99,6 +102,7 @@ const send = async (
       validator: lease.validator,
       term: lease.term,
       nonce,
+      isNew,
     },
     signal,
   );
@@ -131,7 +135,13 @@ const checkCommand = async (
     signal,
   );
   if (attempt === sent.length - 1) commands.latest = toLatest(result);
-  if (result.outcome === 'pending') return noProof('the command is on its way');
+  if (result.outcome === 'pending') {
+    return noProof(
+      result.failure === undefined
+        ? onItsWay
+        : `the command was sent, but ${explainCommand(result)}`,
+    );
+  }
   const proof =
     result.outcome === 'done'
       ? proveStopped(
@@ -197,7 +207,7 @@ export const stopByCommand = async (
     return checkCommand(context, commands, attempt);
   }
   const reason = ends.get(last);
-  if (reason === undefined) return noProof('the command is on its way');
+  if (reason === undefined) return proofs[last] ?? noProof(onItsWay);
   const next =
     sent.length < maxFenceCommands
       ? `the next one is sent in ${Math.ceil((dueMs - waitedMs) / 1_000)} s`

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
+import { type CommandResult, explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import {
@@ -110,8 +110,7 @@ export const startUnits = async (
   }).catch((error: Error): CommandResult => ({ outcome: 'failed', reason: error.message }));
 };
 
-export const explainCommand = (result: Exclude<CommandResult, { outcome: 'done' }>): string =>
-  result.outcome === 'pending' ? 'no answer' : result.reason;
+export { explainCommand };
 
 /** Its height is compared with the other nodes', so that Rejoin needs no vantage. */
 const explainUnfit = ({ config, node }: RejoinAttempt, reports: Reports): string | null => {

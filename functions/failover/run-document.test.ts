@@ -53,3 +53,24 @@ test.each<[string, CommandResult[], CommandResult, number[]]>([
 test('does not retry when there is no time left', async () => {
   expect(await tryWith([busy, done], 3_000)).toEqual({ result: busy, sentMs: [0] });
 });
+
+test.each([
+  ['ThrottlingException', 2, 'done'],
+  ['AccessDeniedException', 1, 'thrown'],
+  ['InvalidInstanceId', 1, 'thrown'],
+])('a send that fails once with %s is made %i times', async (name, expectedSends, expected) => {
+  const clock = new VirtualClock();
+  let sends = 0;
+  const send = async (): Promise<string> => {
+    sends += 1;
+    if (sends === 1) throw Object.assign(new Error(), { name });
+    return 'id';
+  };
+  const outcome = await clock
+    .run(runDocument({ clock, send, result: async () => done, limitMs: 45_000, signal: never }))
+    .then(
+      (result) => result.outcome,
+      () => 'thrown',
+    );
+  expect([sends, outcome]).toEqual([expectedSends, expected]);
+});

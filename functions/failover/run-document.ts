@@ -1,3 +1,4 @@
+import { retry } from '../../adapters/aws/poll.ts';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 
@@ -22,6 +23,9 @@ const maxAttempts = 3;
 const pollMs = durationMs(500);
 /** The delay before the second attempt. It is doubled before the third. */
 const retryDelayMs = 3_000;
+/** How long a send that SSM throttles or drops is repeated. */
+const sendLimitMs = 10_000;
+const sendEveryMs = durationMs(2_000);
 
 /** Returns the result of the last attempt, which is `pending` if time ran out. */
 export const runDocument = async (options: RunDocumentOptions): Promise<CommandResult> => {
@@ -29,7 +33,10 @@ export const runDocument = async (options: RunDocumentOptions): Promise<CommandR
   const startedMs = clock.monotonicMs();
   const leftMs = (): number => limitMs - elapsedMs(startedMs, clock.monotonicMs());
   for (let attempt = 0; ; attempt += 1) {
-    const commandId = await options.send(attempt);
+    const commandId = await retry(
+      { clock, signal, limitMs: Math.min(sendLimitMs, leftMs()), everyMs: sendEveryMs },
+      () => options.send(attempt),
+    );
     let result = await options.result(commandId);
     while (result.outcome === 'pending' && leftMs() > 0) {
       await clock.sleep(pollMs, signal);

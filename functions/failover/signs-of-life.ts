@@ -41,12 +41,14 @@ const readPing = async ({
   if (pass.isPingFinished === true) return 'finished';
   const ping = pass.silence?.node === lease.holder ? pass.silence.ping : undefined;
   if (ping === undefined || deps.clock.epochMs() - ping.atMs > maxPingAgeMs) return 'none';
-  const { outcome } = await deps.fenceCommand.result(
+  const result = await deps.fenceCommand.result(
     { commandId: ping.commandId, node: lease.holder },
     AbortSignal.any([signal, deps.clock.timeout(pingReadMs)]),
   );
-  if (outcome === 'unknown') return 'none';
-  pass.isPingFinished = outcome !== 'pending';
+  if (result.outcome === 'unknown') return 'none';
+  // A failed poll must not make a live agent look silent, which would cut the power early.
+  if (result.outcome === 'pending' && result.failure !== undefined) return 'none';
+  pass.isPingFinished = result.outcome !== 'pending';
   return pass.isPingFinished ? 'finished' : 'unfinished';
 };
 

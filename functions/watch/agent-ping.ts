@@ -54,7 +54,7 @@ export class AgentPing {
     const { clock, randomHex, inspectCommand } = this.#deps;
     const { config, node } = this.#target;
     inspectCommand
-      .sendOnce({ node, validator: config.id, nonce: randomHex(16) }, signal)
+      .sendOnce({ node, validator: config.id, nonce: randomHex(16), isNew: true }, signal)
       .then((commandId) => {
         this.#sent = { ping: { commandId, atMs: clock.epochMs() }, sentMs: clock.monotonicMs() };
       })

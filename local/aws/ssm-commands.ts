@@ -115,7 +115,12 @@ export class CommandLog {
     const command = this.#commands.find(
       ({ id, node }) => id === input['CommandId'] && node === input['InstanceId'],
     );
-    if (!command || atMs - command.sentMs < this.#visibleAfterMs) {
+    const ageMs = atMs - (command?.sentMs ?? atMs);
+    // The invocation appears first, and its step a moment later.
+    if (command && ageMs >= this.#visibleAfterMs / 2 && ageMs < this.#visibleAfterMs) {
+      throw new ServiceError('InvalidPluginName', '');
+    }
+    if (!command || ageMs < this.#visibleAfterMs) {
       throw new ServiceError(
         'InvocationDoesNotExist',
         'the command ID and managed node ID you specified did not match any invocations',

@@ -157,7 +157,13 @@ test('an activation waits until SSM knows the new role', async () => {
   expect(await site.machines.register('birch', machineRole(admin, site))).toHaveProperty('code');
 });
 
-test.each(['DescribeStacks', 'DescribeInstanceInformation'])(
+test.each([
+  'DescribeStacks',
+  'DescribeInstanceInformation',
+  'ListCommands',
+  'SendCommand',
+  'GetCommandInvocation',
+])(
   'the installation succeeds although two of three %s requests are throttled',
   async (throttled) => {
     let count = 0;
@@ -180,6 +186,17 @@ test('a wait whose polls keep failing ends at its deadline, and names the last f
     }
   });
   await expect(add()).rejects.toThrow(/after 31 minutes.*ThrottlingException: Rate exceeded/);
+});
+
+test('a job whose status stays unreadable names the failure, and how to look at the job', async () => {
+  const { add, inventory } = await setUp(({ action }) => {
+    if (action === 'GetCommandInvocation') throw new ServiceError('ThrottlingException', '');
+  });
+  inventory.restartsAgent.add(amber);
+  await expect(add()).rejects.toMatchObject({
+    message: 'hub-1/amber: its status could not be read from SSM (ThrottlingException)',
+    fix: expect.stringMatching(/may still run.*aws ssm get-command-invocation/) as string,
+  });
 });
 
 test.each(['DescribeStacks', 'DescribeInstanceInformation'])(

@@ -3,6 +3,12 @@ import { edit, quick, test, type Bug } from '../bug.ts';
 /** What counts as powered off, and the adapters that cut the power. */
 export const powerBugs: readonly Bug[] = [
   {
+    name: 'failed-poll-is-a-silent-agent',
+    story: 'A throttled poll of the ping counts as a silent agent, so a live machine loses power.',
+    edits: [edit('functions/failover/signs-of-life.ts', 'result.failure !== undefined', 'false')],
+    catchers: [test('functions/failover/cut-power.test.ts')],
+  },
+  {
     name: 'power-order-skipped-when-off',
     story: 'A machine that shows Off gets no power-off order, but counts as ordered.',
     edits: [
