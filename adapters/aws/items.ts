@@ -50,6 +50,8 @@ export const itemKeys = {
   fleet: () => 'fleet',
   /** A validator without nodes, and the list of them. */
   monitored: (validator: string) => `config#${validator}#monitored`,
+  /** Shows every operator that a key is sealed, which only a custodian can read. */
+  sealNote: (validator: string) => `config#${validator}#sealed`,
   monitoredList: () => 'config##monitored',
   /** The operators' adoption of a restored table. */
   table: () => 'table',

@@ -100,6 +100,15 @@ export class MonitoredRecords {
     return putIf(this.#table, itemKeys.monitored(config.id), item, condition);
   }
 
+  /** Only for advice. No decision about a key may rely on it. */
+  async hasSealNote(validator: ValidatorId): Promise<boolean> {
+    return (await readItem(this.#table, itemKeys.sealNote(validator))) !== undefined;
+  }
+
+  async writeSealNote(validator: ValidatorId, atMs: number): Promise<void> {
+    await putIf(this.#table, itemKeys.sealNote(validator), { atMs }, null);
+  }
+
   addToList(validators: readonly ValidatorId[]): Promise<void> {
     return updateIdList(this.#table, itemKeys.monitoredList(), (current) => [
       ...new Set([...current, ...validators]),

@@ -1,12 +1,16 @@
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
+import {
+  buildMonitoredStatus,
+  isAwaitingFirstProbe,
+  type MonitoredSnapshot,
+} from '../../core/view/monitored-status.ts';
 import { readMonitoredSnapshots } from '../../functions/queries/monitored.ts';
 import { findStackWarning } from '../plan/monitored-changes.ts';
 import type { Context } from '../shared/context.ts';
 import { diagnose, fail, ok, type Diagnosis, type Finding } from './finding.ts';
 
-/** Checks that the watch can see the validators without nodes. Nothing else can fail for them. */
+/** Checks that the watch can see the validators that are not enrolled. */
 
 const readMs = durationMs(30_000);
 const concurrency = 20;
@@ -16,11 +20,13 @@ const diagnoseMonitored = (snapshot: MonitoredSnapshot, stackWarning: string | n
   const status = `baton status ${snapshot.validator}`;
   if (stackWarning !== null) return fail(stackWarning, 'baton upgrade');
   if (snapshot.readErrors.malformed !== null) return fail(healthWhy, 'baton apply validators.yaml');
+  if (isAwaitingFirstProbe(snapshot)) return diagnose('unchecked', healthWhy, status);
   if (health === 'unknown') {
     return diagnose('unknown', healthWhy, 'See docs/runbooks/DutyHealthSilent.md.');
   }
   if (health === 'unobservable') return fail(duty?.details ?? healthWhy, 'Check the vantage URLs.');
-  const seen = `The watch monitors it. It has no nodes, so Baton cannot fail over. ${healthWhy}`;
+  const reason = snapshot.prepared ? 'It is not enrolled' : 'It has no nodes';
+  const seen = `The watch monitors it. ${reason}, so Baton cannot fail over. ${healthWhy}`;
   return health === 'healthy' || health === 'suspect' ? ok(seen) : diagnose('warn', seen, status);
 };
 

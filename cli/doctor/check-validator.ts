@@ -32,7 +32,7 @@ import {
   checkVantages,
 } from './check-config.ts';
 
-/** Checks whether a failover could succeed now. Pure: doctor.ts does the I/O. */
+/** Checks whether a failover could succeed now. Pure: read-validator.ts does the I/O. */
 
 /** The state that all validators share. */
 export interface FleetReading {
@@ -52,6 +52,8 @@ export interface FleetReading {
 
 export interface ValidatorReading {
   readonly validator: ValidatorId;
+  /** It is not enrolled, so it needs no lease, key or drill yet. */
+  readonly isPrepared?: boolean;
   readonly caller: Observed<string>;
   readonly config: Observed<ValidatorConfig | undefined>;
   readonly lease: Observed<Lease | undefined>;
@@ -414,6 +416,8 @@ const runValidatorChecks = (
   ];
 };
 
+const enrolledChecks = ['lease', 'key', 'drill', 'armed'];
+
 /** If the validator's configuration cannot be read, that is the only finding. */
 export const checkValidatorReading = (
   reading: ValidatorReading,
@@ -431,5 +435,7 @@ export const checkValidatorReading = (
           checkObserved(reading.config, `baton status ${validator}`, missing),
         ] as const,
       ];
-  return diagnoses.map(([check, node, diagnosis]) => ({ check, validator, node, ...diagnosis }));
+  return diagnoses
+    .filter(([check]) => !reading.isPrepared || !enrolledChecks.includes(check))
+    .map(([check, node, diagnosis]) => ({ check, validator, node, ...diagnosis }));
 };

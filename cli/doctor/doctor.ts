@@ -1,34 +1,19 @@
-import { registry } from '../../chains/registry.ts';
-import { getActivePause } from '../../core/failover/pause.ts';
-import { findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { listMonitored } from '../../functions/queries/monitored.ts';
-import { findQuarantined } from '../../functions/queries/quarantine.ts';
-import { readReports, idleReportTimeoutMs } from '../../functions/queries/reports.ts';
-import { isClaimActive } from '../../functions/queries/validator.ts';
-import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { parseValidator, type Context } from '../shared/context.ts';
-import {
-  countByState,
-  observedValue,
-  findWorstState,
-  type Finding,
-  type Observed,
-} from './finding.ts';
-import { checkClients } from './check-client.ts';
-import { checkDeployment, checkMachines } from './check-stack.ts';
-import {
-  checkFleet,
-  checkValidatorReading,
-  type FleetReading,
-  type ValidatorReading,
-} from './check-validator.ts';
-import { readClients, readDeployed, readMachines, observe } from './read.ts';
+import { countByState, observedValue, findWorstState, type Finding } from './finding.ts';
+import { checkDryRun } from './check-dry-run.ts';
+import { checkValidators } from './check-nodes.ts';
+import { formatStages } from './format-stages.ts';
+import { readStages, type Examination } from './read-stages.ts';
+import type { Subject } from './read-validator.ts';
+import { checkDeployment } from './check-stack.ts';
+import { checkFleet, type FleetReading } from './check-validator.ts';
+import { readDeployed, observe } from './read.ts';
 import { checkEndpoints } from './check-endpoints.ts';
 import { checkMonitored } from './check-monitored.ts';
-import { checkOutage } from './check-outage.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
 import { checkWatchers } from './check-watchers.ts';
@@ -43,81 +28,11 @@ export interface DoctorOptions {
   readonly vault?: boolean;
   /** Also list the checks that passed. */
   readonly all?: boolean;
+  /** The local validators.yaml, which shows the nodes that are not stored yet. */
+  readonly file?: string;
 }
 
-/** Validators read concurrently. */
-const maxConcurrency = 20;
-const pollMs = durationMs(1_000);
-const maxPolls = idleReportTimeoutMs / pollMs;
 const readMs = durationMs(10_000);
-
-type FirstReading = Omit<ValidatorReading, 'reports'> & {
-  readonly first: Observed<ReportSnapshot>;
-};
-
-const readValidator = async (
-  context: Context,
-  validator: ValidatorId,
-  caller: Observed<string>,
-  options: DoctorOptions,
-): Promise<FirstReading> => {
-  const { records, clock } = context;
-  const signal = clock.timeout(readMs);
-  const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
-    observe(records.readConfig(validator, signal).then((found) => found?.config)),
-    observe(context.lease.read(validator, signal)),
-    observe(
-      records.readPause(validator, signal).then((found) => getActivePause(found, clock.epochMs())),
-    ),
-    observe(records.readHistory(validator, signal)),
-    observe(context.fenceTests.read(validator, signal)),
-    options.vault
-      ? observe(records.readVault(validator, signal).then((found) => found !== undefined))
-      : null,
-  ]);
-  const currentLease = observedValue(lease);
-  const claimRunning: Observed<boolean> = currentLease
-    ? await observe(isClaimActive(context, currentLease, signal))
-    : { value: true };
-  const nodes = observedValue(config)?.nodes.map(({ id }) => id) ?? [];
-  const [quarantined, first] = await Promise.all([
-    observe(findQuarantined(context, validator, nodes, signal)),
-    observe(readReports(context, validator, nodes, signal)),
-  ]);
-  return {
-    validator,
-    caller,
-    config,
-    lease,
-    pause,
-    history,
-    fenceTest,
-    vault,
-    claimRunning,
-    quarantined,
-    first,
-  };
-};
-
-/**
- * Polls the reports until each guard has written a new one, for at most half a minute. A single
- * read cannot show that a guard is alive.
- */
-const watchReports = async (context: Context, reading: FirstReading): Promise<ValidatorReading> => {
-  const before = reading.first;
-  if (!('value' in before)) return { ...reading, reports: before };
-  const nodes = observedValue(reading.config)?.nodes.map(({ id }) => id) ?? [];
-  for (let poll = 1; ; poll += 1) {
-    await context.clock.sleep(pollMs);
-    const after = await observe(
-      readReports(context, reading.validator, nodes, context.clock.timeout(readMs)),
-    );
-    if (!('value' in after)) return { ...reading, reports: after };
-    if (poll >= maxPolls || findSilentNodes(nodes, [before.value, after.value]).length === 0) {
-      return { ...reading, reports: { value: { before: before.value, after: after.value } } };
-    }
-  }
-};
 
 const readIds = async (
   context: Context,
@@ -159,49 +74,33 @@ const exitCodeByState = {
   unknown: exitCodes.unreachable,
 } as const;
 
-/**
- * Checks every precondition of a failover that is visible from here, for one validator or for all.
- * Changes nothing.
- */
-export const runChecks = async (
+const examine = async (
   context: Context,
   only: ValidatorId | undefined,
   options: DoctorOptions,
-): Promise<Finding[]> => {
+): Promise<Examination> => {
   const [stack, deployed] = await Promise.all([readStack(context), readDeployed(context)]);
   const ids = only === undefined ? (observedValue(stack.fleet) ?? []) : [only];
-  const validators = ids.filter((id) => !stack.monitored.has(id));
   const monitored = await checkMonitored(
     context,
     ids.filter((id) => stack.monitored.has(id)),
   );
-  const readings = await mapConcurrently(validators, maxConcurrency, (validator) =>
-    readValidator(context, validator, stack.caller, options),
-  );
-  const watched = await Promise.all(readings.map((reading) => watchReports(context, reading)));
-  const isHomeRegion = (region: string): boolean =>
-    context.stackReader.at({ region }) === undefined;
-  const machines = await mapConcurrently(readings, maxConcurrency, async ({ config }) => {
-    const loaded = observedValue(config);
-    if (!loaded) return [];
-    const [facts, clients] = await Promise.all([
-      readMachines(context, loaded),
-      readClients(context, loaded),
-    ]);
-    return [
-      ...checkOutage(loaded, isHomeRegion),
-      ...checkMachines(facts, loaded),
-      ...checkClients(loaded, clients),
-    ];
-  });
+  const subjects: Subject[] = [
+    ...ids.filter((id) => !stack.monitored.has(id)).map((validator) => ({ validator })),
+    ...monitored.snapshots.flatMap(({ validator, prepared }) =>
+      prepared ? [{ validator, prepared }] : [],
+    ),
+  ];
+  const validators = await checkValidators(context, subjects, { ...options, caller: stack.caller });
+  const { readings } = validators;
   const nowMs = context.clock.epochMs();
-  const validatorFindings = watched.flatMap((snapshot, index) => [
-    ...checkValidatorReading(snapshot, { nowMs, chains: registry }),
-    ...(machines[index] ?? []),
-  ]);
   // The fleet-wide checks need every validator's configuration.
   const configs = readings.flatMap(({ config }) => observedValue(config) ?? []);
-  const allConfigs = [...configs, ...monitored.snapshots.flatMap(({ config }) => config ?? [])];
+  const enrolled = readings.flatMap(({ config, isPrepared }) =>
+    isPrepared ? [] : (observedValue(config) ?? []),
+  );
+  const allConfigs = [...enrolled, ...monitored.snapshots.flatMap(({ config }) => config ?? [])];
+  const dryRun = await checkDryRun(context, enrolled);
   const fleetFindings =
     only === undefined
       ? [
@@ -210,26 +109,38 @@ export const runChecks = async (
           ...checkSharedMachines(configs),
         ]
       : [];
-  return [
+  const findings = [
     ...checkFleet(stack, nowMs),
     ...checkDeployment(deployed, nowMs),
     ...fleetFindings,
-    ...validatorFindings,
+    ...dryRun,
+    ...validators.findings,
     ...monitored.findings,
     ...(await checkEndpoints(context, allConfigs)),
   ];
+  const isFleetKnown = 'value' in stack.fleet;
+  return { findings, readings, monitored: monitored.snapshots, isFleetKnown };
 };
+
+/**
+ * Checks every precondition of a failover that is visible from here, for one validator or for all.
+ * Changes nothing.
+ */
+export const runChecks = async (
+  context: Context,
+  only: ValidatorId | undefined,
+  options: DoctorOptions,
+): Promise<Finding[]> => (await examine(context, only, options)).findings;
 
 export const doctor = async (
   context: Context,
   name: string | undefined,
   options: DoctorOptions,
 ): Promise<CommandResult<'doctor'>> => {
-  const findings = await runChecks(
-    context,
-    name === undefined ? undefined : parseValidator(name),
-    options,
-  );
+  const only = name === undefined ? undefined : parseValidator(name);
+  const examination = await examine(context, only, options);
+  const { findings } = examination;
+  const stages = await readStages(context, examination, { only, file: options.file });
   const counts = countByState(findings);
   const summary = `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;
   const order = ['fail', 'unknown', 'warn', 'unchecked', ...(options.all ? ['ok'] : [])];
@@ -238,6 +149,7 @@ export const doctor = async (
     lines: [
       ...shown.flatMap(formatFinding),
       options.all ? summary : `${summary} Add --all to list what is ok.`,
+      ...(examination.isFleetKnown ? ['', ...formatStages(stages)] : []),
     ],
     json: { counts, findings },
     exitCode: exitCodeByState[findWorstState(findings)],

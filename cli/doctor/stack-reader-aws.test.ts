@@ -1,3 +1,4 @@
+import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { KMSClient } from '@aws-sdk/client-kms';
@@ -75,6 +76,7 @@ const setUp = (
     clients: {
       ssm: client(new SSMClient(options)),
       kms: client(new KMSClient(options)),
+      cloudformation: client(new CloudFormationClient(options)),
       cloudwatch: client(new CloudWatchClient(options)),
       sns: client(new SNSClient(options)),
       scheduler: client(new SchedulerClient(options)),

@@ -1,3 +1,4 @@
+import { DescribeStacksCommand, type CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { DescribeAlarmsCommand, type CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { DescribeInstancesCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import { DescribeKeyCommand, type KMSClient } from '@aws-sdk/client-kms';
@@ -27,6 +28,7 @@ export interface ReaderClients {
   readonly sts: STSClient;
   readonly ec2: EC2Client;
   readonly lambda: LambdaClient;
+  readonly cloudformation: CloudFormationClient;
 }
 
 export interface ReaderOptions {
@@ -209,6 +211,19 @@ export const createStackReader = (options: ReaderOptions): StackReader => {
       }
       return siteClients && siteReaders.get(siteClients);
     },
+    parameters: (signal) =>
+      callAws('cloudformation:DescribeStacks', async () => {
+        const { Stacks = [] } = await clients.cloudformation.send(
+          new DescribeStacksCommand({ StackName: stack }),
+          { abortSignal: signal },
+        );
+        return Object.fromEntries(
+          (Stacks[0]?.Parameters ?? []).map(({ ParameterKey: key = '', ParameterValue: value }) => [
+            key,
+            value,
+          ]),
+        );
+      }),
     concurrency: (signal) =>
       callAws('lambda:GetAccountSettings', async () => {
         const { AccountLimit } = await clients.lambda.send(new GetAccountSettingsCommand({}), {

@@ -34,6 +34,8 @@ export interface StackReader {
    * A reader for the documents, agents and machines of another site. Undefined for the home site.
    */
   at(site: NamedSite): StackReader | undefined;
+  /** The values of the stack's parameters. */
+  parameters(signal: AbortSignal): Promise<Readonly<Record<string, string | undefined>>>;
   /** The account's unreserved Lambda concurrency. */
   concurrency(signal: AbortSignal): Promise<number>;
   /** The parsed content of an SSM document. */

@@ -1,4 +1,5 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { KMSClient } from '@aws-sdk/client-kms';
@@ -88,6 +89,7 @@ export const createLocalContext = (
         lambda: new LambdaClient({ ...common, ...endpointFor('STS') }),
         ssm,
         kms,
+        cloudformation: new CloudFormationClient({ ...common, ...endpointFor('STS') }),
         cloudwatch: new CloudWatchClient({ ...common, ...endpointFor('STS') }),
         sns: new SNSClient({ ...common, ...endpointFor('SNS') }),
         scheduler: new SchedulerClient({ ...common, ...endpointFor('STS') }),

@@ -1,4 +1,5 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { parseConfig as ethereumConfig } from '../../chains/ethereum/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -186,6 +187,11 @@ export const seal = async (
   }
   isStaged ||= !(await writeDirectly(context, validator, target, record));
   if (isStaged) await context.records.vaults.stage(validator, record);
+  if (!target.isLive) {
+    await context.records.monitored
+      .writeSealNote(validator, context.clock.epochMs())
+      .catch(logAndReturn('Noting for baton doctor that the key is sealed', undefined));
+  }
 
   const { publicKey, passedOver } = key;
   const recovery = writeRecovery ? recoveryFile : null;

@@ -16,7 +16,7 @@ import { findMismatch, type KeyIdentity } from './compare-key.ts';
 const defaultFile = 'validators.yaml';
 
 export interface Target {
-  /** What the key is compared with: `--file`, else the stored one, else ./validators.yaml. */
+  /** What the key is compared with: `--file`, else the stored or prepared one, else ./validators.yaml. */
   readonly config: ValidatorConfig | undefined;
   /** `config` comes from `--file`. */
   readonly isNamed: boolean;
@@ -74,7 +74,9 @@ export const loadTarget = async (
   return {
     config:
       file === undefined
-        ? (stored ?? (await loadDefault(validator, warn)))
+        ? (stored ??
+          (await records.monitored.readPrepared(validator)) ??
+          (await loadDefault(validator, warn)))
         : await loadNamed(validator, file),
     isNamed: file !== undefined,
     stored,

@@ -35,7 +35,7 @@ import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { systemClock, randomHex } from '../../adapters/os/clock.ts';
-import { cloudwatch, lambda, scheduler } from '../doctor/clients.ts';
+import { cloudformation, cloudwatch, lambda, scheduler } from '../doctor/clients.ts';
 import type { StackReader } from '../doctor/stack-reader.ts';
 import { createStackReader } from '../doctor/stack-reader-aws.ts';
 import type { GlobalOptions } from './global-options.ts';
@@ -185,6 +185,7 @@ const createHomeReader = (home: Home, keyId: string): StackReader =>
     clients: {
       ssm: ssm(),
       kms: kms(),
+      cloudformation: cloudformation(),
       cloudwatch: cloudwatch(),
       sns: sns(),
       scheduler: scheduler(),

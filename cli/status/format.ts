@@ -28,8 +28,14 @@ export interface StatusEntry {
   readonly fences: { readonly ok: boolean; readonly sentence: string } | null;
 }
 
-type AnyEntry =
-  StatusEntry | { readonly snapshot: MonitoredSnapshot; readonly view: ValidatorStatus };
+export interface MonitoredEntry {
+  readonly snapshot: MonitoredSnapshot;
+  readonly view: ValidatorStatus;
+  /** Only a prepared validator has fences. */
+  readonly fences: StatusEntry['fences'];
+}
+
+type AnyEntry = StatusEntry | MonitoredEntry;
 
 const checkSymbols = { signing: '+', failing: 'x', halted: '=', unobservable: '?' } as const;
 /** Up to this fleet size, every validator is shown in full. */
@@ -79,17 +85,26 @@ const formatDuties = ({ duty }: ValidatorStatus, nowMs: number): string[] => {
   ];
 };
 
-const formatCustody = ({ snapshot, view, planned, fences }: StatusEntry): string[] => [
+const formatFences = ({ view, fences }: AnyEntry): string =>
+  `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`;
+
+const formatPreparedNodes = ({ snapshot: { prepared } }: MonitoredEntry): string[] =>
+  (prepared?.nodes ?? []).map(
+    ({ name, id }) =>
+      `  ${name} (${id}): ${name === prepared?.holder ? 'to be the first holder' : 'to be a standby'}`,
+  );
+
+const formatCustody = ({ snapshot, view, planned }: StatusEntry): string[] => [
   ...(snapshot.config ? formatPlannedMove(snapshot.config, planned) : []),
   ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
-  `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`,
 ];
 
 const formatDetails = (entry: AnyEntry): string[] => [
   ...formatSummary(entry.view),
   ...formatDuties(entry.view, entry.snapshot.atMs),
-  ...('fences' in entry ? formatCustody(entry) : []),
+  ...('planned' in entry ? formatCustody(entry) : formatPreparedNodes(entry)),
+  ...(entry.view.stage === 'watch' ? [] : [formatFences(entry)]),
 ];
 
 const formatCard = ({ title, members }: Card): string[] => {
@@ -122,8 +137,11 @@ export const formatStatus = (entries: readonly AnyEntry[], all: boolean): string
     'Also in need of attention': cards.slice(maxCards).flatMap(({ members }) => members),
     Paused: selectViews(({ view }) => view.paused && !needsAttention(view)),
     'With a planned move': selectViews((entry) => 'planned' in entry && entry.planned),
-    'Without a passed fence test': selectViews((entry) => 'fences' in entry && !entry.fences?.ok),
-    'Without nodes': selectViews(({ view }) => !view.hasNodes),
+    'Without a passed fence test': selectViews(
+      ({ view, fences }) => view.stage !== 'watch' && !fences?.ok,
+    ),
+    'Prepared, but not enrolled': selectViews(({ view }) => view.stage === 'prepare'),
+    'Without nodes': selectViews(({ view }) => view.stage === 'watch'),
   };
   return [
     headline,

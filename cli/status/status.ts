@@ -44,19 +44,25 @@ const withBatchedReads = (context: Context): Context => {
   };
 };
 
-const readEntry = async (
-  { records, fenceTests, clock }: Context,
-  snapshot: ValidatorSnapshot,
-): Promise<StatusEntry> => {
+const readFences = async (
+  { fenceTests, clock }: Context,
+  config: ValidatorConfig | undefined,
+): Promise<StatusEntry['fences']> =>
+  config
+    ? fenceTests
+        .read(config.id)
+        .then(
+          (record) => describeFences({ config, record }, clock.epochMs()),
+          logAndReturn(`Reading the fence test of ${config.id}`, null),
+        )
+    : null;
+
+const readEntry = async (context: Context, snapshot: ValidatorSnapshot): Promise<StatusEntry> => {
+  const { records, clock } = context;
   const { validator, config } = snapshot;
   const [planned, fences] = await Promise.all([
     records.readPlanned(validator),
-    fenceTests
-      .read(validator)
-      .then(
-        (record) => (config ? describeFences({ config, record }, clock.epochMs()) : null),
-        logAndReturn(`Reading the fence test of ${validator}`, null),
-      ),
+    readFences(context, config),
   ]);
   return {
     snapshot,
@@ -170,10 +176,13 @@ export const status = async (
       signal,
     ),
   ]);
-  const monitored = monitoredSnapshots.map((snapshot) => ({
-    snapshot,
-    view: buildMonitoredStatus(snapshot, watchAlive),
-  }));
+  const monitored = await Promise.all(
+    monitoredSnapshots.map(async (snapshot) => ({
+      snapshot,
+      view: buildMonitoredStatus(snapshot, watchAlive),
+      fences: await readFences(context, snapshot.prepared),
+    })),
+  );
   const restored = table.next === undefined ? [] : [table.sentence, `  next: ${table.next}`];
   const lines = [
     ...restored,

@@ -1,4 +1,4 @@
-import { chainLabel, type MonitoredConfig } from '../config/config.ts';
+import { chainLabel, type MonitoredConfig, type ValidatorConfig } from '../config/config.ts';
 import { addNodesCommand } from '../config/monitored.ts';
 import type { Pause } from '../failover/pause.ts';
 import { emptyHealthRecord } from '../health/record.ts';
@@ -12,10 +12,12 @@ import { describeHealth } from './signing-status.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import { verdictDescriptions, type ValidatorStatus } from './status.ts';
 
-/** Everything that was read about one validator without nodes. */
+/** Everything that was read about one validator that is not enrolled. */
 export interface MonitoredSnapshot {
   readonly validator: ValidatorId;
   readonly config: MonitoredConfig | undefined;
+  /** The whole configuration, if it has nodes. */
+  readonly prepared?: ValidatorConfig | undefined;
   readonly appliedMs: number;
   /** The pause that is currently in effect. */
   readonly pause: Pause | undefined;
@@ -24,10 +26,16 @@ export interface MonitoredSnapshot {
   readonly readErrors: ValidatorSnapshot['readErrors'];
 }
 
+export const isAwaitingFirstProbe = (snapshot: MonitoredSnapshot): boolean =>
+  snapshot.readErrors.error === undefined &&
+  snapshot.dutyHealth?.record.probe === undefined &&
+  snapshot.atMs - snapshot.appliedMs < maxHealthAgeMs;
+
 const getHealth = (
-  { dutyHealth, readErrors, appliedMs, atMs }: MonitoredSnapshot,
+  snapshot: MonitoredSnapshot,
   watchAlive: boolean | null,
 ): Pick<Evaluation, 'health' | 'healthWhy'> => {
+  const { dutyHealth, readErrors, atMs } = snapshot;
   const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
   const probe = dutyHealth?.record.probe;
   if (readErrors.unreachable) return unknown('DynamoDB did not answer.');
@@ -35,7 +43,7 @@ const getHealth = (
   if (watchAlive === false) return unknown('The watch is not running.');
   if (!probe) {
     return unknown(
-      atMs - appliedMs < maxHealthAgeMs
+      isAwaitingFirstProbe(snapshot)
         ? 'The watch has not probed it yet. That takes up to two minutes.'
         : 'The watch has never probed it. A stack of an earlier release ignores validators without nodes.',
     );
@@ -46,12 +54,12 @@ const getHealth = (
   return { health: probe.state, healthWhy: verdictDescriptions[probe.state] };
 };
 
-/** The same view as that of a validator with nodes, so that a fleet can list both. */
+/** The same view as that of an enrolled validator, so that a fleet can list both. */
 export const buildMonitoredStatus = (
   snapshot: MonitoredSnapshot,
   watchAlive: boolean | null,
 ): ValidatorStatus => {
-  const { validator, config, pause, dutyHealth, atMs } = snapshot;
+  const { validator, config, prepared, pause, dutyHealth, atMs } = snapshot;
   const { health, healthWhy } = getHealth(snapshot, watchAlive);
   const record = dutyHealth?.record ?? emptyHealthRecord;
   const duty = config ? summarizeHealth({ config, record }, atMs) : null;
@@ -65,18 +73,19 @@ export const buildMonitoredStatus = (
     ...listDutyFindings(duty, health === 'inactive'),
     ...(pause ? [describePause(validator, pause)] : []),
   ]);
+  const reason = prepared ? 'It is prepared, and signs with its own key' : 'It has no nodes';
   const facts = { validator, config: undefined, lease: undefined, outage: undefined };
   return {
     validator,
     chain: config ? chainLabel(config.chain) : 'not known',
-    hasNodes: false,
+    stage: prepared ? 'prepare' : 'watch',
     duty,
     health,
     healthWhy,
     nodes: [],
     waits: null,
-    couldMove: { answer: 'no', reason: 'It has no nodes.', next: addNodesCommand },
-    headline: `${describeHealth(facts, health, duty)} It has no nodes, so Baton only alerts.`,
+    couldMove: { answer: 'no', reason: `${reason}.`, next: prepared ? command : addNodesCommand },
+    headline: `${describeHealth(facts, health, duty)} ${reason}, so Baton only alerts.`,
     signer: 'not managed by Baton',
     outage: null,
     checks: [],

@@ -29,8 +29,8 @@ import {
 export interface ValidatorStatus extends Evaluation {
   readonly validator: string;
   readonly chain: string;
-  /** False if Baton only monitors it. */
-  readonly hasNodes: boolean;
+  /** Before `protect`, Baton only monitors it. */
+  readonly stage: 'watch' | 'prepare' | 'protect';
   /** Whether it signs, and which node may. */
   readonly headline: string;
   readonly signer: string;
@@ -105,7 +105,7 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     ...evaluation,
     validator,
     chain: config ? chainLabel(config.chain) : 'not known',
-    hasNodes: true,
+    stage: 'protect',
     headline: `${describeHealth(snapshot, health, duty)} ${formatWhoMaySign(snapshot)}`,
     signer: describeSigner(snapshot),
     outage: isUnhealthy ? describeOutage(snapshot, atMs) : null,

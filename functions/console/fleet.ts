@@ -108,8 +108,9 @@ const renderAttention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => 
   </section>`;
 };
 
-const renderLastMove = (mode: Mode, { last, hasNodes }: ValidatorStatus, atMs: number): Html => {
-  if (!hasNodes) return html`<span class="dim">No nodes</span>`;
+const renderLastMove = (mode: Mode, { last, stage }: ValidatorStatus, atMs: number): Html => {
+  if (stage === 'watch') return html`<span class="dim">No nodes</span>`;
+  if (stage === 'prepare') return html`<span class="dim">Prepared</span>`;
   if (!last) return html`<span class="dim">Never failed over</span>`;
   const ago = link(
     mode,

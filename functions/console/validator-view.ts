@@ -194,7 +194,9 @@ export const buildMonitoredView = (
   const commands = [
     { what: 'look', command: `baton doctor ${row.validator}` },
     getPauseCommand(row),
-    { what: 'add nodes', command: addNodesCommand },
+    snapshot.prepared
+      ? { what: 'test its fences', command: `baton fence-test ${row.validator}` }
+      : { what: 'add nodes', command: addNodesCommand },
   ];
   const noFacts = { lease: [], evidence: [], policy: [], pause: [] };
   const noMoves = { supposed: [], attempts: [], moves: [] };

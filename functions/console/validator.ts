@@ -216,4 +216,4 @@ const renderMonitored = (mode: Mode, view: ValidatorView): Html =>
 
 /** The content of the `main` element. */
 export const renderValidatorBody = (mode: Mode, view: ValidatorView): Html =>
-  view.row.hasNodes ? renderProtected(mode, view) : renderMonitored(mode, view);
+  view.row.stage === 'protect' ? renderProtected(mode, view) : renderMonitored(mode, view);

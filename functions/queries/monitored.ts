@@ -1,13 +1,19 @@
-import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { toPreparedConfig } from '../../adapters/aws/monitored-records.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import { mapAll, mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import { readDutyHealth, tryRead, type ReadErrors } from './reading.ts';
 import type { Sources } from './sources.ts';
 
-/** Reads the validators without nodes. */
+/** Reads the validators that are not enrolled. */
 
-/** @param fleet the validators with nodes. One of them may still be listed from before it had any. */
+const maxConcurrentReads = 20;
+
+/** @param fleet the enrolled validators. One of them may still be listed from before its enrolment. */
 export const listMonitored = async (
   { records }: Pick<Sources, 'records'>,
   fleet: readonly ValidatorId[],
@@ -15,6 +21,23 @@ export const listMonitored = async (
 ): Promise<ValidatorId[]> => {
   const withNodes = new Set(fleet);
   return (await records.monitored.list(signal)).filter((id) => !withNodes.has(id));
+};
+
+/** The configurations of the validators that have nodes but are not enrolled. */
+export const listPrepared = async (
+  deps: Pick<Sources, 'records'>,
+  fleet: readonly ValidatorId[],
+  signal?: AbortSignal,
+): Promise<ValidatorConfig[]> => {
+  const configs = await mapAll(await listMonitored(deps, fleet, signal), maxConcurrentReads, (id) =>
+    deps.records.monitored.readPrepared(id, signal).catch((error: unknown) => {
+      // One malformed item must not hide the others.
+      if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
+      logFailure(`Reading the configuration of ${id}`, error);
+      return undefined;
+    }),
+  );
+  return configs.filter((config) => config !== undefined);
 };
 
 /** Never rejects: a failed read is recorded in its snapshot. */
@@ -35,6 +58,7 @@ export const readMonitoredSnapshots = (
     return {
       validator,
       config: stored?.config,
+      prepared: toPreparedConfig(stored),
       appliedMs: stored?.atMs ?? 0,
       pause: getActivePause(pause, atMs),
       dutyHealth,

@@ -17,6 +17,7 @@ export const createHealthyStack = (): StackReader => ({
       readFileSync(join(root, 'infra', 'documents', `${name.replace('baton-', '')}.yaml`), 'utf8'),
     ) as unknown,
   at: () => undefined,
+  parameters: async () => ({ DryRun: 'false' }),
   concurrency: async () => 1_000,
   keyState: async () => 'Enabled',
   alarms: async () =>

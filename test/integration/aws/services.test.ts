@@ -1,6 +1,7 @@
 import { EC2Client } from '@aws-sdk/client-ec2';
 import { KMSClient } from '@aws-sdk/client-kms';
 import { SNSClient } from '@aws-sdk/client-sns';
+import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
 import { SchedulerClient } from '@aws-sdk/client-scheduler';
 import { SSMClient } from '@aws-sdk/client-ssm';
@@ -325,6 +326,7 @@ describe("doctor's queries", () => {
       ssm: new SSMClient(options),
       kms: new KMSClient(options),
       cloudwatch: new CloudWatchClient(options),
+      cloudformation: new CloudFormationClient(options),
       sns: new SNSClient(options),
       scheduler: new SchedulerClient(options),
       lambda: new LambdaClient(options),

@@ -64,7 +64,7 @@ describe('doctor', () => {
       checksInState('unchecked'),
       checksInState('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences', 'outage', 'region']]);
-    expect(printedJson['counts']).toEqual({ ok: 35, warn: 5, fail: 0, unknown: 0, unchecked: 0 });
+    expect(printedJson['counts']).toEqual({ ok: 36, warn: 5, fail: 0, unknown: 0, unchecked: 0 });
     expect(await leases().read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
@@ -190,7 +190,13 @@ describe('doctor', () => {
     expect(lines).toContain(
       'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
     );
-    expect(lines.slice(-2)).toEqual(['32 ok, 5 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
+    expect(lines.slice(-5)).toEqual([
+      '33 ok, 5 warnings, 1 failed, 1 unknown, 1 not checked.',
+      '',
+      'hub-1: Stage 3 of 3, Protect. A check failed: see above.',
+      '  next: On that machine: sudo systemctl restart baton-guard@hub-1.service',
+      '',
+    ]);
   });
   test('reports a firing alarm and a missing document, but not an absent optional alarm', async () => {
     await enrolHealthy();

@@ -16,6 +16,8 @@ import {
   overdueDays,
   type ValidatorReading,
 } from '../../../cli/doctor/check-validator.ts';
+import { checkDryRun } from '../../../cli/doctor/check-dry-run.ts';
+import { stepNames } from '../../../cli/doctor/stage.ts';
 import { checkOutage } from '../../../cli/doctor/check-outage.ts';
 import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
 import { checkSharedMachines } from '../../../cli/doctor/check-shared-machines.ts';
@@ -26,6 +28,8 @@ import { noProofPrefix } from '../../../core/guard/client.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../../support/core.ts';
+import { createHealthyStack } from '../../support/healthy-stack.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /** docs/doctor.md explains exactly the checks that exist. */
 
@@ -83,7 +87,7 @@ const machines: ValidatorFacts = {
   kmsKey: { key: unknown, policy: unknown, publicKey: '' },
 };
 
-test('names every check, in order', () => {
+test('names every check, in order', async () => {
   const config = makeConfig({ policy: { approvers: ['slack/T01/U01/robin'] } });
   const checks = [
     ...stack,
@@ -91,6 +95,9 @@ test('names every check, in order', () => {
     checkWatchers(deployed, [config]),
     checkSharedKeys([config]),
     ...checkSharedMachines([config, { ...config, id: validatorId.parse('hub-2') }]),
+    ...(await checkDryRun({ stackReader: createHealthyStack(), clock: new VirtualClock() }, [
+      config,
+    ])),
     ...checkValidatorReading(reading, { nowMs: epochMs(1), chains: registry }),
     ...checkValidatorReading(
       { ...reading, reports: { unknown: 'x' } },
@@ -107,6 +114,9 @@ test('names every check, in order', () => {
   ];
   const names = [...new Set(checks.map(({ check }) => check))];
   expect(rows.filter((name) => !healthStates.some((state) => state === name))).toEqual(names);
+});
+test('names every step of the stages', () => {
+  for (const step of stepNames) expect(text).toContain(`\`${step}\``);
 });
 test('names every state, the exit codes and the days', () => {
   for (const state of healthStates) expect(text).toContain(`\`${state}\``);

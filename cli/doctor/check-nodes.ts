@@ -1,0 +1,46 @@
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { registry } from '../../chains/registry.ts';
+import type { Context } from '../shared/context.ts';
+import { checkClients } from './check-client.ts';
+import { checkOutage } from './check-outage.ts';
+import { checkMachines } from './check-stack.ts';
+import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
+import { observedValue, type Finding, type Observed } from './finding.ts';
+import { readValidator, watchReports, type Subject } from './read-validator.ts';
+import { readClients, readMachines } from './read.ts';
+
+/** Validators read concurrently. */
+const maxConcurrency = 20;
+
+/** Reads and checks validators that have nodes. It waits for a fresh report from each guard. */
+export const checkValidators = async (
+  context: Context,
+  subjects: readonly Subject[],
+  options: { readonly caller: Observed<string>; readonly vault?: boolean },
+): Promise<{ findings: Finding[]; readings: ValidatorReading[] }> => {
+  const firstReadings = await mapConcurrently(subjects, maxConcurrency, (subject) =>
+    readValidator(context, subject, options.caller, options),
+  );
+  const readings = await Promise.all(firstReadings.map((first) => watchReports(context, first)));
+  const isHomeRegion = (region: string): boolean =>
+    context.stackReader.at({ region }) === undefined;
+  const machines = await mapConcurrently(readings, maxConcurrency, async ({ config }) => {
+    const loaded = observedValue(config);
+    if (!loaded) return [];
+    const [facts, clients] = await Promise.all([
+      readMachines(context, loaded),
+      readClients(context, loaded),
+    ]);
+    return [
+      ...checkOutage(loaded, isHomeRegion),
+      ...checkMachines(facts, loaded),
+      ...checkClients(loaded, clients),
+    ];
+  });
+  const nowMs = context.clock.epochMs();
+  const findings = readings.flatMap((reading, index) => [
+    ...checkValidatorReading(reading, { nowMs, chains: registry }),
+    ...(machines[index] ?? []),
+  ]);
+  return { findings, readings };
+};
