@@ -148,6 +148,8 @@ export const takeTerm = {
       ...termFields,
       holder: nodeId,
       candidate: nodeId,
+      /** Set if the stack let the requester approve. `baton verify-bundle` reads it. */
+      selfApproved: z.literal(true).optional(),
       sentence,
     }),
     z.strictObject({

@@ -185,7 +185,12 @@ export class Approvals {
    * its response was lost, counts once.
    * @throws BatonError ApprovalUnknown, or the code of core's refusal.
    */
-  async decide(id: string, given: Decision, signal?: AbortSignal): Promise<ApprovalRecord> {
+  async decide(
+    id: string,
+    given: Decision,
+    signal?: AbortSignal,
+    singleOperator = false,
+  ): Promise<ApprovalRecord> {
     let result!: ApprovalRecord;
     const prepare = async (isRetry: boolean): Promise<ConditionalPut | null> => {
       const record = await this.read(id, signal);
@@ -201,7 +206,7 @@ export class Approvals {
         result = record;
         return null;
       }
-      const decided = countDecision(record, given);
+      const decided = countDecision(record, given, singleOperator);
       if (decided.outcome === 'refused') {
         throw new BatonError(decided.code, decided.reason, {
           fix: `baton status ${record.validator}`,

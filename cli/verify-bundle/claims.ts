@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { hashJson } from '../../core/canonical.ts';
 import { plan as planSchema, type Plan } from '../../core/failover/plan.ts';
-import { getPrincipalName } from '../../core/safety/approval.ts';
+import { getPrincipalName, maySelfApprove } from '../../core/safety/approval.ts';
 import type { BundleRecord } from '../bundle/format.ts';
 
 /**
@@ -213,6 +213,19 @@ const checkApproval = (
   const independent = [...approvers].filter(
     (approver) => approver !== getPrincipalName(record.requester),
   );
+  const stackAllowed = findStateExits(records, 'TakeTerm').some(
+    ({ output }) => output['selfApproved'] === true,
+  );
+  if (
+    record.state === 'approved' &&
+    independent.length < approvers.size &&
+    maySelfApprove(stackAllowed, approval.quorum)
+  ) {
+    return holds(
+      claim,
+      `The plan was self-approved by ${getPrincipalName(record.requester)}, as SingleOperator=true allows.`,
+    );
+  }
   return record.state === 'approved' &&
     independent.length >= recorded.plan.approval.quorum &&
     independent.length === approvers.size

@@ -4,6 +4,8 @@ import {
   type ApprovalRecord,
   getPrincipalName,
   isApprover,
+  isSelfApproval,
+  maySelfApprove,
 } from '../safety/approval.ts';
 import { isWithdrawn, withdrawalReasons } from './decision.ts';
 import { isSameStatement, checkStatement } from './statement.ts';
@@ -33,6 +35,7 @@ const refuse = (code: DecisionRefusal['code'], reason: string): DecisionRefusal 
 export const findDecisionRefusal = (
   record: ApprovalRecord,
   decision: Omit<Decision, 'statement'>,
+  singleOperator = false,
 ): DecisionRefusal | null => {
   if (record.state !== 'pending') {
     return refuse('ApprovalInvalid', `it is ${record.state} already`);
@@ -45,10 +48,11 @@ export const findDecisionRefusal = (
     return refuse('ApproverNotAllowed', `${decision.by} is not among the approvers`);
   }
   if (
-    decision.answer === 'approve' &&
-    getPrincipalName(decision.by) === getPrincipalName(record.requester)
+    isSelfApproval(decision, record.requester) &&
+    !maySelfApprove(singleOperator, record.quorum)
   ) {
-    return refuse('ApproverNotAllowed', 'the requester may not approve their own request');
+    const why = singleOperator ? `, because policy.quorum is ${record.quorum}` : '';
+    return refuse('ApproverNotAllowed', `the requester may not approve their own request${why}`);
   }
   if (record.decisions.some(({ by }) => getPrincipalName(by) === getPrincipalName(decision.by))) {
     return refuse('ApprovalInvalid', `${getPrincipalName(decision.by)} has answered already`);
@@ -74,12 +78,16 @@ const checkAttestationStatement = (
 
 /**
  * Adds one decision to the record. One denial denies the request. Approval takes `quorum` different
- * operators, not counting the requester. To attest, each operator must give their own statement
- * about the node; a denial needs none. The caller stores the result with a write that is
- * conditional on the record's version.
+ * operators; the requester counts only where `maySelfApprove` allows it. To attest, each operator
+ * must give their own statement about the node; a denial needs none. The caller stores the result
+ * with a write that is conditional on the record's version.
  */
-export const countDecision = (record: ApprovalRecord, decision: Decision): DecideOutcome => {
-  const refusal = findDecisionRefusal(record, decision);
+export const countDecision = (
+  record: ApprovalRecord,
+  decision: Decision,
+  singleOperator = false,
+): DecideOutcome => {
+  const refusal = findDecisionRefusal(record, decision, singleOperator);
   if (refusal) return refusal;
   const problem =
     record.purpose === 'attestation' && decision.answer === 'approve'

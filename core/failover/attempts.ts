@@ -48,6 +48,8 @@ export const attempt = z.object({
       what: z.string().overwrite(toOneLine),
       next: z.string(),
       answeredBy: z.array(z.string()),
+      /** Set if the requester also approved or attested. */
+      selfApproved: z.boolean().optional(),
       /** How long no signature had been seen when the execution ended. */
       downMs: z.number().nullable(),
       /** Set if Watch recorded the end, because the execution could not. */

@@ -67,6 +67,20 @@ export type WaitingRecord = z.infer<typeof waitingRecord>;
 export const getPrincipalName = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);
 
 /**
+ * Whether the requester's own approval or attestation counts. `singleOperator` must come from the
+ * stack's parameter, never from a request, a plan or a record. A quorum above one asks for several
+ * operators, so there the requester never counts.
+ */
+export const maySelfApprove = (singleOperator: boolean | undefined, quorum: number): boolean =>
+  singleOperator === true && quorum === 1;
+
+/** True for an approval or attestation by the operator who made the request. */
+export const isSelfApproval = (
+  { by, answer }: { readonly by: string; readonly answer: string },
+  requester: string,
+): boolean => answer === 'approve' && getPrincipalName(by) === getPrincipalName(requester);
+
+/**
  * A session's ARN omits the path of its role. That is unambiguous, because role names are unique
  * within an account.
  */
@@ -108,6 +122,7 @@ export const isApprover = (approvers: readonly string[], arn: string): boolean =
 export const checkApproval = (options: {
   record: ApprovalRecord | undefined;
   planHash: string;
+  singleOperator?: boolean;
   plan: {
     readonly validator: string;
     readonly execution: string;
@@ -124,12 +139,13 @@ export const checkApproval = (options: {
   if (record.validator !== plan.validator || record.execution !== plan.execution) {
     return reject('it was given to another execution');
   }
+  const requesterCounts = maySelfApprove(options.singleOperator, plan.approval.quorum);
   const approvedBy = new Set(
     record.decisions
       .filter(
         ({ answer, by }) =>
           answer === 'approve' &&
-          getPrincipalName(by) !== getPrincipalName(plan.cause.by) &&
+          (requesterCounts || getPrincipalName(by) !== getPrincipalName(plan.cause.by)) &&
           isApprover(plan.approval.approvers, by),
       )
       .map(({ by }) => getPrincipalName(by)),

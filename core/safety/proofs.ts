@@ -1,5 +1,10 @@
 import * as z from 'zod';
-import { getPrincipalName, type ApprovalRecord } from './approval.ts';
+import {
+  getPrincipalName,
+  isSelfApproval,
+  maySelfApprove,
+  type ApprovalRecord,
+} from './approval.ts';
 import type { Evidence, EvidenceKind } from './evidence.ts';
 import { term, validatorId, type NodeId } from './ids.ts';
 import type { Lease, TermOwner } from './lease.ts';
@@ -239,14 +244,18 @@ export const proveLapsed = (
   };
 };
 
+/** The `how` of evidence that no second operator has checked. */
+export const markSelfAttested = (statement: string): string =>
+  `Self-attested: ${statement}`.slice(0, 1_000);
+
 /**
- * Evidence `attested`: a quorum of operators, not counting the requester, stated for exactly this
- * term and node that it cannot sign.
+ * Evidence `attested`: a quorum of operators stated for exactly this term and node that it cannot
+ * sign. The requester counts only where `maySelfApprove` allows it.
  */
 export const proveAttested = (
   lease: Lease,
   record: ApprovalRecord | undefined,
-  options: { atMs: number },
+  options: { atMs: number; singleOperator?: boolean },
 ): Proof => {
   const wrongPhase = checkFencing(lease);
   if (wrongPhase !== null) return noProof(wrongPhase);
@@ -264,9 +273,10 @@ export const proveAttested = (
   if (record.execution !== lease.claim) {
     return noProof('the attestation was given to another execution');
   }
+  const requesterCounts = maySelfApprove(options.singleOperator, record.quorum);
   const statements = record.decisions.flatMap(({ answer, by, statement }) =>
     answer === 'approve' &&
-    getPrincipalName(by) !== getPrincipalName(record.requester) &&
+    (requesterCounts || getPrincipalName(by) !== getPrincipalName(record.requester)) &&
     statement !== undefined
       ? [{ by, statement }]
       : [],
@@ -274,6 +284,10 @@ export const proveAttested = (
   const attesterCount = new Set(statements.map(({ by }) => getPrincipalName(by))).size;
   if (attesterCount < record.quorum)
     return noProof(`${attesterCount} of ${record.quorum} people attested`);
+  const how = statements.map(({ statement }) => statement).join('; ');
+  const isSelfAttested = statements.some(({ by }) =>
+    isSelfApproval({ by, answer: 'approve' }, record.requester),
+  );
   return {
     outcome: 'proof',
     evidence: {
@@ -285,10 +299,7 @@ export const proveAttested = (
         .join(', ')
         .slice(0, 2_048),
       atMs: options.atMs,
-      how: statements
-        .map(({ statement }) => statement)
-        .join('; ')
-        .slice(0, 1_000),
+      how: isSelfAttested ? markSelfAttested(how) : how.slice(0, 1_000),
     },
   };
 };

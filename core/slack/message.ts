@@ -15,7 +15,12 @@ import {
   withdrawalReasons,
 } from '../approvals/decision.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
-import { getPrincipalName, type Decision, type DisplayRecord } from '../safety/approval.ts';
+import {
+  getPrincipalName,
+  isSelfApproval,
+  type Decision,
+  type DisplayRecord,
+} from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
@@ -111,9 +116,12 @@ const labels = {
 };
 
 const formatDecision =
-  ({ purpose }: DisplayRecord) =>
-  ({ by, answer, atMs }: Decision): string =>
-    `${answer === 'approve' ? labels[purpose].yes : 'Denied'} by ${escapeSlackText(getPrincipalName(by), 100)}, ${formatSlackDate(atMs)}`;
+  ({ purpose, requester }: DisplayRecord) =>
+  ({ by, answer, atMs }: Decision): string => {
+    const { yes, have } = labels[purpose];
+    const agreed = isSelfApproval({ by, answer }, requester) ? `Self-${have}` : yes;
+    return `${answer === 'approve' ? agreed : 'Denied'} by ${escapeSlackText(getPrincipalName(by), 100)}, ${formatSlackDate(atMs)}`;
+  };
 
 const buildConfirmDialog = (record: DisplayRecord, action: string): ConfirmationDialog => ({
   title: plainText(`${action} ${record.validator}?`, 100),

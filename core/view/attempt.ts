@@ -8,7 +8,9 @@ import { endWithPeriod, formatDuration } from './format.ts';
  */
 export const formatAttempt = ({ askedBy, reason, end, folded }: Attempt): string[] => [
   endWithPeriod(`Asked by ${getPrincipalName(askedBy)}: ${reason}`),
-  ...(end?.answeredBy.length ? [`Answered by ${end.answeredBy.join(', ')}.`] : []),
+  ...(end?.answeredBy.length
+    ? [`Answered by ${end.answeredBy.join(', ')}${end.selfApproved ? ' (self-approved)' : ''}.`]
+    : []),
   ...(end ? [end.what] : []),
   ...(folded ? [`Earlier retries that ended the same way: ${folded}.`] : []),
   ...(end && end.downMs !== null

@@ -197,6 +197,7 @@ export const handler = createHandler({ name: 'Fence', ...contract, warm: 'config
   records: make.records,
   lease: make.lease,
   approvals: make.approvals,
+  singleOperator: make.singleOperator,
   fenceCommand: make.fenceCommand,
   power: () => make.power('fence'),
   remotePower: make.remotePower,

@@ -99,8 +99,10 @@ const runReinstate = async (options: {
   approvedBy: readonly string[];
   change?: (world: FakeWorld, plan: Plan) => Plan | undefined;
   later?: (world: FakeWorld) => void;
+  singleOperator?: boolean;
 }) => {
   const world = stuck();
+  world.singleOperator = options.singleOperator ?? false;
   const plan = await getPlan(world);
   const record: ApprovalRecord = {
     id: 'a'.repeat(32),
@@ -148,6 +150,16 @@ const runReinstate = async (options: {
 const approver = 'arn:aws:sts::123456789012:assumed-role/approver/alex';
 
 describe('Reinstate', () => {
+  test('accepts the requester’s own approval only while the stack has SingleOperator', async () => {
+    const approvedBy = [approver.replace('alex', 'robin')];
+    expect(await runReinstate({ approvedBy, singleOperator: true })).toMatchObject({
+      floor: at(101, 0, 1),
+    });
+    const later = (world: FakeWorld): void => void (world.singleOperator = false);
+    await expect(runReinstate({ approvedBy, singleOperator: true, later })).rejects.toMatchObject({
+      name: 'ApprovalInvalid',
+    });
+  });
   test('gives the holder a new term with the approved watermark, and passes the order to its guard', async () => {
     const found = await runReinstate({ approvedBy: [approver] });
     expect(found).toMatchObject({ floor: at(101, 0, 1), term: 5, holder: amber });

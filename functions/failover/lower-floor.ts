@@ -27,13 +27,18 @@ export interface LoweringRequest {
  * @throws BatonError ApprovalInvalid.
  */
 export const getApprovedLowering = async (
-  deps: Pick<Deps, 'approvals' | 'chains' | 'records'>,
+  deps: Pick<Deps, 'approvals' | 'chains' | 'records' | 'singleOperator'>,
   { config, lease, plan, approvalId }: LoweringRequest,
   signal: AbortSignal,
 ): Promise<LoweredWatermark | null> => {
   if (!plan?.lower) return null;
   const record = approvalId ? await deps.approvals.read(approvalId, signal) : undefined;
-  const verdict = checkApproval({ record, plan, planHash: hashJson(plan) });
+  const verdict = checkApproval({
+    record,
+    plan,
+    planHash: hashJson(plan),
+    singleOperator: deps.singleOperator,
+  });
   const isForThisTerm =
     plan.validator === lease.validator &&
     plan.execution === lease.claim &&

@@ -15,6 +15,7 @@ export type FenceDeps =
   | 'records'
   | 'lease'
   | 'approvals'
+  | 'singleOperator'
   | 'fenceCommand'
   | 'power'
   | 'remotePower'

@@ -113,7 +113,7 @@ const requireHolderWatermark = async (
  */
 export const reinstate: Task<
   typeof contract,
-  'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck'
+  'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'approvals' | 'tableCheck' | 'singleOperator'
 > = async (input, deps, signal) => {
   const attempt = attemptId.parse(`${input.claim}/Reinstate/${input.term}`);
   const current = await deps.lease.read(input.validator, signal);
@@ -194,6 +194,7 @@ export const handler = createHandler({ name: 'Reinstate', ...contract }, reinsta
   keys: make.keys,
   tableCheck: make.tableCheck,
   approvals: make.approvals,
+  singleOperator: make.singleOperator,
   clock: make.clock,
   metrics: make.metrics,
 });

@@ -77,7 +77,10 @@ const seekers: Record<EvidenceKind, (search: ProofSearch) => Promise<Proof>> = {
   'powered-off': seekPowerOff,
   lapsed: seekLapse,
   attested: async ({ deps, lease, attestation }) =>
-    proveAttested(lease, attestation, { atMs: deps.clock.epochMs() }),
+    proveAttested(lease, attestation, {
+      atMs: deps.clock.epochMs(),
+      singleOperator: deps.singleOperator,
+    }),
 };
 
 /** Waits for every kind of evidence. Returns the first proof, or all the reasons combined. */

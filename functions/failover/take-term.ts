@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { checkApproval, getPrincipalName } from '../../core/safety/approval.ts';
+import { checkApproval, getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts';
 import { attemptId, type AttemptId } from '../../core/safety/ids.ts';
 import {
   takeOver,
@@ -142,11 +142,10 @@ const buildWrite = (
  * Takes the term, from exactly the term and phase that Assess saw. Validates the plan and the
  * approval again against the table, and trusts no earlier task's output.
  */
-export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | PrecheckNeed> = async (
-  { plan, planHash, approvalId, quiet: waiting, releaseFailure },
-  deps,
-  signal,
-) => {
+export const takeTerm: Task<
+  typeof contract,
+  'approvals' | 'settings' | 'singleOperator' | PrecheckNeed
+> = async ({ plan, planHash, approvalId, quiet: waiting, releaseFailure }, deps, signal) => {
   if (deps.settings.dryRun) {
     throw new BatonError('DryRun', `dry run: the term of ${plan.validator} is not taken`, {
       fix: 'Deploy the stack with DryRun=false.',
@@ -170,7 +169,7 @@ export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | Precheck
   const isApproved = finishesApprovedMove(plan, lease, attempt);
   const policyAsks = deps.settings.approvalRequired || config.policy.mode !== 'auto';
   if (plan.approval.required || (policyAsks && !isApproved)) {
-    const verdict = checkApproval({ record, plan, planHash });
+    const verdict = checkApproval({ record, plan, planHash, singleOperator: deps.singleOperator });
     if (!verdict.ok) {
       throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, {
         fix: `baton failover ${plan.validator}`,
@@ -207,8 +206,20 @@ export const takeTerm: Task<typeof contract, 'approvals' | 'settings' | Precheck
     describeNextSteps({ ...plan, holder, candidate }),
   );
   const took = write.transition === 'TakeOver' ? 'Took over' : 'Took';
-  const sentence = `${took} term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}`;
-  return { state: 'taken', validator, term, claim, holder, candidate, sentence };
+  const selfApproved =
+    deps.singleOperator && record?.decisions.some((given) => isSelfApproval(given, plan.cause.by));
+  const note = selfApproved ? ' The plan was self-approved.' : '';
+  const sentence = `${took} term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}${note}`;
+  return {
+    state: 'taken',
+    validator,
+    term,
+    claim,
+    holder,
+    candidate,
+    sentence,
+    ...(selfApproved && { selfApproved }),
+  };
 };
 
 export const handler = createHandler({ name: 'TakeTerm', ...contract, warm: 'config' }, takeTerm, {
@@ -216,6 +227,7 @@ export const handler = createHandler({ name: 'TakeTerm', ...contract, warm: 'con
   lease: make.lease,
   approvals: make.approvals,
   settings: make.settings,
+  singleOperator: make.singleOperator,
   clock: make.clock,
   randomHex: make.randomHex,
   chains: make.chains,

@@ -33,6 +33,8 @@ export interface Deps {
   /** Returns `bytes` random bytes as lower-case hex. */
   readonly randomHex: (bytes: number) => string;
   readonly settings: Settings;
+  /** The stack parameter SingleOperator: a requester may approve and attest. */
+  readonly singleOperator: boolean;
   readonly metrics: MetricsRecorder;
   readonly lease: Pick<LeaseStore, 'read' | 'write' | 'mustWrite' | 'sendWakeSignal'>;
   readonly records: Records;

@@ -57,6 +57,7 @@ export const settings = (): Settings => ({
   dryRun: readEnv('BATON_DRY_RUN'),
   approvalRequired: readEnv('BATON_APPROVAL_REQUIRED'),
 });
+export const singleOperator = (): boolean => readEnv('BATON_SINGLE_OPERATOR');
 export const metrics = (): MetricsRecorder => suppressZeros(createEmfRecorder());
 export const lease = (): LeaseStore => new LeaseStore(table());
 export const records = (): Records => createRecords(table());

@@ -9,7 +9,14 @@ import { recordDecision } from './record-decision.ts';
 /** Records the decision of an approver whom API Gateway identified by the request's signature. */
 export const answer: Task<
   typeof contract,
-  'clock' | 'records' | 'chains' | 'approvals' | 'decisionSender' | 'metrics' | 'notify'
+  | 'clock'
+  | 'records'
+  | 'chains'
+  | 'approvals'
+  | 'decisionSender'
+  | 'metrics'
+  | 'notify'
+  | 'singleOperator'
 > = (input, deps, signal) => recordDecision(input, deps, signal);
 
 const factories = {
@@ -20,6 +27,7 @@ const factories = {
   decisionSender: make.decisionSender,
   metrics: make.metrics,
   notify: make.notify,
+  singleOperator: make.singleOperator,
 };
 
 /** Checks the identity first, so that the body of an unauthenticated request is never parsed. */

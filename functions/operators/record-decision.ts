@@ -10,6 +10,7 @@ import {
   type ApprovalRecord,
   type Decision,
   getPrincipalName,
+  isSelfApproval,
 } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
@@ -24,7 +25,14 @@ import { requireStopped } from './require-stopped.ts';
 type DecisionResult = z.input<typeof answer.output>;
 type DecisionDeps = Pick<
   Deps,
-  'clock' | 'records' | 'chains' | 'approvals' | 'decisionSender' | 'metrics' | 'notify'
+  | 'clock'
+  | 'records'
+  | 'chains'
+  | 'approvals'
+  | 'decisionSender'
+  | 'metrics'
+  | 'notify'
+  | 'singleOperator'
 >;
 
 /** Short, because the approver is waiting for the response. */
@@ -109,6 +117,9 @@ const findPendingDuplicate = (
   return record.state === 'pending' && record.decisions.some(isSame) ? record : null;
 };
 
+const isSelfApproved = ({ decisions, requester }: ApprovalRecord): boolean =>
+  decisions.some((decision) => isSelfApproval(decision, requester));
+
 const resumeExecution = async (
   { decisionSender }: DecisionDeps,
   record: ApprovalRecord,
@@ -116,6 +127,7 @@ const resumeExecution = async (
 ): Promise<void> => {
   const approved = record.state === 'approved';
   const approvers = record.decisions.map(({ by }) => by);
+  const approvedAs = isSelfApproved(record) ? 'Self-approved' : 'Approved';
   await decisionSender.sendAnswer(
     record.token,
     {
@@ -123,7 +135,7 @@ const resumeExecution = async (
       approvalId: record.id,
       by: approvers,
       sentence:
-        `${approved ? 'Approved' : 'Denied'} by ${approvers.map(getPrincipalName).join(', ')}.`.slice(
+        `${approved ? approvedAs : 'Denied'} by ${approvers.map(getPrincipalName).join(', ')}.`.slice(
           0,
           2_000,
         ),
@@ -173,10 +185,11 @@ const validateAttestation = async (
 ): Promise<void> => {
   const { record, given: decision } = options;
   if (record.purpose !== 'attestation' || decision.answer !== 'approve') return;
-  const result = countDecision(record, decision);
+  const result = countDecision(record, decision, deps.singleOperator);
   if (result.outcome === 'refused') {
     // If this approver may respond at all, a different statement may be accepted.
-    const next = findDecisionRefusal(record, decision) === null ? 'attest' : 'status';
+    const next =
+      findDecisionRefusal(record, decision, deps.singleOperator) === null ? 'attest' : 'status';
     throw new BatonError(result.code, result.reason, { fix: `baton ${next} ${record.validator}` });
   }
   await requireStopped(
@@ -216,10 +229,16 @@ export const recordDecision = async (
   // Probing took time, and a decision counts as of the moment it is written.
   const stored =
     duplicate ??
-    (await deps.approvals.decide(record.id, { ...decision, atMs: deps.clock.epochMs() }, signal));
+    (await deps.approvals.decide(
+      record.id,
+      { ...decision, atMs: deps.clock.epochMs() },
+      signal,
+      deps.singleOperator,
+    ));
   const counted = stored.decisions.filter(({ answer }) => answer === 'approve').length;
+  const state = isSelfApproved(stored) ? 'self-approved' : stored.state;
   const sentence =
-    `${by} answers ${request.answer} to the ${stored.purpose} of ${stored.validator}: ${counted} of ${stored.quorum}, ${stored.state}.`.slice(
+    `${by} answers ${request.answer} to the ${stored.purpose} of ${stored.validator}: ${counted} of ${stored.quorum}, ${state}.`.slice(
       0,
       2_000,
     );

@@ -25,6 +25,7 @@ export type SlackActionDeps = Pick<
   | 'decisionSender'
   | 'metrics'
   | 'notify'
+  | 'singleOperator'
   | 'slack'
   | 'slackThreads'
   | 'stateMachine'
@@ -64,7 +65,7 @@ const requireMayAttest = (
   record: ApprovalRecord,
   by: string,
   click: SlackClick,
-  nowMs: number,
+  { clock, singleOperator }: SlackActionDeps,
 ): void => {
   const fix = `baton status ${record.validator}`;
   if (record.purpose !== 'attestation') {
@@ -79,7 +80,11 @@ const requireMayAttest = (
       fix,
     });
   }
-  const refusal = findDecisionRefusal(record, { by, answer: 'approve', atMs: nowMs });
+  const refusal = findDecisionRefusal(
+    record,
+    { by, answer: 'approve', atMs: clock.epochMs() },
+    singleOperator,
+  );
   if (refusal) throw new BatonError(refusal.code, refusal.reason, { fix });
 };
 
@@ -91,7 +96,7 @@ const openDialog = async (
   signal: AbortSignal,
 ): Promise<string> => {
   const { record, by } = await identifyApprover(click, settings, deps, signal);
-  requireMayAttest(record, by, click, deps.clock.epochMs());
+  requireMayAttest(record, by, click, deps);
   if (
     await deps.slack.open(
       click.trigger,

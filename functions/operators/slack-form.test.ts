@@ -110,6 +110,12 @@ const headers = (world: FakeWorld): string[] =>
 const replies = (world: FakeWorld): string[] => world.slack.replies.map(({ text }) => text);
 
 describe('a click on Attest', () => {
+  test('opens the dialog for the requester with SingleOperator', async () => {
+    const world = withOpenRequest({ requester: robin });
+    world.singleOperator = true;
+    await click(world, { user: 'U0ROBIN' });
+    expect(world.slack.opened).toHaveLength(1);
+  });
   test('opens the dialog, and records and edits nothing', async () => {
     const world = withOpenRequest({ sentence: `No proof that <amber (${amber}) cannot sign.` });
     expect(await click(world)).toEqual({ status: 200, body: '' });

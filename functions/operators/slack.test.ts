@@ -103,6 +103,13 @@ const headers = (world: FakeWorld): unknown[] =>
   ]);
 
 describe('an accepted click', () => {
+  test('may be the requester’s own with SingleOperator, and the message says so', async () => {
+    const world = withOpenRequest({ requester: robin });
+    world.singleOperator = true;
+    await click(world, { user: 'U0ROBIN' });
+    expect(decisions(world)).toEqual([`${robinInSlack} approve`]);
+    expect(JSON.stringify(world.slack.updated)).toContain('Self-approved by robin');
+  });
   test('approves under the full approver entry, resumes the execution and finalizes the message', async () => {
     const world = withOpenRequest({ createdAtMs: nowMs - 1_500 });
     expect(await click(world)).toEqual({ status: 200, told: {} });

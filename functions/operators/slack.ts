@@ -64,6 +64,7 @@ const factories = {
   decisionSender: make.decisionSender,
   metrics: make.metrics,
   notify: make.notify,
+  singleOperator: make.singleOperator,
   slack: make.slack,
   slackSettings: make.slackSettings,
   slackThreads: make.slackThreads,

@@ -10,7 +10,8 @@ import { recordDecision } from '../../functions/operators/record-decision.ts';
 type DecisionDeps = Pick<
   Deps,
   'clock' | 'records' | 'chains' | 'approvals' | 'decisionSender' | 'metrics' | 'notify'
->;
+> &
+  Partial<Pick<Deps, 'singleOperator'>>;
 
 export const createDecisionClient = (
   deps: DecisionDeps,
@@ -19,7 +20,7 @@ export const createDecisionClient = (
   submit: async (request) => {
     const { sentence: _sentence, ...result } = await recordDecision(
       { by: await getCaller(), request: decisionRequest.parse(request) },
-      deps,
+      { ...deps, singleOperator: deps.singleOperator ?? false },
       new AbortController().signal,
     );
     return decisionResponse.parse(result);

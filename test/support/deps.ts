@@ -146,6 +146,7 @@ export class FakeWorld {
   broken = new Set<string>();
   randoms = 0;
   settings = { dryRun: false, approvalRequired: false };
+  singleOperator = false;
   readonly measured = createFakeMetrics();
   /** If true, the next lease write takes effect but its response is lost. */
   loseReply = false;
@@ -262,6 +263,7 @@ export class FakeWorld {
       clock: this.clock,
       randomHex: (bytes) => (this.randoms += 1).toString(16).padStart(2 * bytes, '0'),
       settings: this.settings,
+      singleOperator: this.singleOperator,
       runbooks: '',
       taskCanceller: {
         sendReplaced: async (token) => void this.replaced.push(token),

@@ -51,8 +51,8 @@ export const createFakeApprovals = (
       const { token: _token, ...shown } = record;
       return shown;
     },
-    decide: async (id, given) => {
-      const counted = countDecision(records.get(id) as ApprovalRecord, given);
+    decide: async (id, given, _signal, singleOperator) => {
+      const counted = countDecision(records.get(id) as ApprovalRecord, given, singleOperator);
       if (counted.outcome === 'refused') {
         throw new BatonError(counted.code, counted.reason, { fix: 'x' });
       }

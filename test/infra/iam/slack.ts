@@ -77,6 +77,7 @@ const buildDependencies = (
     chains,
     metrics: noMetrics,
     approvals: new Approvals(table),
+    singleOperator: false,
     records: createRecords(table),
     decisionSender: new DecisionSender(clients.sfn),
     taskCanceller: new TaskCanceller(clients.sfn),

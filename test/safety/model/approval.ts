@@ -31,6 +31,8 @@ import { replaceAt } from './intern.ts';
 
 export interface ApprovalScope {
   readonly quorum: 1 | 2;
+  /** The stack starts with SingleOperator=true, and an administrator may switch that off. */
+  readonly singleOperator?: boolean;
   /** The maximum number of decisions in flight. */
   readonly wires: number;
   /**
@@ -75,6 +77,7 @@ interface World {
   readonly used: readonly number[];
   /** True once the configuration has changed. */
   readonly changed: boolean;
+  readonly singleOperator: boolean;
 }
 
 const configs = ['c'.repeat(64), 'd'.repeat(64)] as const;
@@ -161,7 +164,7 @@ const writeSteps = (world: World, scope: ApprovalScope): Step<World>[] =>
     if (!stored) return [];
     const rest = world.clicks.filter((_, other) => other !== clickIndex);
     const name = getSessionName(click.given.by);
-    const counted = countDecision(click.seen, click.given);
+    const counted = countDecision(click.seen, click.given, world.singleOperator);
     if (counted.outcome === 'refused') {
       return [
         {
@@ -206,11 +209,12 @@ const checkTakenTerm = (
   plan: Plan,
   index: number,
 ): string | null => {
+  const requesterCounts = world.singleOperator && plan.approval.quorum < 2;
   const approvals = record.decisions.filter(
     (decision) =>
       decision.answer === 'approve' &&
       decision.atMs < expiresAtMs &&
-      approvers.includes(decision.by),
+      (approvers.includes(decision.by) || (requesterCounts && decision.by === robinAsApprover)),
   );
   if (
     new Set(approvals.map((decision) => getSessionName(decision.by))).size < plan.approval.quorum
@@ -232,7 +236,12 @@ const takeSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
     if (plan === null || plan.config !== configs[world.changed ? 1 : 0]) continue;
     for (const [index, record] of world.records.entries()) {
       if (record === null) continue;
-      const verdict = checkApproval({ record, plan, planHash: hashJson(plan) });
+      const verdict = checkApproval({
+        record,
+        plan,
+        planHash: hashJson(plan),
+        singleOperator: world.singleOperator,
+      });
       if (scope.broken === 'blind' ? record.state !== 'approved' : !verdict.ok) continue;
       const options = {
         claim: plan.execution,
@@ -271,6 +280,7 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
     late: false,
     used: [],
     changed: false,
+    singleOperator: scope.singleOperator ?? false,
   },
   steps: (world) => [
     ...planSteps(world, scope),
@@ -283,6 +293,14 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
     ...(world.changed
       ? []
       : [{ describe: () => 'The configuration is changed.', to: { ...world, changed: true } }]),
+    ...(world.singleOperator
+      ? [
+          {
+            describe: () => 'SingleOperator is switched off.',
+            to: { ...world, singleOperator: false },
+          },
+        ]
+      : []),
   ],
   wrong: ({ records }) => {
     const duplicate = records.find(
@@ -295,7 +313,7 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
       ? `One person is counted twice in the approval of ${duplicate.execution}.`
       : null;
   },
-  encode: ({ lease, plans, records, clicks, late, used, changed }) =>
+  encode: ({ lease, plans, records, clicks, late, used, changed, singleOperator }) =>
     [
       lease.term,
       lease.phase,
@@ -311,5 +329,6 @@ export const approvalModel = (name: string, scope: ApprovalScope): Model<World> 
       late,
       used.join('+'),
       changed,
+      singleOperator,
     ].join(';'),
 });

@@ -303,6 +303,15 @@ export const scopes: readonly Scope[] = [
     { quorum: 1 },
   ),
   approval('approval-of-two', 'a quorum of two', { wires: 1 }),
+  approval('approval-alone', 'the requester may approve, until SingleOperator is switched off', {
+    quorum: 1,
+    wires: 1,
+    singleOperator: true,
+  }),
+  approval('approval-alone-of-two', 'SingleOperator with a quorum of two', {
+    wires: 1,
+    singleOperator: true,
+  }),
   clone('clone', 'one node identity on a machine and on a copy of its disk', baseClone),
   clone('clone-unarmed', 'the same with guards that sign on through an outage', {
     ...baseClone,
@@ -405,6 +414,12 @@ export const quickScopes: readonly Scope[] = [
     'approval',
     'approvals that are late, doubled, or not theirs to give',
     { quorum: 1 },
+    15_000,
+  ),
+  approval(
+    'approval-alone',
+    'the requester may approve, until SingleOperator is switched off',
+    { quorum: 1, wires: 1, singleOperator: true },
     15_000,
   ),
 ];

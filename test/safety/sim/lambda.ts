@@ -165,6 +165,7 @@ export class Lambda {
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       settings: { dryRun: false, approvalRequired: false },
+      singleOperator: false,
       metrics: noMetrics,
       lease: new LeaseStore(read),
       records: createRecords(read),

@@ -50,9 +50,9 @@ export const approvalBugs: readonly Bug[] = [
       'Approver and requester are compared by ARN, and the approver role gives the requester another one.',
     edits: [
       edit(
-        'core/approvals/count-decision.ts',
-        'getPrincipalName(decision.by) === getPrincipalName(record.requester)',
-        'decision.by === record.requester',
+        'core/safety/approval.ts',
+        'getPrincipalName(by) === getPrincipalName(requester)',
+        'by === requester',
       ),
       edit(
         'core/safety/approval.ts',
@@ -61,6 +61,38 @@ export const approvalBugs: readonly Bug[] = [
       ),
     ],
     catchers: [quick('approval')],
+  },
+  {
+    name: 'self-approval-without-the-parameter',
+    story: 'A quorum of one lets the requester approve, whatever SingleOperator is.',
+    edits: [
+      edit('core/safety/approval.ts', 'singleOperator === true && quorum === 1', 'quorum === 1'),
+    ],
+    catchers: [quick('approval')],
+  },
+  {
+    name: 'self-approval-lowers-a-quorum',
+    story: 'With SingleOperator, the requester also counts towards a quorum of two.',
+    edits: [
+      edit(
+        'core/safety/approval.ts',
+        'singleOperator === true && quorum === 1',
+        'singleOperator === true',
+      ),
+    ],
+    catchers: [full('approval-alone-of-two', 30_000)],
+  },
+  {
+    name: 'self-approval-outlives-the-parameter',
+    story: 'TakeTerm trusts a stored self-approval, although SingleOperator has been switched off.',
+    edits: [
+      edit(
+        'core/safety/approval.ts',
+        'maySelfApprove(options.singleOperator,',
+        'maySelfApprove(true,',
+      ),
+    ],
+    catchers: [quick('approval-alone')],
   },
   {
     name: 'one-person-approves-as-two',

@@ -111,7 +111,7 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/proofs.ts',
-        '&&\n    getPrincipalName(by) !== getPrincipalName(record.requester) &&',
+        '&&\n    (requesterCounts || getPrincipalName(by) !== getPrincipalName(record.requester)) &&',
         '&&',
       ),
     ],

@@ -134,8 +134,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/take-term.ts',
-        'const verdict = checkApproval({ record, plan, planHash });',
-        "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : checkApproval({ record, plan, planHash });",
+        'const verdict = checkApproval(',
+        "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : checkApproval(",
       ),
     ],
     catchers: [test('functions/failover/take-term.test.ts')],
