@@ -125,7 +125,8 @@ describe('TakeTerm', () => {
 });
 
 describe('the requester’s own attestation', () => {
-  const attest = (world: FakeWorld) => answer(world, { purpose: 'attestation', statement });
+  const attest = (world: FakeWorld) =>
+    world.clock.run(answer(world, { purpose: 'attestation', statement }));
 
   test('is refused until the chain has been silent for long enough', async () => {
     const world = withRequest(true, attestation);
