@@ -30,7 +30,11 @@ export type RedfishSecret = z.output<typeof redfishSecret>;
 
 const maxBytes = 262_144;
 const logoutTimeoutMs = durationMs(1_000);
-const sessionsPath = '/redfish/v1/SessionService/Sessions';
+const serviceRootPath = '/redfish/v1/';
+/** Fixed since Redfish 1.6. An older controller, such as iDRAC 7 or 8, links to its own path. */
+const standardSessionsPath = '/redfish/v1/SessionService/Sessions';
+/** How controllers refuse a login at a path that they do not have. */
+const wrongPathStatuses: readonly number[] = [400, 401, 404, 405, 501];
 
 export type RedfishRequest = (
   method: 'GET' | 'POST' | 'DELETE',
@@ -90,14 +94,21 @@ const findSlashRedirect = ({ status, headers }: Reply, requestedUrl: string): st
     : null;
 };
 
-const createdSession = z.looseObject({ '@odata.id': z.string() });
+const resourceLink = z.looseObject({ '@odata.id': z.string() });
+const serviceRoot = z.object({ Links: z.object({ Sessions: resourceLink }) });
 
-const parseSessionId = (body: string): string | undefined => {
+const parseBody = <T>(schema: z.ZodType<T>, body: string): T | undefined => {
   try {
-    return createdSession.safeParse(JSON.parse(body)).data?.['@odata.id'];
+    return schema.safeParse(JSON.parse(body)).data;
   } catch {
     return undefined;
   }
+};
+
+/** Reads the login path from the service root, which needs no authentication. */
+const findSessionsPath = async (request: RedfishRequest): Promise<string | null> => {
+  const { body } = await request('GET', serviceRootPath);
+  return toSafePath(parseBody(serviceRoot, body)?.Links.Sessions['@odata.id'] ?? '');
 };
 
 /**
@@ -105,7 +116,7 @@ const parseSessionId = (body: string): string | undefined => {
  * its own host name, so only the path is used.
  */
 const findSessionPath = ({ headers, body }: Reply): string | null => {
-  for (const link of [headers.location, parseSessionId(body)]) {
+  for (const link of [headers.location, parseBody(resourceLink, body)?.['@odata.id']]) {
     const path = toSafePath(parseUrl(link, 'https://controller')?.pathname ?? '');
     if (path !== null && /\/Sessions\/[^/]+\/?$/.test(path)) return path;
   }
@@ -131,6 +142,8 @@ export class RedfishSessions {
   readonly #options: RedfishOptions;
   /** Sessions that are not in use, by controller. */
   readonly #idle = new Map<string, Session>();
+  /** The login paths that differ from the standard one, by controller URL. */
+  readonly #sessionsPaths = new Map<string, string>();
   readonly #inFlight = new Set<Promise<unknown>>();
 
   constructor(options: RedfishOptions) {
@@ -169,15 +182,28 @@ export class RedfishSessions {
     };
   }
 
-  async #logIn(
+  /** Tries the standard path first, because a fence should not wait for the service root. */
+  async #postLogin(
     power: RedfishPower,
     { user, password }: RedfishSecret,
     signal: AbortSignal,
-  ): Promise<Session> {
-    const reply = await this.#createRequest(power, {}, signal)('POST', sessionsPath, {
-      UserName: user,
-      Password: password,
-    });
+  ): Promise<Reply> {
+    const request = this.#createRequest(power, {}, signal);
+    const credentials = { UserName: user, Password: password };
+    const path = this.#sessionsPaths.get(power.url) ?? standardSessionsPath;
+    const reply = await request('POST', path, credentials);
+    if (!wrongPathStatuses.includes(reply.status)) return reply;
+    const linked = await findSessionsPath(request).catch(
+      logAndReturn('Reading the Redfish service root', null),
+    );
+    // A second login at the same path would only count towards the account's lockout.
+    if (linked === null || linked.replace(/\/$/, '') === path.replace(/\/$/, '')) return reply;
+    this.#sessionsPaths.set(power.url, linked);
+    return request('POST', linked, credentials);
+  }
+
+  async #logIn(power: RedfishPower, secret: RedfishSecret, signal: AbortSignal): Promise<Session> {
+    const reply = await this.#postLogin(power, secret, signal);
     if (reply.status !== 200 && reply.status !== 201)
       throw toStatusError(reply.status, 'the login');
     const token = reply.headers['x-auth-token'];

@@ -571,3 +571,30 @@ describe('powering on', () => {
     expect(bmc.states).toEqual(['Off']);
   });
 });
+
+describe('the login path', () => {
+  const old = '/redfish/v1/Sessions';
+  const listLogins = (): string[] => bmc.heard.filter((line) => /^POST .*Sessions/.test(line));
+
+  test('is taken from the service root if the standard one is refused, and is remembered', async () => {
+    bmc.sessions = old;
+    const redfish = client();
+    expect(await redfish.test(powerRequest(), never)).toMatchObject({ works: true });
+    expect(await redfish.test(powerRequest(), never)).toMatchObject({ works: true });
+    expect(listLogins()).toEqual([`POST ${sessions}`, `POST ${old}`, `POST ${old}`]);
+    expect(bmc.tokens.size).toBe(0);
+  });
+  test.each(['https://other.invalid/redfish/v1/Sessions', '/redfish/v1/../login'])(
+    'is never %s',
+    async (link) => {
+      bmc.sessions = link;
+      expect(await client().test(powerRequest(), never)).toMatchObject({ works: false });
+      expect(bmc.heard).toEqual([`POST ${sessions}`, 'GET /redfish/v1/']);
+    },
+  );
+  test('receives a wrong password only once', async () => {
+    secret = { password: 'wrong' };
+    expect(await client().test(powerRequest(), never)).toMatchObject({ code: 'PowerNotAllowed' });
+    expect(listLogins()).toHaveLength(1);
+  });
+});

@@ -12,7 +12,7 @@ import { TlsServer } from './tls-server.ts';
 export const uuid = '38947555-7742-3448-3784-823347823834';
 const path = '/redfish/v1/Systems/437XR1138R2';
 export const chassisPath = '/redfish/v1/Chassis/1U';
-const sessions = '/redfish/v1/SessionService/Sessions';
+const standardSessions = '/redfish/v1/SessionService/Sessions';
 
 type Reply = {
   readonly status: number;
@@ -68,6 +68,8 @@ export class Bmc {
   /** Every request, in order. */
   readonly heard: string[] = [];
   readonly tokens = new Set<string>();
+  /** Where it accepts logins. iDRAC 7 and 8 use /redfish/v1/Sessions. */
+  sessions = standardSessions;
   maxSessions = 4;
   basic = false;
   onSilence: () => void = () => undefined;
@@ -131,15 +133,19 @@ export class Bmc {
   }
 
   #replyTo(what: string, { headers }: IncomingMessage, text: string): Reply {
-    if (what === `POST ${sessions}`) {
+    if (what === `POST ${this.sessions}`) {
       return this.#login(JSON.parse(text) as Record<string, unknown>);
+    }
+    if (what === `POST ${standardSessions}`) return failure(405, 'OperationNotAllowed');
+    if (what === 'GET /redfish/v1') {
+      return { status: 200, body: { Links: { Sessions: { '@odata.id': this.sessions } } } };
     }
     const basic = `Basic ${Buffer.from(`${this.user}:${this.password}`).toString('base64')}`;
     const known = this.basic
       ? headers.authorization === basic
       : this.tokens.has(String(headers['x-auth-token']));
     if (!known) return failure(401, 'NoValidSession');
-    if (what.startsWith(`DELETE ${sessions}/`)) {
+    if (what.startsWith(`DELETE ${this.sessions}/`)) {
       this.tokens.delete(String(headers['x-auth-token']));
       return { status: 204 };
     }
@@ -162,7 +168,7 @@ export class Bmc {
     const id = String(this.#count);
     const token = `token-${this.#count}`;
     this.tokens.add(token);
-    const own = `${sessions}/${id}`;
+    const own = `${this.sessions}/${id}`;
     const locations = {
       own: `${this.#server.url}${own}`,
       foreign: `https://bmc-17.internal${own}`,
