@@ -8,6 +8,7 @@ import { registerLocal } from './local/command.ts';
 import { registerWatch } from './watch/command.ts';
 import { formatFailure, setFailureLog } from '../adapters/os/failure-log.ts';
 import { version } from '../adapters/os/installation.ts';
+import { setUpNetwork } from '../adapters/os/network.ts';
 import type { Context } from './shared/context.ts';
 import type { GlobalOptions } from './shared/global-options.ts';
 import { createOutput, type Output } from './shared/output.ts';
@@ -116,6 +117,7 @@ const runProgram = async (args: readonly string[]): Promise<void> => {
 };
 
 export const main = async (): Promise<void> => {
+  setUpNetwork('command line');
   const streams = [process.stdout, process.stderr];
   // `baton status | head` closes the pipe early, which is not a failure.
   for (const stream of streams) {

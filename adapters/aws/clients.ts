@@ -6,6 +6,7 @@ import { SNSClient } from '@aws-sdk/client-sns';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { STSClient } from '@aws-sdk/client-sts';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
+import { isCommandLine } from '../os/network.ts';
 import { readProxySetting } from '../os/proxy.ts';
 import type { AwsCredentials } from './reach.ts';
 
@@ -30,10 +31,19 @@ const createRequestHandler = (
   });
 };
 
-export const requestLimits = (requestTimeout: number) => ({
-  maxAttempts: 3,
-  requestHandler: createRequestHandler(1_000, requestTimeout),
-});
+/**
+ * An operator may be far from the Region, on a slow link, and can wait. In a function or a guard,
+ * a quick retry matters more.
+ */
+const operatorGraceMs = 4_000;
+
+export const requestLimits = (requestTimeout: number) => {
+  const graceMs = isCommandLine() ? operatorGraceMs : 0;
+  return {
+    maxAttempts: 3,
+    requestHandler: createRequestHandler(1_000 + graceMs, requestTimeout + graceMs),
+  };
+};
 
 /** Overrides for the caller's own Region and credentials. */
 export interface ClientOptions {

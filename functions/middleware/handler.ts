@@ -1,6 +1,7 @@
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import * as z from 'zod';
+import { setUpNetwork } from '../../adapters/os/network.ts';
 import { logFailure } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseCompatible } from '../../core/other-builds.ts';
@@ -49,8 +50,11 @@ export interface HandlerSpec<I extends z.ZodType, O extends z.ZodType> {
  */
 const scheduledFunctions = ['Watch', 'Survey'];
 
-/** Nor does it count those of Rejoin's schedule, which are not steps of a failover. */
-const sweep = z.object({ sweep: z.literal(true) });
+/** Nor does it count the scheduled runs of Rejoin and the relay, which are routine. */
+const routineEvent = z.union([
+  z.object({ sweep: z.literal(true) }),
+  z.object({ heartbeat: z.literal(true) }),
+]);
 
 const getLogMessage = (value: unknown): string =>
   value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
@@ -71,7 +75,7 @@ export const loggingMiddleware = (name: string, { clock, metrics }: Pick<Deps, M
     },
     after: ({ event, response }: { event?: unknown; response: unknown }) => {
       logger.info(getLogMessage(response), { function: name });
-      if (!sweep.safeParse(event).success) recordOutcome('Done');
+      if (!routineEvent.safeParse(event).success) recordOutcome('Done');
     },
     onError: ({ error }: { error: Error | null }) => {
       logger.error(error?.message ?? 'unknown', {
@@ -198,6 +202,7 @@ export const createHandler = <I extends z.ZodType, O extends z.ZodType, Need ext
   action: Action<z.output<I>, z.input<O>, Need>,
   factories: Factories<Need> & Factories<MiddlewareDeps>,
 ) => {
+  setUpNetwork('function');
   const { framed: middlewareDeps, deps } = createDeps<Need>(factories);
   return middy<unknown, z.output<O>>(withContract(spec, action, deps))
     .use(warmUpMiddleware(deps, spec.warm))
