@@ -35,6 +35,14 @@ export const observe = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   }
 };
 
+/** CloudFormation may hand a document's numbers and booleans to SSM as strings. */
+const toComparable = (document: unknown): string =>
+  canonicalJson(
+    JSON.parse(JSON.stringify(document), (_, value: unknown) =>
+      typeof value === 'number' || typeof value === 'boolean' ? String(value) : value,
+    ),
+  );
+
 const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<DocumentFacts[]> =>
   Promise.all(
     documentNames.map(async (name) => {
@@ -45,7 +53,7 @@ const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<Doc
       return {
         name: fullName,
         missing: deployed === null,
-        same: canonicalJson(deployed) === canonicalJson(local),
+        same: toComparable(deployed) === toComparable(local),
       };
     }),
   );

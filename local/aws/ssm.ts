@@ -229,7 +229,10 @@ export class LocalSsm implements Service {
       Name: name,
       DocumentFormat: 'JSON',
       DocumentVersion: '1',
-      Content: JSON.stringify(document),
+      // CloudFormation turns the numbers of a document into strings.
+      Content: JSON.stringify(document, (_, value: unknown) =>
+        typeof value === 'number' ? String(value) : value,
+      ),
     };
   }
 

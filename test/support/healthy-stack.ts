@@ -14,7 +14,9 @@ export const createHealthyStack = (): StackReader => ({
   stack: 'baton',
   document: async (name) =>
     parse(
-      readFileSync(join(root, 'infra', 'documents', `${name.replace('baton-', '')}.yaml`), 'utf8'),
+      readFileSync(join(root, 'infra', 'documents', `${name.replace('baton-', '')}.yaml`), 'utf8')
+        // As SSM may return it.
+        .replace(/timeoutSeconds: (\d+)/, "timeoutSeconds: '$1'"),
     ) as unknown,
   at: () => undefined,
   parameters: async () => ({ DryRun: 'false' }),
