@@ -254,7 +254,7 @@ Parameters:
     Type: String
     Description: KMS key in ReplicaRegion1 for the table there.
     Default: ''
-    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/([a-f0-9-]{36}|mrk-[a-f0-9]{32})$
     ConstraintDescription: empty or the ARN of a KMS key
   ReplicaRegion2:
     Type: String
@@ -266,7 +266,7 @@ Parameters:
     Type: String
     Description: KMS key in ReplicaRegion2 for the table there.
     Default: ''
-    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/([a-f0-9-]{36}|mrk-[a-f0-9]{32})$
     ConstraintDescription: empty or the ARN of a KMS key
   VantageName:
     Type: String
@@ -621,10 +621,7 @@ Resources:
         TopicArn: !Ref Topic
       Role: !GetAtt FailoverRole.Arn
       Tracing: { Enabled: true }
-      Logging:
-        Level: ALL
-        IncludeExecutionData: false
-        Destinations: [ { CloudWatchLogsLogGroup: { LogGroupArn: !GetAtt FailoverLogs.Arn } } ]
+      Logging: { Level: 'OFF' }
       Tags: { baton: !Ref AWS::StackName }
 
   FailoverLogs:

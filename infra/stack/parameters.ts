@@ -5,6 +5,7 @@ import {
   matching,
   number,
   optionalKeyArn,
+  optionalOwnKeyArn,
   optionalRegion,
   optionalRoleArn,
   type Parameter,
@@ -225,9 +226,9 @@ export const parameters = {
       'only the records. Guards, functions and sealed keys use only the home Region. While it is ' +
       'down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.',
   ),
-  ReplicaKeyArn1: optionalKeyArn('KMS key in ReplicaRegion1 for the table there.'),
+  ReplicaKeyArn1: optionalOwnKeyArn('KMS key in ReplicaRegion1 for the table there.'),
   ReplicaRegion2: optionalRegion('The second of two more Regions.'),
-  ReplicaKeyArn2: optionalKeyArn('KMS key in ReplicaRegion2 for the table there.'),
+  ReplicaKeyArn2: optionalOwnKeyArn('KMS key in ReplicaRegion2 for the table there.'),
   VantageName: matching(
     '^[a-z0-9][a-z0-9-]{0,39}$',
     '1 to 40 of a-z, 0-9 and -',

@@ -50,6 +50,14 @@ export const optionalKeyArn = (description: string): Parameter =>
     description,
   );
 
+/** For a key that the operator creates, which may be a multi-Region key. */
+export const optionalOwnKeyArn = (description: string): Parameter =>
+  matching(
+    String.raw`^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/([a-f0-9-]{36}|mrk-[a-f0-9]{32})$`,
+    'empty or the ARN of a KMS key',
+    description,
+  );
+
 export const optionalRoleArn = (description: string): Parameter =>
   matching(
     String.raw`^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$`,

@@ -58,16 +58,13 @@ export const workflow = {
       },
       Role: getArn('FailoverRole'),
       Tracing: { Enabled: true },
-      Logging: {
-        Level: 'ALL',
-        // The input of a waiting task contains its task token.
-        IncludeExecutionData: false,
-        Destinations: [{ CloudWatchLogsLogGroup: { LogGroupArn: getArn('FailoverLogs') } }],
-      },
+      // With logging, StartExecution supports only letters, digits, - and _ in a name. Every release
+      // puts dots there, and watchers must agree on a name. Baton reads the execution history.
+      Logging: { Level: 'OFF' },
       Tags: { baton: stackName },
     },
   },
-  // Step Functions recommends this prefix, which keeps the log resource policy short.
+  // Keeps what earlier releases logged until it expires.
   FailoverLogs: logGroup(`/aws/vendedlogs/states/${stack}-failover`, 'Home'),
   FailoverRole: role({
     condition: 'Home',
@@ -78,8 +75,8 @@ export const workflow = {
         // Also without canaries: an execution that started on the alias finishes on it.
         allow('InvokeStableSteps', 'lambda:InvokeFunction', steps.map(stableAlias)),
         allow('CallPerson', 'sns:Publish', ref('Topic')),
-        // Step Functions requires exactly these actions. Log delivery and X-Ray have no
-        // resource-level permissions.
+        // An update from a release that logged needs these to remove the delivery, or to roll back.
+        // Log delivery and X-Ray have no resource-level permissions.
         allow(
           'DeliverLog',
           [
