@@ -109,50 +109,25 @@ describe('validators.yaml', () => {
       code: 'ChainUnknown',
       message: 'validators.1.chain.kind is "dogecoin": expected cometbft, systemd',
       field: 'validators.1.chain.kind',
-      fix: 'Use systemd for any daemon that has a unit and shows its progress over HTTP.',
+      fix: 'Cosmos chains have the kind cometbft. Use systemd for any other daemon that has a unit and shows its progress over HTTP.',
     });
     expect(
       refusal(() => parseValidatorsFile(fileWith(item({ chain: { kind: 'x'.repeat(81) } })), two))
         .message,
-    ).toBe(`validators.0.chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`);
+    ).toBe(`hub-1: chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`);
   });
   test.each<[unknown, string]>([
-    [undefined, 'validators.yaml: is nothing: Invalid input: expected object, received undefined'],
-    [null, 'validators.yaml: is null: Invalid input: expected object, received null'],
-    [3, 'validators.yaml: is 3: Invalid input: expected object, received number'],
-    [[], 'validators.yaml: is a list of 0: Invalid input: expected object, received array'],
-    [
-      { version: 1 },
-      'validators.yaml: validators is nothing: Invalid input: expected array, received undefined',
-    ],
-    [
-      { version: 1, validators: 'x' },
-      'validators.yaml: validators is "x": Invalid input: expected array, received string',
-    ],
-    [
-      { version: 2, validators: [item()] },
-      'validators.yaml: version is 2: Invalid input: expected 1',
-    ],
-    [
-      fileWith(null),
-      'validators.yaml: validators.0 is null: Invalid input: expected object, received null',
-    ],
-    [
-      fileWith(item({ chain: null })),
-      'validators.yaml: validators.0.chain is null: Invalid input: expected object, received null',
-    ],
-    [
-      fileWith(item({ chain: undefined })),
-      'validators.yaml: validators.0.chain is nothing: Invalid input: expected object, received undefined',
-    ],
-    [
-      fileWith(item({ primary: 'amber' })),
-      'validators.yaml: validators.0 is an object: Unrecognized key: "primary"',
-    ],
-    [
-      fileWith(item({ id: 'Hub' })),
-      'validators.yaml: validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -',
-    ],
+    [null, 'the file is empty: expected a section with fields'],
+    [3, 'the file is 3: expected a section with fields'],
+    [[], 'the file is a list of 0: expected a section with fields'],
+    [{ version: 1 }, 'validators is missing'],
+    [{ version: 1, validators: 'x' }, 'validators is "x": expected a list'],
+    [{ version: 2, validators: [item()] }, 'version is 2: expected 1'],
+    [fileWith(null), 'validators.0 is empty: expected a section with fields'],
+    [fileWith(item({ chain: null })), 'hub-1: chain is empty: expected a section with fields'],
+    [fileWith(item({ chain: undefined })), 'hub-1: chain is missing'],
+    [fileWith(item({ primary: 'amber' })), 'hub-1 has no field "primary"'],
+    [fileWith(item({ id: 'Hub' })), 'validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -'],
   ])('%j is refused', (value, expected) => {
     const error = refusal(() => parseValidatorsFile(value, registry));
     expect([error.code, error.message]).toEqual(['ConfigInvalid', expected]);
@@ -169,7 +144,7 @@ describe('validators.yaml', () => {
       code: 'ConfigInvalid',
       message: 'validator hub-1 is listed twice',
       field: 'validators',
-      fix: 'Remove one of them.',
+      fix: 'Remove one of them, or give it another id.',
     });
   });
   test('one key in two validators is refused', () => {

@@ -29,10 +29,15 @@ const findInnermostIssue = (issue: z.core.$ZodIssue): { path: PropertyKey[]; mes
   return inner ? { path: [...issue.path, ...inner.path], message: inner.message } : issue;
 };
 
-const describeValue = (value: unknown, path: readonly PropertyKey[]): string => {
-  let current = value;
-  for (const key of path)
-    current = (current as Record<PropertyKey, unknown> | null | undefined)?.[key];
+export const readPath = (value: unknown, path: readonly PropertyKey[]): unknown =>
+  path.reduce<unknown>(
+    (parent, key) => (parent as Record<PropertyKey, unknown> | null | undefined)?.[key],
+    value,
+  );
+
+/** The value at `path`, for a message. What may be a secret is not shown. */
+export const describeValue = (value: unknown, path: readonly PropertyKey[]): string => {
+  const current = readPath(value, path);
   if (current === undefined) return 'nothing';
   const keyFields = path.map(String).filter((part) => secretField.test(part));
   if (keyFields.some((part) => !publicField.test(part))) return '(not shown)';

@@ -1,13 +1,15 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../chains/registry.ts';
-import { requireVisible } from '../core/config/normalize.ts';
+import { checkPart } from '../core/config/field-error.ts';
+import { readJson } from '../core/config/json-text.ts';
+import { requireLiteral } from '../core/config/normalize.ts';
+import { parseFields } from '../core/config/parse-fields.ts';
 import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { regionName } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
 import { parseListenAddress, type ListenAddress } from '../core/listen-address.ts';
-import { parseWith } from '../core/parse.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
@@ -74,15 +76,20 @@ const refuse = (file: string, message: string, cause?: unknown): BatonError =>
     fix: `Install the guard again: guard/install.sh --validator … (it writes ${file})`,
   });
 
-const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig, file: string): void => {
+const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig): void => {
   if (custody === 'release') return;
   if (registry[chain.kind]?.arbiter?.(chain) !== true) {
-    throw refuse(file, `custody gate: there is no signer for ${chain.kind} that asks the arbiter`);
+    throw new BatonError(
+      'GuardRefused',
+      `custody gate: there is no signer for ${chain.kind} that asks the arbiter`,
+      { field: 'custody', fix: 'Set custody to release.' },
+    );
   }
   if (onControlPlaneLoss !== 'stop') {
-    throw refuse(
-      file,
+    throw new BatonError(
+      'GuardRefused',
       `custody gate signs nothing without the arbiter: onControlPlaneLoss is ${onControlPlaneLoss}, expected stop`,
+      { field: 'onControlPlaneLoss', fix: 'Set it to stop.' },
     );
   }
 };
@@ -108,28 +115,43 @@ export const getListenAddress = ({ listen, chain, peers }: GuardConfig): ListenA
   return address;
 };
 
-/** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
-export const parseGuardConfig = (text: string, file: string): GuardConfig => {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (cause) {
-    throw refuse(file, `${file} is not JSON`, cause);
+/** What `baton init` writes where it knows no value. */
+const placeholder = /^LeaseTableArn|^CustodyKeyArn$/;
+
+const checkNames = ({ table, keyId, chain }: GuardConfig): void => {
+  const names = { table, keyId, 'chain.chainId': chain['chainId'] };
+  for (const [field, text] of Object.entries(names)) {
+    if (typeof text !== 'string') continue;
+    requireLiteral(text, field.split('.'));
+    if (!placeholder.test(text)) continue;
+    throw new BatonError('ConfigInvalid', `${field} is "${text}", which is a placeholder`, {
+      field,
+      fix: 'Write the real value. `baton node add` fills in table and keyId.',
+    });
   }
-  const config = parseWith(guardConfig, value, { what: file, code: 'ConfigInvalid' });
-  for (const [field, text] of Object.entries({
-    table: config.table,
-    keyId: config.keyId,
-    'chain.chainId': config.chain['chainId'],
-  })) {
-    if (typeof text === 'string') requireVisible(text, field);
+  if (!/^(arn:\S+:table\/)?[\w.-]+$/.test(table)) {
+    throw new BatonError('ConfigInvalid', `table is "${table}": expected the name of a table`, {
+      field: 'table',
+      fix: 'Write the last part of the stack’s output LeaseTableArn.',
+    });
   }
-  checkTiming(config.timing);
-  checkPeers(config);
-  checkCustody(config, file);
-  getListenAddress(config);
-  return config;
 };
+
+/** @throws FieldError GuardRefused, ConfigInvalid or TimingUnsafe. */
+export const validateGuardConfig = (value: unknown, file: string): GuardConfig =>
+  checkPart({ path: [] }, () => {
+    const config = parseFields(guardConfig, value, { what: file, code: 'ConfigInvalid' });
+    checkNames(config);
+    checkTiming(config.timing);
+    checkPeers(config);
+    checkCustody(config);
+    getListenAddress(config);
+    return config;
+  });
+
+/** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
+export const parseGuardConfig = (text: string, file: string): GuardConfig =>
+  readJson({ file, text, code: 'GuardRefused' }, (value) => validateGuardConfig(value, file));
 
 /** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe: the guard does not start. */
 export const loadGuardConfig = (file: string): GuardConfig => {

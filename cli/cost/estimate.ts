@@ -1,8 +1,7 @@
 import { registry } from '../../chains/registry.ts';
 import type { CommandResult } from '../shared/output.ts';
-import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
+import { readValidatorsText } from '../shared/yaml.ts';
 import { hasNodes, type MonitoredConfig } from '../../core/config/config.ts';
-import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './idle-minute.ts';
 import {
   formatUsd,
@@ -14,6 +13,7 @@ import {
 } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
 import { resolveDefaultStack } from './table.ts';
+import { parseDraftText } from '../shared/validators-text.ts';
 
 /** Estimates the monthly cost of some validators and of the stack that watches them. */
 
@@ -101,6 +101,6 @@ export const estimateFileCost = async (
   blockMs: number | undefined,
 ): Promise<CommandResult<'cost'>> => {
   const text = await readValidatorsText(file);
-  const { validators, monitored = [] } = parseDraftFile(parseYaml(text, file), registry);
+  const { validators, monitored = [] } = parseDraftText(text, file);
   return estimateCost([...validators, ...monitored], blockMs);
 };

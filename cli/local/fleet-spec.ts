@@ -1,9 +1,8 @@
-import { registry } from '../../chains/registry.ts';
-import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
+import { readValidatorsText } from '../shared/yaml.ts';
 import type { Policy } from '../../core/config/config.ts';
-import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { approverEntries } from '../../local/slack/people.ts';
+import { parseDraftText } from '../shared/validators-text.ts';
 
 /**
  * What the local cloud takes from an operator's file. Addresses, keys and machine ids are left out,
@@ -78,7 +77,7 @@ export const loadFleetSpec = async (
   const { file } = options;
   if (file === undefined) return buildDefaultFleet(options.chain);
   const text = await readValidatorsText(file);
-  const { validators, monitored = [] } = parseDraftFile(parseYaml(text, file), registry);
+  const { validators, monitored = [] } = parseDraftText(text, file);
   if (validators.length === 0) {
     throw new BatonError('InputInvalid', `no validator of ${file} has nodes to simulate`, {
       field: '--file',

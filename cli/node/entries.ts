@@ -1,18 +1,12 @@
 import { type Document, isAlias, isCollection, isMap, isSeq } from 'yaml';
-import { registry } from '../../chains/registry.ts';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { requireNodesInFile } from '../../core/config/monitored.ts';
-import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { writeAtomically } from '../shared/files.ts';
-import {
-  findEntryIndex,
-  parseYamlDocument,
-  readValidatorsText,
-  parseYaml,
-} from '../shared/yaml.ts';
+import { findEntryIndex, parseYamlDocument, readValidatorsText } from '../shared/yaml.ts';
 import { setupFailed } from './step.ts';
+import { parseDraftText } from '../shared/validators-text.ts';
 
 /** Selects nodes from validators.yaml and edits their entries, keeping the file's comments. */
 
@@ -30,7 +24,7 @@ export interface NodeChoice {
 export const entryLabel = ({ config, node }: NodeEntry): string => `${config.id}/${node.name}`;
 
 const parseValidators = (text: string, file: string): ValidatorConfig[] =>
-  parseDraftFile(parseYaml(text, file), registry).validators;
+  parseDraftText(text, file).validators;
 
 /** @throws BatonError InputInvalid, ValidatorUnknown or HolderUnknown. */
 export const chooseNodes = async (
@@ -43,7 +37,7 @@ export const chooseNodes = async (
       fix: 'baton node --help',
     });
   }
-  const parsed = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
+  const parsed = parseDraftText(await readValidatorsText(file), file);
   const isOnlyMonitored = parsed.validators.length === 0;
   requireNodesInFile(
     parsed,

@@ -1,10 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { registry } from '../../chains/registry.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { readLastLane } from '../shared/arbiter-lanes.ts';
@@ -18,7 +16,8 @@ import {
   type FieldChange,
 } from './fields.ts';
 import { diffAllMonitored, type MonitoredChange } from './monitored-changes.ts';
-import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
+import { readValidatorsText } from '../shared/yaml.ts';
+import { parseValidatorsText } from '../shared/validators-text.ts';
 
 /**
  * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.
@@ -179,7 +178,7 @@ export const diffText = async (
   file: string,
   options: DiffOptions = {},
 ): Promise<Changes> => {
-  const parsed = parseValidatorsFile(parseYaml(text, file), registry);
+  const parsed = parseValidatorsText(text, file);
   const diffs: StoredChange[] = [];
   const unenrolled = [...(parsed.monitored ?? [])];
   for (const config of parsed.validators) {

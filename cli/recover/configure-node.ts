@@ -1,10 +1,8 @@
-import { registry } from '../../chains/registry.ts';
 import {
   node as nodeSchema,
   type NodeConfig,
   type ValidatorConfig,
 } from '../../core/config/config.ts';
-import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
@@ -15,8 +13,9 @@ import { addToDraft } from '../init/file.ts';
 import { writeAtomically } from '../shared/files.ts';
 import { formatChange, diffText, shortId, type Changes } from '../plan/changes.ts';
 import { isPending } from '../plan/monitored-changes.ts';
-import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
+import { readValidatorsText } from '../shared/yaml.ts';
 import { mayApply, onlyAddsNode, type CallerRole } from './next-step.ts';
+import { parseValidatorsText } from '../shared/validators-text.ts';
 
 /** Adds the new machine to validators.yaml, and applies the file if the caller's role may. */
 
@@ -110,9 +109,7 @@ const addNodeToText = async (
   const { file, to } = options;
   const before = await readValidatorsText(file);
   const inFile = findNode(
-    parseValidatorsFile(parseYaml(before, file), registry).validators.find(
-      ({ id }) => id === validator,
-    ),
+    parseValidatorsText(before, file).validators.find(({ id }) => id === validator),
     to,
   );
   if (inFile) return { before, text: before, name: requireSameMachine(inFile, options, file).name };

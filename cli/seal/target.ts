@@ -1,15 +1,14 @@
 import { existsSync } from 'node:fs';
 import type { Vault } from '../../adapters/aws/vault.ts';
 import { findKeyFormat } from '../../chains/key-formats.ts';
-import { registry } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { requireNodesInFile } from '../../core/config/monitored.ts';
-import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Context } from '../shared/context.ts';
-import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
+import { readValidatorsText } from '../shared/yaml.ts';
 import { findMismatch, type KeyIdentity } from './compare-key.ts';
+import { parseDraftText } from '../shared/validators-text.ts';
 
 /** The validator that a key is sealed for, and whether the key may go straight into its vault. */
 
@@ -34,7 +33,7 @@ const findInFile = async (
   validator: ValidatorId,
   file: string,
 ): Promise<ValidatorConfig | undefined> => {
-  const parsed = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
+  const parsed = parseDraftText(await readValidatorsText(file), file);
   requireNodesInFile(parsed, validator);
   return parsed.validators.find(({ id }) => id === validator);
 };

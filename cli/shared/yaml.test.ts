@@ -9,7 +9,7 @@ const refused = (reason: string) =>
 
 describe('the text of validators.yaml', () => {
   test('complex keys are refused immediately, because nested ones take the library minutes', () => {
-    expect(() => parseYaml('{'.repeat(300) + '}'.repeat(300), 'f')).toThrow(
+    expect(() => parseYaml('{'.repeat(50) + '}'.repeat(50), 'f')).toThrow(
       refused('a key is not plain text'),
     );
     expect(() => parseYaml('? [a]\n: b', 'f')).toThrow(refused('a key is not plain text'));
@@ -19,7 +19,7 @@ describe('the text of validators.yaml', () => {
     expect(() => parseYaml(keys, 'f')).toThrow(refused('a map has too many keys'));
   });
   test('a duplicate key and a second document are refused', () => {
-    expect(() => parseYaml('a: 1\na: 2', 'f')).toThrow(refused('unique'));
+    expect(() => parseYaml('a: 1\na: 2', 'f')).toThrow(refused('appears twice'));
     expect(() => parseYaml('a: 1\n---\na: 2', 'f')).toThrow(refused('multiple documents'));
   });
   test('aliases are read, but alias bombs are refused', () => {

@@ -1,19 +1,13 @@
-import { isScalar, parseDocument, visit, type Document, isAlias, isCollection, isPair } from 'yaml';
+import { isAlias, isMap, isNode, isScalar, isSeq, type Document } from 'yaml';
+import { formatPosition, withPositions, type FieldPath } from '../../core/config/field-error.ts';
 import { BatonError } from '../../core/errors.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
+import { composeDocument, findPasteProblem, YamlProblem } from './yaml-syntax.ts';
 
-/** Reads validators.yaml, which is untrusted input. */
+/** Reads validators.yaml and other YAML from users. Every error names its file, line and column. */
 
 /** Room for 100,000 Ethereum keys. */
 const maxFileBytes = 16_000_000;
-/**
- * The limit on key comparisons in the whole file. Each key of a map is compared with those before
- * it.
- */
-const maxCompared = 1_000_000;
-/** The limit on values in the file, with every alias expanded. */
-const maxValues = 1_000_000;
-const maxReasonLength = 300;
 
 /** @throws BatonError ConfigInvalid when the file cannot be read. */
 export const readValidatorsText = async (file: string): Promise<string> =>
@@ -24,64 +18,22 @@ export const readValidatorsText = async (file: string): Promise<string> =>
     fix: 'Give the path of validators.yaml, or write one: baton init',
   });
 
-/** Fields that hold text, also where it looks like a number: `system: 1`, `name: 007`. */
-const textFields: readonly unknown[] = [
-  'id',
-  'name',
-  'holder',
-  'chainId',
-  'system',
-  'parameter',
-  'account',
-];
-/** YAML reads an unquoted key or hash as a number, and loses its digits. */
-const longHex = /^0x[0-9a-f]{32,}$/i;
-
-/**
- * The number of values that a node expands to. An alias inside its own anchor expands infinitely.
- */
-const countValues = (node: unknown, anchors: Map<string, number>): number => {
-  if (isAlias(node)) return anchors.get(node.source) ?? 1;
-  if (isPair(node)) return countValues(node.value, anchors);
-  if (!isCollection(node)) return 1;
-  if (node.anchor !== undefined) anchors.set(node.anchor, Infinity);
-  let size = 1;
-  for (const item of node.items) size += countValues(item, anchors);
-  if (node.anchor !== undefined) anchors.set(node.anchor, size);
-  return size;
+const syntaxError = (text: string, file: string, problem: YamlProblem): BatonError => {
+  const position = formatPosition(file, text, problem.offset);
+  return new BatonError(
+    'ConfigInvalid',
+    `${position}: ${problem.isSyntax ? 'invalid YAML: ' : ''}${problem.message}`,
+    {
+      fix: problem.fix,
+    },
+  );
 };
 
 /**
- * Without these limits, a few hundred characters of nested keys or a very large map would take the
- * library minutes.
+ * Keeps the comments, so that the file can be edited and written back.
+ * @throws BatonError ConfigInvalid if the text is not YAML, or exceeds a limit.
  */
-const parseWithLimits = (text: string): Document => {
-  let compared = 0;
-  const uniqueKeys = (a: unknown, b: unknown): boolean => {
-    if ((compared += 1) > maxCompared) throw new Error('a map has too many keys');
-    return a === b || (isScalar(a) && isScalar(b) && a.value === b.value);
-  };
-  const document = parseDocument(text, { uniqueKeys, merge: true });
-  const [error] = document.errors;
-  if (error) throw error;
-  visit(document, {
-    Pair: (_, { key }) => {
-      if (!isScalar(key)) throw new Error('a key is not plain text');
-    },
-    Scalar: (_, scalar, path) => {
-      if (typeof scalar.value !== 'number') return;
-      const pair = path.at(-1);
-      const isText = isPair(pair) && isScalar(pair.key) && textFields.includes(pair.key.value);
-      if (isText || longHex.test(scalar.source ?? '')) scalar.value = scalar.source;
-    },
-  });
-  if (countValues(document.contents, new Map()) > maxValues) {
-    throw new Error(`with its aliases written out it has more than ${maxValues} values`);
-  }
-  return document;
-};
-
-const withDocument = <T>(text: string, file: string, use: (document: Document) => T): T => {
+export const parseYamlDocument = (text: string, file: string): Document => {
   if (text.length > maxFileBytes) {
     throw new BatonError(
       'ConfigInvalid',
@@ -90,26 +42,59 @@ const withDocument = <T>(text: string, file: string, use: (document: Document) =
     );
   }
   try {
-    return use(parseWithLimits(text));
+    return composeDocument(text);
+  } catch (error) {
+    if (!(error instanceof YamlProblem)) throw error;
+    throw syntaxError(text, file, findPasteProblem(text) ?? error);
+  }
+};
+
+/** The offset of a field, or of its closest parent. A field in an alias is found at its anchor. */
+const findOffset = (document: Document, path: FieldPath): number => {
+  let node: unknown = document.contents;
+  let offset = document.contents?.range?.[0] ?? 0;
+  for (const key of path.map(String)) {
+    const parent = isAlias(node) ? node.resolve(document) : node;
+    const pair = isMap(parent)
+      ? parent.items.find((item) => isScalar(item.key) && String(item.key.value) === key)
+      : undefined;
+    node = isSeq(parent) ? parent.items[Number(key)] : pair?.value;
+    const start = pair?.key ?? node;
+    if (!isNode(start)) break;
+    offset = start.range?.[0] ?? offset;
+  }
+  return offset;
+};
+
+const toValue = (document: Document, file: string): unknown => {
+  try {
+    return document.toJS({ maxAliasCount: -1 });
   } catch (cause) {
-    const reason = ((cause as Error).message.split('\n')[0] ?? '').slice(0, maxReasonLength);
-    throw new BatonError('ConfigInvalid', `${file} is not YAML: ${reason}`, {
+    throw new BatonError('ConfigInvalid', `${file}: invalid YAML: ${(cause as Error).message}`, {
       cause,
-      fix: 'Correct that line and run it again.',
+      fix: 'After "<<:", name the anchor of a section.',
     });
+  }
+};
+
+/** @throws BatonError, which starts with the file, line and column if `validate` names a field. */
+export const readYaml = <T>(text: string, file: string, validate: (value: unknown) => T): T => {
+  const document = parseYamlDocument(text, file);
+  try {
+    return withPositions(
+      { file, text },
+      (path) => findOffset(document, path),
+      () => validate(toValue(document, file)),
+    );
+  } catch (error) {
+    const problem = error instanceof BatonError ? findPasteProblem(text) : undefined;
+    throw problem ? syntaxError(text, file, problem) : error;
   }
 };
 
 /** @throws BatonError ConfigInvalid if the text is not YAML, or exceeds a limit. */
 export const parseYaml = (text: string, file: string): unknown =>
-  withDocument(text, file, (document): unknown => document.toJS({ maxAliasCount: -1 }));
-
-/**
- * Keeps the comments, so that the file can be edited and written back.
- * @throws BatonError ConfigInvalid.
- */
-export const parseYamlDocument = (text: string, file: string): Document =>
-  withDocument(text, file, (document) => document);
+  readYaml(text, file, (value) => value);
 
 /**
  * The position of a validator in a valid file, or -1. The parsed file lists those without nodes

@@ -3,7 +3,6 @@ import { parseAlertsFile } from '../../adapters/alerts/alerts-file.ts';
 import { createNotifier, type Notifier } from '../../adapters/alerts/notifier.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
-import { BatonError } from '../../core/errors.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -13,20 +12,8 @@ import { parseYaml } from '../shared/yaml.ts';
 
 const fix = 'docs/alerts.md describes the file.';
 
-const readAlertsFile = (file: string): unknown => {
-  const text = readTextFile(file, { field: '--alerts', maxBytes: 100_000, fix });
-  try {
-    return parseYaml(text, file);
-  } catch (error) {
-    // The parser's message may quote a secret, so only its position is passed on.
-    const [start] = ((error as Error).cause as { linePos?: { line: number }[] }).linePos ?? [];
-    const where = start ? `, at line ${start.line}` : '';
-    throw new BatonError('ConfigInvalid', `${file} is not YAML${where}`, {
-      field: '--alerts',
-      fix,
-    });
-  }
-};
+const readAlertsFile = (file: string): unknown =>
+  parseYaml(readTextFile(file, { field: '--alerts', maxBytes: 100_000, fix }), file);
 
 /** @throws BatonError InputInvalid or ConfigInvalid. */
 export const loadAlerts = async (file: string, clock: Clock): Promise<Notifier> => {

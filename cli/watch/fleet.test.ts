@@ -6,7 +6,7 @@ import { readFleet } from './fleet.ts';
 
 test.each([
   ['# To be filled in.\n', /^nothing to watch: .*fleet\.yaml is empty$/],
-  ['version: 2\n', /fleet\.yaml: version is 2/],
+  ['version: 2\n', /fleet\.yaml:1:1: version is 2/],
 ])('the error for %j names the file', async (text, message) => {
   const file = join(tempDirForTest('fleet-'), 'fleet.yaml');
   writeFileSync(file, text);

@@ -5,7 +5,7 @@ import type { MonitoredConfig } from '../../core/config/config.ts';
 import { toMonitored } from '../../core/config/monitored.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { parseYaml, readValidatorsText } from '../shared/yaml.ts';
+import { readValidatorsText, readYaml } from '../shared/yaml.ts';
 
 /** The validators to watch. Their nodes play no part, so a draft is as good as a complete file. */
 
@@ -15,8 +15,8 @@ export const defaultFile = 'validators.yaml';
  * Keeps the order of the file.
  * @throws BatonError as `apply` would.
  */
-export const parseFleet = (value: unknown, file?: string): MonitoredConfig[] => {
-  const { validators, monitored = [] } = parseDraftFile(value, registry, file);
+export const parseFleet = (value: unknown): MonitoredConfig[] => {
+  const { validators, monitored = [] } = parseDraftFile(value, registry);
   const entries = (value as { validators: unknown[] }).validators;
   const order = new Map(entries.filter(isRecord).map(({ id }, index) => [id, index]));
   return [...validators.map(toMonitored), ...monitored].sort(
@@ -38,7 +38,8 @@ export const readFleet = async (file = defaultFile): Promise<MonitoredConfig[]> 
       file.includes('://') ? 'a URL belongs after --rpc' : `there is no file ${file}`,
     );
   }
-  const value = parseYaml(await readValidatorsText(file), file);
-  if (value === null) throw nothingToWatch(`${file} is empty`);
-  return parseFleet(value, file);
+  return readYaml(await readValidatorsText(file), file, (value) => {
+    if (value === null) throw nothingToWatch(`${file} is empty`);
+    return parseFleet(value);
+  });
 };

@@ -5,7 +5,7 @@ import { getEndpointId, listVantageWarnings } from '../../core/config/vantage.ts
 import { BatonError } from '../../core/errors.ts';
 import { formatList } from '../../core/view/format.ts';
 import { readOptionalText, writeAtomically } from '../shared/files.ts';
-import { parseYaml, parseYamlDocument } from '../shared/yaml.ts';
+import { parseYaml, parseYamlDocument, readYaml } from '../shared/yaml.ts';
 import type { Entry } from './discover.ts';
 import { toUniqueName } from './endpoint.ts';
 import { parseFleet } from './fleet.ts';
@@ -13,7 +13,7 @@ import { parseFleet } from './fleet.ts';
 /** `--save`: creates validators.yaml, or adds to it. What it already holds never changes. */
 
 const header =
-  ' `baton watch` monitors these validators. Add nodes to one to protect it by failover.';
+  ' Baton watches these validators without their keys. To protect one, add its nodes: baton init --add';
 
 const addEntries = (text: string | undefined, entries: readonly Entry[], file: string): string => {
   const document =
@@ -41,7 +41,7 @@ const describeKnown = (entry: Entry, known: MonitoredConfig, file: string): stri
 
 const save = async (entries: readonly Entry[], file: string): Promise<Saved> => {
   const text = await readOptionalText(file);
-  const before = text === undefined ? [] : parseFleet(parseYaml(text, file));
+  const before = text === undefined ? [] : readYaml(text, file, parseFleet);
   const added: Entry[] = [];
   const notes: string[] = [];
   for (const entry of entries) {

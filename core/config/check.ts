@@ -5,6 +5,7 @@ import { hasNodes, type MonitoredConfig, type ValidatorConfig } from './config.t
 import { windowMs } from './daily-window.ts';
 import { listMachineIds } from './power.ts';
 import { parseSlackUser } from './slack-names.ts';
+import { suggest } from './suggest.ts';
 import { findSameEndpoint, redactUrl } from './vantage.ts';
 
 /** Cross-field checks of one validator, which its schema cannot express. */
@@ -29,7 +30,7 @@ const checkNodes = (config: ValidatorConfig): void => {
       config,
       'holder',
       `holder is "${config.holder}": expected one of its nodes ${names.join(', ')}`,
-      'Set holder to the name of the node that signs now.',
+      suggest(config.holder, names) ?? 'Set holder to the name of the node that signs now.',
       'HolderUnknown',
     );
   }
@@ -130,6 +131,28 @@ const checkApprovers = (config: ValidatorConfig): void => {
       field,
       `${field} is "${approver}", which matches nobody`,
       'Write one entry for each: [role/NAME, user/NAME, permission-set/NAME, ROLE/SESSION, or an ARN].',
+    );
+  }
+};
+
+const approverPrefixes = ['role', 'user', 'group', 'permission-set'];
+
+/**
+ * `Role/NAME` would mean the session NAME of a role that is called Role. Earlier releases stored
+ * such entries, so this checks only files.
+ */
+export const checkApproverPrefixes = (config: ValidatorConfig): void => {
+  for (const [index, approver] of config.policy.approvers.entries()) {
+    const [prefix = ''] = approver.split('/');
+    const simplified = prefix.toLowerCase().replaceAll(/[-_]|s$/g, '');
+    const meant = approverPrefixes.find((known) => known.replace('-', '') === simplified);
+    if (meant === undefined || meant === prefix) continue;
+    const field = `policy.approvers.${index}`;
+    refuse(
+      config,
+      field,
+      `${field} is "${approver}", which matches only a session of an IAM role named ${prefix}`,
+      `Did you mean ${meant}${approver.slice(prefix.length)}? For such a session, write its ARN.`,
     );
   }
 };

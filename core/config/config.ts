@@ -161,6 +161,8 @@ export type MonitoredConfig = z.infer<typeof monitoredConfig>;
 
 export const hasNodes = (config: MonitoredConfig): config is ValidatorConfig => 'nodes' in config;
 
+export const maxValidatorsPerFile = 1_000;
+
 export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =>
   z.strictObject({
     version: z.literal(1),
@@ -169,7 +171,7 @@ export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =
     validators: z
       .array(validatorConfig.extend({ chain: chainSchema }))
       .min(1)
-      .max(1_000),
+      .max(maxValidatorsPerFile),
   });
 export type ValidatorsFile = z.infer<ReturnType<typeof buildValidatorsFileSchema>> & {
   /** The entries without nodes, which `validators` then lacks. Absent if there are none. */

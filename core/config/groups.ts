@@ -1,5 +1,5 @@
 import { BatonError } from '../errors.ts';
-import { requireVisible } from './normalize.ts';
+import { requireLiteral } from './normalize.ts';
 import { policy, type ValidatorConfig, type ValidatorsFile } from './config.ts';
 
 /**
@@ -26,7 +26,7 @@ export const expandGroups = (
         },
       );
     }
-    for (const member of members) requireVisible(member, `groups.${name}`);
+    for (const member of members) requireLiteral(member, ['groups', name]);
     return members;
   };
   if (!config.policy.approvers.some((approver) => approver.startsWith('group/'))) return config;

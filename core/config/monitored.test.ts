@@ -32,7 +32,7 @@ test('a validator with nodes still needs two vantages', () => {
 test.each([{ holder: 'amber' }, { nodes: protectedEntry.nodes }, { custody: 'gate' }])(
   'an entry with only %j is incomplete, and not silently unprotected',
   (fields) => {
-    expect(() => parse({ ...entry, ...fields })).toThrow(/validators\.0\.(nodes|holder)/);
+    expect(() => parse({ ...entry, ...fields })).toThrow(/watched: (nodes|holder) is missing/);
   },
 );
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { hubKey, yaml } from '../../test/support/core.ts';
-import { normalizeValidator, requireVisible } from './normalize.ts';
+import { normalizeValidator, requireLiteral } from './normalize.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 
 const parsed = (fields: object) => parseValidatorsFile(yaml(fields), registry).validators[0];
@@ -19,11 +19,11 @@ test.each([
 ])('%j is refused, and the error names the character', (chainId, expected) => {
   const field = 'validators.0.chain.chainId';
   expect(() => parsed(chain({ chainId }))).toThrow(
-    refusal(field, `${field} holds ${expected}`, 'Delete the value and type it again.'),
+    refusal(field, `hub-1: chain.chainId holds ${expected}`, 'Delete the value and type it again.'),
   );
 });
 test('spaces between words and free text are allowed', () => {
-  expect(() => requireVisible('my chain', 'chainId')).not.toThrow();
+  expect(() => requireLiteral('my chain', ['chainId'])).not.toThrow();
   const prose = { policy: { assumptions: { lapsed: '5\u00A0%\n' } } };
   expect(normalizeValidator(prose, 0, registry)).toEqual(prose);
 });

@@ -1,6 +1,6 @@
-import { BatonError } from '../errors.ts';
-import { truncate, maxShownLength } from '../parse.ts';
 import { isRecord, type ChainTable } from './chain-rules.ts';
+import { FieldError, type FieldPath } from './field-error.ts';
+import { joinPath } from './parse-fields.ts';
 
 /** Normalizes a hand-written validator entry before the schema validates it. */
 
@@ -9,41 +9,66 @@ const invisible = /(?! )[\p{C}\p{Z}]/u;
 /** No valid field is nested deeper. The schema rejects anything that is. */
 const maxDepth = 6;
 
-/**
- * A pasted name can contain invisible characters, and would then silently match nothing.
- * @throws BatonError ConfigInvalid.
- */
-export const requireVisible = (text: string, field: string): void => {
+const typographicQuote = /^[“”„‘’«»]|[“”‘’«»]$/;
+/** `${NAME}`, `$NAME`, `%NAME%`, `{{ name }}` or `<NAME>`. */
+const variable = /\$\{\w[^}]*\}|^\$[A-Z_]\w*$|^%\w+%$|\{\{.*\}\}|^<[\w -]+>$/;
+
+const findPasteProblem = (text: string): { message: string; fix: string } | undefined => {
   const match = invisible.exec(text) ?? /^ | $/.exec(text);
-  if (!match) return;
-  const code = Number(match[0].codePointAt(0)).toString(16).toUpperCase().padStart(4, '0');
-  const name = code === '00A0' ? 'a no-break space' : 'an invisible character';
-  const fieldName = truncate(field, maxShownLength);
-  throw new BatonError(
-    'ConfigInvalid',
-    `${fieldName} holds ${name} (U+${code}) at position ${match.index + 1}`,
-    { field: fieldName, fix: 'Delete the value and type it again.' },
-  );
+  if (match) {
+    const code = Number(match[0].codePointAt(0)).toString(16).toUpperCase().padStart(4, '0');
+    const name = code === '00A0' ? 'a no-break space' : 'an invisible character';
+    const message = `holds ${name} (U+${code}) at position ${match.index + 1}`;
+    return { message, fix: 'Delete the value and type it again.' };
+  }
+  const quote = typographicQuote.exec(text);
+  if (quote) {
+    const message = `has a typographic quote (${quote[0]}), which would become part of the value`;
+    return { message, fix: 'Use straight quotes (") instead.' };
+  }
+  if (!variable.test(text)) return undefined;
+  return {
+    message: 'holds a variable or placeholder, which Baton does not expand',
+    fix: 'Write the value itself. A vantage takes its secret through auth (docs/validators.md).',
+  };
+};
+
+/**
+ * Pasted or templated text can look right, and would then silently match nothing.
+ * @throws FieldError ConfigInvalid.
+ */
+export const requireLiteral = (text: string, path: FieldPath, formatPath = joinPath): void => {
+  const problem = findPasteProblem(text);
+  if (!problem) return;
+  throw new FieldError('ConfigInvalid', `${formatPath(path)} ${problem.message}`, {
+    path,
+    field: joinPath(path),
+    fix: problem.fix,
+  });
 };
 
 /**
  * Treats an empty section as absent, such as `timing:` with every line commented out.
- * @throws BatonError ConfigInvalid for an invisible character.
+ * @throws FieldError ConfigInvalid for text that `requireLiteral` refuses.
  */
-const removeEmptySections = (value: unknown, path: readonly (string | number)[]): unknown => {
+const removeEmptySections = (
+  value: unknown,
+  path: FieldPath,
+  formatPath: typeof joinPath,
+): unknown => {
   if (path.length > maxDepth) return value;
   // Assumptions are free text and are never compared with anything.
   if (typeof value === 'string' && !path.includes('assumptions')) {
-    requireVisible(value, path.join('.'));
+    requireLiteral(value, path, formatPath);
   }
   if (Array.isArray(value))
-    return value.map((item, index) => removeEmptySections(item, [...path, index]));
+    return value.map((item, index) => removeEmptySections(item, [...path, index], formatPath));
   if (!isRecord(value)) return value;
   const fields = Object.entries(value).filter(
     ([name, item]) => item !== null || !optionalSections.includes(name),
   );
   return Object.fromEntries(
-    fields.map(([name, item]) => [name, removeEmptySections(item, [...path, name])]),
+    fields.map(([name, item]) => [name, removeEmptySections(item, [...path, name], formatPath)]),
   );
 };
 
@@ -69,8 +94,9 @@ export const normalizeValidator = (
   validator: unknown,
   index: number,
   chains: ChainTable,
+  formatPath = joinPath,
 ): unknown => {
-  const value = removeEmptySections(validator, ['validators', index]);
+  const value = removeEmptySections(validator, ['validators', index], formatPath);
   if (!isRecord(value) || !isRecord(value['chain'])) return value;
   const { chain } = value;
   const rules = Object.values(chains).find(({ kind }) => kind === chain['kind']);

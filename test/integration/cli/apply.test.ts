@@ -178,7 +178,7 @@ describe('apply', () => {
     expect(await baton('apply', file('bad.yaml', 'a: [1'))).toBe(2);
     expectError({
       code: 'ConfigInvalid',
-      message: expect.stringContaining('is not YAML') as string,
+      message: expect.stringContaining('invalid YAML') as string,
     });
   });
 });

@@ -161,13 +161,13 @@ describe('the configuration', () => {
   });
   test('stops the guard if it is writable by others, missing, or not JSON', () => {
     expect(() => load(json(), 0o666)).toThrow('is writable by users other than its owner');
-    expect(() => load('{')).toThrow('is not JSON');
+    expect(() => load('{')).toThrow('invalid JSON');
     expect(() => loadGuardConfig(join(root, 'nothing'))).toThrow('cannot be read');
   });
   test('stops the guard if it has unsafe timing or an unknown field', () => {
     expect(() => load(json({ timing: { leaseMs: 3_000 } }))).toThrow(
       'unsafe timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms',
     );
-    expect(() => load(json({ force: true }))).toThrow('Unrecognized key');
+    expect(() => load(json({ force: true }))).toThrow('has no field "force"');
   });
 });

@@ -86,7 +86,7 @@ test('it can be configured, probed, activated and demoted with no other change',
     coolDownMs: 300_000,
     lapsed:
       'hub-1: lapsed cannot be accepted on tally: a client that signs by itself may wake from a freeze and sign before its guard stops it',
-    unknownField: 'validators.yaml: validators.0.chain is an object: Unrecognized key: "extra"',
+    unknownField: 'hub-1: chain has no field "extra"',
     seen: ['signing', 'failing', 'unobservable'],
     landed: [true, false],
     guard: 'tally',

@@ -1,0 +1,14 @@
+import { registry } from '../../chains/registry.ts';
+import type { ValidatorsFile } from '../../core/config/config.ts';
+import { parseDraftFile, parseValidatorsFile } from '../../core/config/validators-file.ts';
+import { readYaml } from './yaml.ts';
+
+/** Parses the text of validators.yaml. Every error starts with its file, line and column. */
+
+/** @throws BatonError ConfigInvalid, ChainUnknown, HolderUnknown or TimingUnsafe. */
+export const parseValidatorsText = (text: string, file: string): ValidatorsFile =>
+  readYaml(text, file, (value) => parseValidatorsFile(value, registry));
+
+/** Like `parseValidatorsText`, but allows nodes that still need `baton node add`. */
+export const parseDraftText = (text: string, file: string): ValidatorsFile =>
+  readYaml(text, file, (value) => parseDraftFile(value, registry));

@@ -1,0 +1,185 @@
+import {
+  Composer,
+  CST,
+  isAlias,
+  isCollection,
+  isNode,
+  isPair,
+  isScalar,
+  Lexer,
+  Parser,
+  visit,
+  type Document,
+  type YAMLError,
+} from 'yaml';
+import { maxValidatorsPerFile } from '../../core/config/config.ts';
+import { maxNesting } from '../../core/config/field-error.ts';
+import { tooManyValidators } from '../../core/config/validators-file.ts';
+
+/** Turns untrusted text into a YAML document, within limits. No message quotes a value. */
+
+/**
+ * The limit on key comparisons in the whole file. Each key of a map is compared with those before
+ * it.
+ */
+const maxCompared = 1_000_000;
+/** The limit on values in the file, with every alias expanded. */
+const maxValues = 1_000_000;
+
+export class YamlProblem extends Error {
+  readonly offset: number;
+  readonly fix: string;
+  /** False if the text may be valid YAML that only exceeds a limit. */
+  readonly isSyntax: boolean;
+
+  constructor(offset: number, message: string, fix: string, isSyntax = true) {
+    super(message);
+    this.offset = offset;
+    this.fix = fix;
+    this.isSyntax = isSyntax;
+  }
+}
+
+const wrongFile = 'Check that this is the right file.';
+const checkLayout =
+  'Check the indentation here and in the line above, that a space follows each colon, and that text with a colon or # is in quotes.';
+
+/** The library's messages assume that the reader knows YAML's grammar, and some quote the text. */
+const syntaxProblems: Partial<Record<YAMLError['code'], readonly [string, string]>> = {
+  TAB_AS_INDENT: ['the line is indented with a tab', 'Indent with spaces.'],
+  DUPLICATE_KEY: ['this field appears twice in its section', 'Remove one of them.'],
+  BAD_DQ_ESCAPE: ['this backslash starts no escape', 'Write it twice, or use single quotes.'],
+  BAD_SCALAR_START: ['a value starts with a reserved character', 'Put the value in quotes.'],
+  MISSING_CHAR: ['a quote, bracket, comma, colon or dash is missing', checkLayout],
+};
+
+const explainError = ({ code, pos: [offset] }: YAMLError): YamlProblem => {
+  const [message, fix] = syntaxProblems[code] ?? ['this does not fit its section', checkLayout];
+  return new YamlProblem(offset, message, fix);
+};
+
+/** What a word processor, a web page or a merge leaves behind. It causes confusing errors. */
+export const findPasteProblem = (text: string): YamlProblem | undefined => {
+  const space = /^(?:[ -]*|[ -]*\w+:)[\u00a0\u2000-\u200b\u202f\u3000]/m.exec(text);
+  if (space) {
+    const offset = space.index + space[0].length - 1;
+    const message = 'this is a no-break space or an invisible character, and YAML needs a space';
+    return new YamlProblem(offset, message, 'Replace each one with a space.');
+  }
+  const dash = /(?<=^ *)[–—•] /m.exec(text);
+  if (dash) return new YamlProblem(dash.index, 'this is no hyphen', 'Start each item with "- ".');
+  const fence = text.search(/^```/m);
+  if (fence >= 0) {
+    return new YamlProblem(fence, 'this is a Markdown code fence', 'Remove the lines with ```.');
+  }
+  const conflict = text.search(/^<{7} /m);
+  if (conflict < 0) return undefined;
+  return new YamlProblem(conflict, 'this is an unresolved merge conflict', 'Resolve it.');
+};
+
+/** The parser's stack holds the document, its top-level map, and the value that is being read. */
+const countValidators = ([, root, list]: readonly CST.Token[]): number => {
+  if (!CST.isCollection(root) || !CST.isCollection(list)) return 0;
+  if (list.items.length <= maxValidatorsPerFile) return 0;
+  const key = CST.resolveAsScalar(root.items.at(-1)?.key)?.value;
+  return key === 'validators' ? list.items.length : 0;
+};
+
+/** Stops at a limit, before the rest of the file is read or the composer's recursion overflows. */
+function* readTokens(text: string): Generator<CST.Token> {
+  const parser = new Parser();
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme);
+    if (parser.stack.length > maxNesting) {
+      const message = `it is nested more than ${maxNesting} levels deep`;
+      throw new YamlProblem(parser.offset, message, wrongFile, false);
+    }
+    // A trailing comment or comma counts as an item here. The schema has the exact limit.
+    if (countValidators(parser.stack) > maxValidatorsPerFile + 1) {
+      throw new YamlProblem(parser.offset, tooManyValidators.message, tooManyValidators.fix, false);
+    }
+  }
+  yield* parser.end();
+}
+
+/** Fields that hold text, also where it looks like a number: `system: 1`, `name: 007`. */
+const textFields: readonly unknown[] = [
+  'id',
+  'name',
+  'holder',
+  'chainId',
+  'system',
+  'parameter',
+  'account',
+];
+/** YAML reads an unquoted key or hash as a number, and loses its digits. */
+const longHex = /^0x[0-9a-f]{32,}$/i;
+
+/**
+ * The number of values that a node expands to. An alias inside its own anchor expands infinitely.
+ */
+const countValues = (node: unknown, anchors: Map<string, number>): number => {
+  if (isAlias(node)) return anchors.get(node.source) ?? 1;
+  if (isPair(node)) return countValues(node.value, anchors);
+  if (!isCollection(node)) return 1;
+  if (node.anchor !== undefined) anchors.set(node.anchor, Infinity);
+  let size = 1;
+  for (const item of node.items) size += countValues(item, anchors);
+  if (node.anchor !== undefined) anchors.set(node.anchor, size);
+  return size;
+};
+
+const getOffset = (node: unknown): number => (isNode(node) ? (node.range?.[0] ?? 0) : 0);
+
+/** Refuses what `toJS` would fail on without a position, and keeps text that looks like a number. */
+const checkNodes = (document: Document): void => {
+  const anchors = new Set<string>();
+  visit(document, (_, node, path) => {
+    if (isAlias(node) && !anchors.has(node.source)) {
+      const fix = 'Define it above with &NAME, or put the value in quotes.';
+      throw new YamlProblem(getOffset(node), 'this alias has no anchor', fix);
+    }
+    if (isPair(node) && !isScalar(node.key)) {
+      const fix = 'If this is a template such as {{ name }}, write the value itself.';
+      throw new YamlProblem(getOffset(node.key), 'a key is not plain text', fix);
+    }
+    if ((isScalar(node) || isCollection(node)) && node.anchor !== undefined) {
+      anchors.add(node.anchor);
+    }
+    if (!isScalar(node) || typeof node.value !== 'number') return;
+    const pair = path.at(-1);
+    const isText = isPair(pair) && isScalar(pair.key) && textFields.includes(pair.key.value);
+    if (isText || longHex.test(node.source ?? '')) node.value = node.source;
+  });
+};
+
+/**
+ * Without its limits, a few hundred characters of nested keys or a very large map would take the
+ * library minutes.
+ * @throws YamlProblem.
+ */
+export const composeDocument = (text: string): Document => {
+  let compared = 0;
+  const uniqueKeys = (earlier: unknown, key: unknown): boolean =>
+    (compared += 1) > maxCompared ||
+    earlier === key ||
+    (isScalar(earlier) && isScalar(key) && earlier.value === key.value);
+  const composer = new Composer({ uniqueKeys, merge: true });
+  const [document, second] = composer.compose(readTokens(text), true, text.length);
+  if (!document) throw new YamlProblem(0, 'it has no document', wrongFile);
+  const [error] = document.errors;
+  if (error?.code === 'DUPLICATE_KEY' && compared > maxCompared) {
+    throw new YamlProblem(error.pos[0], 'a map has too many keys', wrongFile, false);
+  }
+  if (error) throw explainError(error);
+  if (second) {
+    const fix = 'Remove the line "---", and list all validators in one document.';
+    throw new YamlProblem(second.range[0], 'it has multiple documents', fix);
+  }
+  checkNodes(document);
+  if (countValues(document.contents, new Map()) > maxValues) {
+    const message = `with its aliases written out it has more than ${maxValues} values`;
+    throw new YamlProblem(0, message, wrongFile, false);
+  }
+  return document;
+};
