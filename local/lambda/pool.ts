@@ -106,6 +106,14 @@ export class LambdaPool {
     this.#specs.set(`${name}:${alias}`, { ...this.#spec(name), name: `${name}:${alias}` });
   }
 
+  /** Changes a function's variables, as a deployment does. Running invocations keep the old ones. */
+  setVariables(name: string, variables: Readonly<Record<string, string>>): void {
+    const spec = this.#spec(name);
+    if (Object.entries(variables).every(([key, value]) => spec.env[key] === value)) return;
+    this.#specs.set(name, { ...spec, env: { ...spec.env, ...variables } });
+    this.#dispatch(name);
+  }
+
   #spec(name: string): FunctionSpec {
     const spec = this.#specs.get(name);
     if (!spec) throw new Error(`there is no function ${name}`);
@@ -190,8 +198,14 @@ export class LambdaPool {
     for (const sandbox of this.#sandboxes) {
       const { waiting } = sandbox;
       if (sandbox.spec.name !== name || !waiting) continue;
+      if (sandbox.spec !== this.#spec(name)) {
+        sandbox.waiting = null;
+        sandbox.child.kill('SIGKILL');
+        this.#spawn(this.#spec(name));
+        continue;
+      }
       const job = queue.shift();
-      if (!job) return;
+      if (!job) continue;
       sandbox.waiting = null;
       sandbox.job = job;
       waiting

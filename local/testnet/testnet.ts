@@ -143,8 +143,9 @@ export class Testnet {
   /**
    * Writes keys, genesis and configuration. If `guarded`, none of the validator's homes has the
    * key. Otherwise all of them do.
+   * @param options.commitMs the pause after each block.
    */
-  async prepare(options: { guarded: boolean }): Promise<void> {
+  async prepare(options: { guarded: boolean; commitMs?: number }): Promise<void> {
     await run(this.#binary, [
       'testnet',
       '--v',
@@ -186,7 +187,10 @@ export class Testnet {
       const signer = options.guarded && this.own.includes(node) ? `unix://${home.socket}` : '';
       writeFileSync(
         file,
-        editToml(readFileSync(file, 'utf8'), this.#edits(node, port, peers, signer)),
+        editToml(readFileSync(file, 'utf8'), [
+          ...this.#edits(node, port, peers, signer),
+          ['consensus', 'timeout_commit', quoted(`${options.commitMs ?? 500}ms`)],
+        ]),
       );
       writeFileSync(join(home.dir, 'config', 'genesis.json'), JSON.stringify(shared));
     }
@@ -213,7 +217,6 @@ export class Testnet {
       ['p2p', 'allow_duplicate_ip', 'true'],
       ['p2p', 'addr_book_strict', 'false'],
       ['p2p', 'flush_throttle_timeout', quoted('10ms')],
-      ['consensus', 'timeout_commit', quoted('500ms')],
       ['consensus', 'timeout_propose', quoted('1s')],
       ['consensus', 'timeout_propose_delta', quoted('200ms')],
       ['consensus', 'timeout_prevote', quoted('500ms')],
