@@ -8,6 +8,8 @@ export interface Typing {
    * the command runs in a pseudo-terminal.
    */
   readonly answer?: (lastLine: string) => string | undefined;
+  /** Receives all output so far, whenever there is more. */
+  readonly onOutput?: (transcript: string) => void;
   /** The command is killed when this returns true. */
   readonly killWhen?: () => boolean;
 }
@@ -16,7 +18,7 @@ export interface Typing {
 export const runInShell = async (
   shell: { cwd: string; env: NodeJS.ProcessEnv },
   line: string,
-  { answer, killWhen }: Typing = {},
+  { answer, onOutput, killWhen }: Typing = {},
 ) => {
   const child = answer
     ? spawn('script', ['-qec', `stty cols 400; ${line}`, '/dev/null'], shell)
@@ -26,6 +28,7 @@ export const runInShell = async (
   child.stdin.on('error', () => undefined);
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     transcript += stripVTControlCharacters(text);
+    onOutput?.(transcript);
     const lineAt = transcript.lastIndexOf('\n') + 1;
     const typed = lineAt >= answeredAt ? answer?.(transcript.slice(lineAt)) : undefined;
     if (typed === undefined) return;

@@ -1,15 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import {
-  appendFileSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
@@ -23,59 +14,34 @@ import { operatorArns } from '../../../local/cloud.ts';
 import { type TickerView, createTickerView } from '../../../cli/drill/chain-ticker.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { until } from '../../../local/until.ts';
-import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import {
-  credentialsFile,
-  otherAccount,
-  startEmptyAccount,
-} from '../../integration/accounts/empty-account.ts';
-import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
-import { ensureVenv } from '../../infra/deploy/tools.ts';
-import { extractCommands, read, root } from '../../repo/docs/extract-commands.ts';
+import { otherAccount } from '../../integration/accounts/empty-account.ts';
+import type { Typing } from '../../integration/accounts/terminal.ts';
+import { root } from '../../repo/docs/extract-commands.ts';
 import { releasedTree } from '../../released/tree.ts';
-import { RigMachine } from './machine.ts';
-import { removeGroup } from './node.ts';
-import { rootfs } from './rootfs.ts';
+import { Workstation } from './workstation.ts';
 
 /**
- * The commands of docs/deploy.md, then upgrades and removal, typed at a terminal with the real SAM
- * CLI, on machines that boot systemd. amber is an EC2 instance at the home site, without a role.
- * birch is bare metal in another account and Region, without Node. The tests run in order.
+ * A deployment without stages, as the first releases did it, then upgrades and removal, with
+ * interruptions. amber is an EC2 instance at the home site, without a role. birch is bare metal in
+ * another account and Region, without Node. The tests run in order.
  */
 vi.setConfig({ testTimeout: 600_000 });
 
 const hub = validatorId.parse('hub-1');
 const ids = { amber: 'i-0a11ce0000000001', birch: 'mi-0b0b0000000000002' };
 type Name = keyof typeof ids;
-const dir = mkdtempSync(join(tmpdir(), 'baton-life-'));
-const cwd = join(dir, 'stack');
-const page = extractCommands(read('docs/deploy.md').split('## Next steps')[0] ?? '')
-  .filter(({ mentioned }) => !mentioned)
-  .map(({ line }) => line)
-  .filter(Boolean);
-const machines = new Map<string, RigMachine>();
-/** The jobs that have started on the machines. */
-const jobs: string[] = [];
-let aws: Awaited<ReturnType<typeof startEmptyAccount>>;
+const station = new Workstation();
+const { dir, cwd, jobs } = station;
+const addNodes = 'baton node add amber birch';
+let aws: Workstation['aws'];
 let chain: TickerView;
-let env: NodeJS.ProcessEnv;
 let broken = false;
 
-const type = (line: string, typing?: Typing) => runInShell({ cwd, env }, line, typing);
-const must = async (
-  line: string,
-  typing?: Typing,
-  expectedCode: number | null = 0,
-): Promise<string> => {
-  const { code, said: output } = await type(line, typing);
-  expect(code, output.slice(-3_000)).toBe(expectedCode);
-  return output;
-};
+const must = station.must.bind(station);
+const on = station.on.bind(station);
 const parseLastLine = (output: string): unknown =>
   JSON.parse(output.trim().split('\n').at(-1) ?? '');
-const on = async (name: Name, script: string): Promise<string> =>
-  ((await machines.get(ids[name])?.run(script, {}, 60_000))?.stdout ?? '').trim();
 const reader = () =>
   cloudContext(
     aws.cloud,
@@ -97,43 +63,9 @@ const approved = async (pending: Promise<string>): Promise<string> => {
     const { planHash } = await until(clock, 280_000, 'a question', () =>
       approvals.waiting(hub).then((open) => open?.state === 'pending' && open),
     );
-    await must(String(page[7]).replace('0123456789ab', planHash.slice(0, 12)), yes);
+    await must(`baton approve hub-1 --plan ${planHash.slice(0, 12)} --profile approver`, yes);
   };
   return (await Promise.all([pending, approving()]))[0];
-};
-
-/**
- * A file replaces EC2's metadata service. On bare metal the real agent writes exactly this file.
- */
-const credentialsPath = (name: Name): string =>
-  name === 'amber' ? '/etc/instance-credentials' : '/root/.aws/credentials';
-const buildEnv = (name: Name): Record<string, string> => ({
-  ...aws.endpoints,
-  ...(name === 'amber' ? { AWS_SHARED_CREDENTIALS_FILE: credentialsPath(name) } : {}),
-});
-
-const createAgent = (id: string): LocalMachine => {
-  const name = id === ids.amber ? 'amber' : 'birch';
-  const machine = machines.get(id) as RigMachine;
-  const { account, role } = aws.inventory.records.get(id) ?? {};
-  return {
-    reachable: () => role !== undefined,
-    state: () => 'running',
-    powerOff: () => machine.powerOff(),
-    run: async (script, given, limitMs) => {
-      const keys = credentialsFile(aws.cloud, {
-        default: `arn:aws:sts::${account}:assumed-role/${role}/${id}`,
-      });
-      await on(
-        name,
-        `mkdir -p /root/.aws; echo '${keys}' >/keys; mv /keys ${credentialsPath(name)}`,
-      );
-      jobs.push(
-        `${name} ${/^act=(.*)/m.exec(Buffer.from(given['SSM_Job'] ?? '', 'base64url').toString())?.[1]}`,
-      );
-      return machine.run(script, { ...buildEnv(name), ...given }, limitMs);
-    },
-  };
 };
 
 const tickEnv = (node = '$(uname -n)') =>
@@ -149,50 +81,21 @@ const boot = async (name: Name): Promise<void> => {
     `${process.execPath}:/opt/runtime`,
     ...(name === 'amber' ? [`${process.execPath}:/usr/bin/node`] : []),
   ];
-  machines.set(
-    ids[name],
-    await RigMachine.boot({ rootfs: rootfs(), name, clock, binds, sharedIn: basename(dir) }),
-  );
+  await station.boot(name, ids[name], binds);
   await on(
     name,
     `mkdir /var/lib/tick; cd /usr/local/bin; echo '${client('1.9.0')}' >tickd
     echo '#!/bin/sh\n${tickEnv()}\nexec /opt/runtime /opt/tick/tickctl.mjs "$1"' >tickctl; chmod 755 tickd tickctl
-    echo '[Service]\nEnvironment=HOST=%H\nExecStart=/usr/local/bin/tickd' >/usr/lib/systemd/system/tickd.service; systemctl daemon-reload
-    systemctl set-environment ${Object.entries(buildEnv(name))
-      .map((pair) => pair.join('='))
-      .join(' ')}`,
+    echo '[Service]\nEnvironment=HOST=%H\nExecStart=/usr/local/bin/tickd' >/usr/lib/systemd/system/tickd.service; systemctl daemon-reload`,
   );
 };
 
 beforeAll(async () => {
-  for (const folder of ['stack', 'bin', 'tick']) mkdirSync(join(dir, folder));
-  writeFileSync(
-    join(dir, 'bin', 'baton'),
-    `#!/bin/sh\nexec ${process.execPath} ${root}/cli/baton.ts "$@"\n`,
-    { mode: 0o755 },
-  );
-  const own = Object.entries(process.env).filter(([name]) => !/^(AWS|BATON)_/.test(name));
-  const PATH = [
-    join(dir, 'bin'),
-    await ensureVenv(root, () => undefined),
-    process.env['PATH'],
-  ].join(':');
-  env = {
-    ...Object.fromEntries(own),
-    PATH,
-    SHELL: '/bin/sh',
-    SAM_CLI_TELEMETRY: '0',
-    SAM_CLI_POLL_DELAY: '1',
-    __SAM_CLI_APP_DIR: dir,
-  };
-  // Stops SAM from checking for a newer version of itself.
-  writeFileSync(
-    join(dir, 'metadata.json'),
-    JSON.stringify({ lastVersionCheck: Date.now() / 1_000 + 0.1 }),
-  );
-  await must(String(page[0]));
-  aws = await startEmptyAccount(dir, cwd, createAgent);
-  Object.assign(env, aws.env);
+  await station.open();
+  mkdirSync(join(dir, 'tick'));
+  await must('baton eject .');
+  await station.startAccount();
+  ({ aws } = station);
   chain = await createTickerView(clock);
   await build({
     entryPoints: [join(root, 'local/ticker/tickd.ts')],
@@ -211,28 +114,21 @@ beforeEach(({ onTestFailed }) => {
   if (broken) throw new Error('an earlier step failed');
   onTestFailed(async () => {
     broken = true;
-    for (const name of ['amber', 'birch'] as const) {
-      process.stderr.write(`${await on(name, 'journalctl -n 20 -o cat')}\n`);
-    }
-    process.stderr.write(`${[...aws.court.refused].join('\n')}\n`);
+    await station.dump();
   });
 });
 
 afterAll(async () => {
-  await Promise.all([...machines.values()].map((machine) => machine.powerOff()));
-  await Promise.all([aws.close(), chain.view.close()]);
-  removeGroup(basename(dir));
-  rmSync(dir, { recursive: true, force: true });
+  await Promise.all([station.close(), chain.view.close()]);
 }, 60_000);
 
 test('sam deploy --guided creates the stack, and no later deploy switches failovers off', async () => {
-  expect(page).toHaveLength(8);
   const answer = (line: string) => {
     if (!line.endsWith(']: ')) return undefined;
     if (line.includes('Parameter DryRun')) return 'false';
     return /Is this okay|Deploy this changeset/.test(line) ? 'y' : '';
   };
-  await must(String(page[1]), { answer });
+  await must('sam deploy --guided', { answer });
   expect(parameters()).toMatchObject({ DryRun: 'false', ApprovalRequired: 'true' });
   await must(
     'sam deploy --no-confirm-changeset --parameter-overrides LogRetentionDays=30 --save-params',
@@ -252,12 +148,12 @@ test('init asks for no role, and node add refuses unfilled fields', async () => 
     ...['n', '', '', '', '', '', 'n', 'tickd.service', 'y'],
   ];
   expect(
-    await must(String(page[2]), {
+    await must('baton init', {
       answer: (line) => (line.endsWith(' ') ? lines.shift() : undefined),
     }),
   ).toContain('baton node add amber birch');
   expect(await must('baton plan validators.yaml', {}, 2)).toContain('baton node add --all');
-  expect(await must(String(page[3]), {}, 2)).toContain('still holds /usr/local/bin/HEALTH');
+  expect(await must(addNodes, {}, 2)).toContain('still holds /usr/local/bin/HEALTH');
   for (const name of Object.keys(ids)) {
     const file = join(cwd, 'guards', name, 'hub-1.json');
     writeFileSync(
@@ -273,15 +169,13 @@ test('init asks for no role, and node add refuses unfilled fields', async () => 
   document.setIn(['validators', 0, 'policy', 'minDiskFreeBytes'], 1);
   document.setIn(['validators', 0, 'timing', 'quarantineMs'], 1_000);
   writeFileSync(join(cwd, 'validators.yaml'), String(document));
-  expect(await must(String(page[3]), {}, 2)).toContain(
-    `no credentials for account ${otherAccount}`,
-  );
-  expect(await must(`${page[3]} --profiles other`, {}, 4)).toContain('not confirmed');
+  expect(await must(addNodes, {}, 2)).toContain(`no credentials for account ${otherAccount}`);
+  expect(await must(`${addNodes} --profiles other`, {}, 4)).toContain('not confirmed');
   expect(aws.cloudFormation.live()).toHaveLength(1);
 });
 
 test('node add resumes after a failed stack, a damaged download, a kill and a registration', async () => {
-  const add = `${page[3]} --profiles other`;
+  const add = `${addNodes} --profiles other`;
   aws.cloudFormation.failing = 'baton-node-';
   expect(await must(add, yes, 6)).toContain('RolesPerAccount');
   aws.s3.faults.corrupts = true;
@@ -307,20 +201,22 @@ test('node add resumes after a failed stack, a damaged download, a kill and a re
 
 test('a custodian hands the key over, and the first drill moves it to the other account', async () => {
   writeFileSync(join(cwd, 'priv_validator_key.json'), chain.view.keyFile);
-  // The ticker keeps no sign state.
+  const recipient = await identityToRecipient(await generateIdentity());
   await must(
-    String(page[4])
-      .replace(/--state \S+/, '')
-      .replace('age1…', await identityToRecipient(await generateIdentity())),
+    `baton seal hub-1 --key-file priv_validator_key.json --recovery ${recipient} --profile custodian`,
   );
-  await must(String(page[5]), {
+  await must('baton apply validators.yaml --profile custodian', {
     answer: (line) =>
       line.endsWith('can sign? ')
         ? 'This key was made for the test a moment ago.'
         : yes.answer?.(line),
   });
   await until(clock, 90_000, 'a signature', () => chain.view.firstSignedAbove(0));
-  expect(await approved(must(String(page[6])))).toContain('Done:');
+  expect(
+    await approved(
+      must('baton switchover hub-1 --to birch --reason "first drill" --profile requester'),
+    ),
+  ).toContain('Done:');
   expect(await reader().lease.read(hub)).toMatchObject({ holder: ids.birch });
 });
 

@@ -1,0 +1,145 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { expect } from 'vitest';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import type { LocalMachine } from '../../../local/machines.ts';
+import { ensureVenv } from '../../infra/deploy/tools.ts';
+import { credentialsFile, startEmptyAccount } from '../../integration/accounts/empty-account.ts';
+import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
+import { root } from '../../repo/docs/extract-commands.ts';
+import { RigMachine } from './machine.ts';
+import { removeGroup } from './node.ts';
+import { rootfs } from './rootfs.ts';
+
+/**
+ * An operator's terminal with `baton` and the real SAM CLI, an empty local account whose policies
+ * are enforced, and machines that boot systemd.
+ */
+
+type Account = Awaited<ReturnType<typeof startEmptyAccount>>;
+
+/**
+ * A file replaces EC2's metadata service. On bare metal the real agent writes exactly this file.
+ */
+const credentialsPath = (id: string): string =>
+  id.startsWith('i-') ? '/etc/instance-credentials' : '/root/.aws/credentials';
+
+export class Workstation {
+  readonly dir = mkdtempSync(join(tmpdir(), 'baton-rig-'));
+  /** The folder that `baton eject` fills. */
+  readonly cwd = join(this.dir, 'stack');
+  /** The jobs of the document `install` that have started, as `MACHINE JOB`. */
+  readonly jobs: string[] = [];
+  readonly #machines = new Map<string, { id: string; machine: RigMachine }>();
+  #env: NodeJS.ProcessEnv = {};
+  #aws: Account | undefined;
+
+  get aws(): Account {
+    if (!this.#aws) throw new Error('the account has not started');
+    return this.#aws;
+  }
+
+  async open(): Promise<void> {
+    const { dir } = this;
+    for (const folder of ['stack', 'bin']) mkdirSync(join(dir, folder));
+    writeFileSync(
+      join(dir, 'bin', 'baton'),
+      `#!/bin/sh\nexec ${process.execPath} ${root}/cli/baton.ts "$@"\n`,
+      { mode: 0o755 },
+    );
+    const own = Object.entries(process.env).filter(([name]) => !/^(AWS|BATON)_/.test(name));
+    const sam = await ensureVenv(root, () => undefined);
+    this.#env = {
+      ...Object.fromEntries(own),
+      PATH: [join(dir, 'bin'), sam, process.env['PATH']].join(':'),
+      SHELL: '/bin/sh',
+      SAM_CLI_TELEMETRY: '0',
+      SAM_CLI_POLL_DELAY: '1',
+      __SAM_CLI_APP_DIR: dir,
+      AWS_CONFIG_FILE: join(dir, 'config'),
+      AWS_SHARED_CREDENTIALS_FILE: join(dir, 'credentials'),
+      AWS_EC2_METADATA_DISABLED: 'true',
+    };
+    // Stops SAM from checking for a newer version of itself.
+    writeFileSync(
+      join(dir, 'metadata.json'),
+      JSON.stringify({ lastVersionCheck: Date.now() / 1_000 + 0.1 }),
+    );
+  }
+
+  /** The account runs the ejected functions, so `baton eject` comes first. */
+  async startAccount(): Promise<void> {
+    this.#aws = await startEmptyAccount(this.dir, this.cwd, (id) => this.#createAgent(id));
+    Object.assign(this.#env, this.#aws.env);
+  }
+
+  /** Types a command, and returns its output. A `null` exit code means that it was killed. */
+  async must(line: string, typing?: Typing, expectedCode: number | null = 0): Promise<string> {
+    const { code, said: output } = await runInShell(
+      { cwd: this.cwd, env: this.#env },
+      line,
+      typing,
+    );
+    expect(code, `${line}\n${output.slice(-3_000)}`).toBe(expectedCode);
+    return output;
+  }
+
+  async boot(name: string, id: string, binds: readonly string[]): Promise<void> {
+    const sharedIn = basename(this.dir);
+    const machine = await RigMachine.boot({ rootfs: rootfs(), name, clock, binds, sharedIn });
+    this.#machines.set(name, { id, machine });
+    const variables = Object.entries(this.#buildEnv(id)).map((pair) => pair.join('='));
+    await this.on(name, `systemctl set-environment ${variables.join(' ')}`);
+  }
+
+  /** Runs a script as root on a machine, and returns its standard output. */
+  async on(name: string, script: string): Promise<string> {
+    const { id, machine } = this.#machines.get(name) ?? {};
+    const result = await machine?.run(script, this.#buildEnv(id ?? ''), 120_000);
+    return (result?.stdout ?? '').trim();
+  }
+
+  /** Prints the machines' journals, and the calls that a policy refused. */
+  async dump(): Promise<void> {
+    for (const name of this.#machines.keys()) {
+      process.stderr.write(`--- ${name}\n${await this.on(name, 'journalctl -n 30 -o cat')}\n`);
+    }
+    process.stderr.write(`${[...(this.#aws?.court.refused ?? [])].join('\n')}\n`);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#machines.values()].map(({ machine }) => machine.powerOff()));
+    await this.#aws?.close();
+    removeGroup(basename(this.dir));
+    rmSync(this.dir, { recursive: true, force: true });
+  }
+
+  #buildEnv(id: string): Record<string, string> {
+    const file = id.startsWith('i-') ? { AWS_SHARED_CREDENTIALS_FILE: credentialsPath(id) } : {};
+    return { ...this.aws.endpoints, ...file };
+  }
+
+  #createAgent(id: string): LocalMachine | undefined {
+    const [name = '', booted] = [...this.#machines].find(([, entry]) => entry.id === id) ?? [];
+    if (!booted) return undefined;
+    const { account, role } = this.aws.inventory.records.get(id) ?? {};
+    return {
+      reachable: () => role !== undefined,
+      state: () => 'running',
+      powerOff: () => booted.machine.powerOff(),
+      run: async (script, given, limitMs) => {
+        const keys = credentialsFile(this.aws.cloud, {
+          default: `arn:aws:sts::${account}:assumed-role/${role}/${id}`,
+        });
+        await this.on(
+          name,
+          `mkdir -p /root/.aws; echo '${keys}' >/keys; mv /keys ${credentialsPath(id)}`,
+        );
+        const job = Buffer.from(given['SSM_Job'] ?? '', 'base64url').toString();
+        this.jobs.push(`${name} ${/^act=(.*)/m.exec(job)?.[1]}`);
+        return booted.machine.run(script, { ...this.#buildEnv(id), ...given }, limitMs);
+      },
+    };
+  }
+}
