@@ -2121,6 +2121,7 @@ Resources:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
               'Null': { kms:EncryptionContext:validator: 'false' }
+              StringNotLike: { kms:EncryptionContext:validator: baton-self-test-* }
           - Sid: OpenVault
             Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
@@ -2161,6 +2162,7 @@ Resources:
               Condition:
                 ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
                 'Null': { kms:EncryptionContext:validator: 'false' }
+                StringNotLike: { kms:EncryptionContext:validator: baton-self-test-* }
             - !Ref AWS::NoValue
           - Sid: SealForNode
             Effect: Allow
@@ -2197,6 +2199,37 @@ Resources:
                 kms:GranteePrincipal:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
                   - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
+              ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
+              'Null':
+                kms:GrantOperations: 'false'
+                kms:EncryptionContext:validator: 'false'
+                kms:EncryptionContext:node: 'false'
+                kms:EncryptionContext:term: 'false'
+          - Sid: SealThrowaway
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:GenerateDataKey
+            Resource: '*'
+            Condition:
+              ArnEquals:
+                aws:PrincipalArn: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-self-test
+              StringLike: { kms:EncryptionContext:validator: baton-self-test-* }
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
+              'Null': { kms:EncryptionContext:validator: 'false' }
+          - Sid: GrantToSelfTest
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:CreateGrant
+            Resource: '*'
+            Condition:
+              ArnEquals:
+                aws:PrincipalArn:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+              StringEquals:
+                kms:GrantConstraintType: EncryptionContextEquals
+                kms:GranteePrincipal: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-self-test
+              StringLike: { kms:EncryptionContext:validator: baton-self-test-* }
               ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
               'Null':
                 kms:GrantOperations: 'false'

@@ -1,3 +1,4 @@
+import { unreservedValidatorId } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
 import { toRecordedVotes } from '../core/safety/recorded-votes.ts';
@@ -20,6 +21,11 @@ export const importKey = async (
     vault: sealed,
     votes = [],
   } = parseWith(exportedKey, parseYaml(text, file), { what: file, code: 'InputInvalid', fix });
+  parseWith(unreservedValidatorId, validator, {
+    what: `validator in ${file}`,
+    code: 'InputInvalid',
+    fix: 'Export the key under another id.',
+  });
   if (!context.keys.isOwn(keyArn)) {
     throw new BatonError(
       'KeyInvalid',

@@ -47,6 +47,7 @@ const keyMoveActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 
 const buildKeyPolicy = ({ functions }: Deployment): Record<string, readonly string[]> => ({
   [operatorArns.custodian]: ['GenerateDataKey', ...keyMoveActions],
+  [toSessionArn(`${stack}-self-test`, `${stack}-self-test`)]: ['GenerateDataKey', 'ListGrants'],
   ...Object.fromEntries(
     functions
       .filter(

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { hashJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
+import { isThrowaway } from '../../core/self-test/ids.ts';
 import type { Item } from './batch.ts';
 import { absent, itemKeys, readParsed, unreachable, putIf, type Table } from './items.ts';
 
@@ -49,7 +50,7 @@ export class KeyClaims {
       const { Items = [], LastEvaluatedKey } = await this.#scan(start);
       for (const { pk } of Items) {
         const id = validatorId.safeParse(pk?.S?.slice(configPrefix.length));
-        if (id.success) ids.push(id.data);
+        if (id.success && !isThrowaway(id.data)) ids.push(id.data);
       }
       start = LastEvaluatedKey;
     } while (start !== undefined);

@@ -38,6 +38,8 @@ export interface ReleaseRequest {
   readonly node: NodeId;
   readonly term: Term;
   readonly principal: string;
+  /** Lets the principal delete its grant. */
+  readonly isRetirable?: true;
 }
 
 /** The errors that a retry would get again. */
@@ -58,7 +60,7 @@ const tagBytes = 16;
 export const maxPlaintextBytes = 65_536;
 
 const vaultContext = (validator: ValidatorId): Record<string, string> => ({ validator });
-const releaseContext = (
+export const releaseContext = (
   validator: ValidatorId,
   node: NodeId,
   term: Term,
@@ -158,7 +160,7 @@ export class Keys {
   }
 
   /** The two KMS requests of a release. */
-  #buildRelease({ vault, validator, node, term, principal }: ReleaseRequest): {
+  #buildRelease({ vault, validator, node, term, principal, isRetirable }: ReleaseRequest): {
     reEncrypt: ReEncryptRequest;
     createGrant: CreateGrantRequest;
   } {
@@ -176,6 +178,7 @@ export class Keys {
       createGrant: {
         KeyId: this.#keyId,
         GranteePrincipal: principal,
+        ...(isRetirable && { RetiringPrincipal: principal }),
         Operations: ['Decrypt'],
         Name: `baton-${hashJson({ ...context, principal }).slice(0, 40)}`,
         Constraints: { EncryptionContextEquals: context },

@@ -124,6 +124,7 @@ export class TableCheck {
       const sentence = `The table was ${describeRestore(facts.restored)}, and nobody has adopted it: nobody is released.`;
       return { state: 'unsafe', sentence, next: adoptCommand };
     } catch (cause) {
+      logFailure('Describing the table', cause);
       return {
         state: 'unknown',
         sentence: `Nobody knows whether the table is a lock: DescribeTable gave ${(cause as Error).name}.`,

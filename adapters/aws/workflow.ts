@@ -15,9 +15,10 @@ import {
   type WorkflowEvent,
 } from '../../core/failover/history.ts';
 import { executionName, type ExecutionName } from '../../core/safety/ids.ts';
+import { isThrowaway } from '../../core/self-test/ids.ts';
 import { withSignal } from './signal.ts';
 
-/** Executions of the failover state machine. */
+/** Executions of the failover state machine. The lists omit those of the self-test. */
 
 export type { Execution, WorkflowEvent };
 
@@ -52,6 +53,7 @@ const getErrorDetails = (event: HistoryEvent): { error?: string; cause?: string 
     event.taskFailedEventDetails ??
     event.lambdaFunctionFailedEventDetails ??
     event.taskTimedOutEventDetails ??
+    event.evaluationFailedEventDetails ??
     {};
   return {
     ...(details.error === undefined ? {} : { error: details.error }),
@@ -196,7 +198,9 @@ export class Workflow {
         }),
         withSignal(signal),
       );
-      return executions.flatMap(({ name }) => executionName.safeParse(name).data ?? []);
+      return executions
+        .flatMap(({ name }) => executionName.safeParse(name).data ?? [])
+        .filter((name) => !isThrowaway(name));
     } catch (cause) {
       throw workflowError('what runs could not be listed', cause, 'Run it again.');
     }
@@ -263,7 +267,9 @@ export class Workflow {
           withSignal(signal),
         );
         const summaries = (response.executions ?? []).map(toExecutionSummary);
-        all.push(...summaries.filter(({ startedMs }) => startedMs >= sinceMs));
+        all.push(
+          ...summaries.filter(({ name, startedMs }) => startedMs >= sinceMs && !isThrowaway(name)),
+        );
         if (
           response.nextToken === undefined ||
           summaries.some(({ startedMs }) => startedMs < sinceMs)

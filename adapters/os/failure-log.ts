@@ -53,8 +53,18 @@ const redact = (error: unknown): string =>
     .replaceAll(/\bBearer [^"]+/g, 'Bearer <token>')
     .slice(0, maxErrorLength);
 
+const collectors = new Set<unknown[]>();
+
+/** Collects the unredacted errors that `logFailure` gets in this process, until `stop` is called. */
+export const collectFailures = (): { readonly errors: readonly unknown[]; stop(): void } => {
+  const errors: unknown[] = [];
+  collectors.add(errors);
+  return { errors, stop: () => void collectors.delete(errors) };
+};
+
 /** Logs a failure that the caller survives. `action` is a phrase such as "Writing the report". */
 export const logFailure = (action: string, error: unknown): void => {
+  for (const errors of collectors) errors.push(error);
   const cause = error instanceof Error ? error.cause : undefined;
   processLog?.({
     action,

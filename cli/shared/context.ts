@@ -31,7 +31,8 @@ import type {
 } from '../../core/failover/request.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { DecisionClient } from '../../core/approvals/decision.ts';
-import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
+import { unreservedValidatorId } from '../../core/config/config.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { systemClock, randomHex } from '../../adapters/os/clock.ts';
@@ -263,7 +264,7 @@ export const connect = async (output: Output, options: GlobalOptions): Promise<C
 };
 
 export const parseValidator = (text: string): ValidatorId =>
-  parseWith(validatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
+  parseWith(unreservedValidatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
 
 const statementSchema = z.string().overwrite(toOneLine).min(1).max(1_000);
 

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
 import { timing } from '../safety/timing.ts';
+import { isThrowaway, reservedIdMessage } from '../self-test/ids.ts';
 import { dayWindow } from './daily-window.ts';
 import { health } from './health.ts';
 import { kmsKeyArn } from './kms-key.ts';
@@ -163,13 +164,19 @@ export const hasNodes = (config: MonitoredConfig): config is ValidatorConfig => 
 
 export const maxValidatorsPerFile = 1_000;
 
+/** An id that an operator may use. */
+export const unreservedValidatorId = validatorId.refine(
+  (id) => !isThrowaway(id),
+  reservedIdMessage,
+);
+
 export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =>
   z.strictObject({
     version: z.literal(1),
     /** Lists of approvers by name. `group/NAME` in `policy.approvers` refers to one. */
     groups: z.record(name, policy.shape.approvers.unwrap().min(1)).optional(),
     validators: z
-      .array(validatorConfig.extend({ chain: chainSchema }))
+      .array(validatorConfig.extend({ id: unreservedValidatorId, chain: chainSchema }))
       .min(1)
       .max(maxValidatorsPerFile),
   });

@@ -10,6 +10,9 @@ export const fixPermission =
   'Allow that action in the permissions boundary, service control policy or key policy that ' +
   'denies it. If the role was edited, deploy the stack again.';
 
+export const fixUnknown =
+  'Run baton doctor --self-test again. If it fails again, report this message.';
+
 /** The error, followed by its causes. */
 const listCauses = (error: unknown): Error[] => {
   const errors: Error[] = [];
@@ -22,15 +25,15 @@ const listCauses = (error: unknown): Error[] => {
 export const isAccessDenied = (error: unknown): boolean =>
   listCauses(error).some(({ name }) => deniedNames.includes(name));
 
+/** The messages of the error and its causes. The last one is usually AWS's own. */
+export const describeCauses = (error: unknown): string =>
+  listCauses(error)
+    .map(({ name, message }) => `${name}: ${message.replace(/\.$/, '')}.`)
+    .join(' Caused by ') || String(error);
+
 export const explainError = (error: unknown): CheckOutcome => {
-  const errors = listCauses(error);
-  const root = errors.at(-1);
-  const message = errors.map((item) => `${item.name}: ${item.message}`).join(' Caused by ');
+  const message = describeCauses(error);
   if (isAccessDenied(error)) return failed('AccessDenied', message, fixPermission);
   if (error instanceof BatonError) return failed(error.reason ?? error.code, message, error.fix);
-  return failed(
-    root?.name ?? 'Unknown',
-    message || String(error),
-    'Run baton doctor --self-test again. If it fails again, report this message.',
-  );
+  return failed(listCauses(error).at(-1)?.name ?? 'Unknown', message, fixUnknown);
 };

@@ -27,7 +27,7 @@ import { inspectTableIdentity } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { assess as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';
 import {
@@ -38,6 +38,7 @@ import {
 } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { createStepHandler } from './throwaway.ts';
 
 /** The window of a planned move, or null for a move that starts immediately. */
 const readWindow = async (
@@ -338,7 +339,7 @@ export const assess: Task<typeof contract, AssessDeps> = async (input, deps, sig
   return assessment;
 };
 
-export const handler = createHandler({ name: 'Assess', ...contract, warm: 'config' }, assess, {
+export const handler = createStepHandler({ name: 'Assess', ...contract, warm: 'config' }, assess, {
   clock: make.clock,
   randomHex: make.randomHex,
   settings: make.settings,

@@ -18,9 +18,10 @@ import { describeStateFailure, replaceIdsWithNames } from '../../core/view/forma
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { buildClosingNotice } from './open-approval.ts';
+import { createStepHandler } from './throwaway.ts';
 
 /**
  * Downtime, counted from the first missed duty, or from the fence proof if Watch saw no missed
@@ -125,7 +126,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   };
 };
 
-export const handler = createHandler({ name: 'Conclude', ...contract }, conclude, {
+export const handler = createStepHandler({ name: 'Conclude', ...contract }, conclude, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,

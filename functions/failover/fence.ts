@@ -11,10 +11,11 @@ import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../adapters/power/switch.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { fence as contract } from '../contract.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import type { FenceDeps, Pass } from './proof-search.ts';
 import { seekProof } from './seek-proof.ts';
+import { createStepHandler } from './throwaway.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /** How long one pass polls before it returns to the state machine. */
@@ -191,7 +192,7 @@ export const fence: typeof runPass = async (input, deps, ...rest) => {
   }
 };
 
-export const handler = createHandler({ name: 'Fence', ...contract, warm: 'config' }, fence, {
+export const handler = createStepHandler({ name: 'Fence', ...contract, warm: 'config' }, fence, {
   clock: make.clock,
   metrics: make.metrics,
   records: make.records,

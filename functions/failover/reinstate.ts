@@ -15,10 +15,11 @@ import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { reinstate as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
+import { createStepHandler } from './throwaway.ts';
 
 /**
  * A reinstatement discards the proof, so it must not go to a holder that cannot use it. After a
@@ -187,7 +188,7 @@ export const reinstate: Task<
   return toOutput(next.term);
 };
 
-export const handler = createHandler({ name: 'Reinstate', ...contract }, reinstate, {
+export const handler = createStepHandler({ name: 'Reinstate', ...contract }, reinstate, {
   records: make.records,
   lease: make.lease,
   chains: make.chains,

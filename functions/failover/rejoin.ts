@@ -3,11 +3,12 @@ import { isQuarantined } from '../../core/failover/quarantine.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { type rejoin as contract, rejoinFunction } from '../contract.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { explainCommand, startUnits, tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
 import { restartHolder } from './restart-holder.ts';
 import { rejoinSweep } from './rejoin-sweep.ts';
+import { createStepHandler } from './throwaway.ts';
 
 /**
  * Makes the old holder a standby, if it shows that it works. Otherwise it stays in quarantine, which
@@ -56,7 +57,7 @@ export const rejoin: Task<typeof contract, RejoinNeed> = async (
 export const rejoinOrSweep: Task<typeof rejoinFunction, RejoinNeed> = (input, ...rest) =>
   'sweep' in input ? rejoinSweep(input, ...rest) : rejoin(input, ...rest);
 
-export const handler = createHandler({ name: 'Rejoin', ...rejoinFunction }, rejoinOrSweep, {
+export const handler = createStepHandler({ name: 'Rejoin', ...rejoinFunction }, rejoinOrSweep, {
   clock: make.clock,
   randomHex: make.randomHex,
   records: make.records,

@@ -11,10 +11,11 @@ import { findQuarantined } from '../queries/quarantine.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { type releaseKey as contract, releaseKeyFunction } from '../contract.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { checkRelease } from './check-release.ts';
 import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
+import { createStepHandler } from './throwaway.ts';
 
 type Need = 'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck';
 
@@ -138,7 +139,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
 export const releaseOrCheck: Task<typeof releaseKeyFunction, Need> = (input, ...rest) =>
   'check' in input ? checkRelease(input, ...rest) : releaseKey(input, ...rest);
 
-export const handler = createHandler(
+export const handler = createStepHandler(
   { name: 'ReleaseKey', ...releaseKeyFunction, warm: 'config' },
   releaseOrCheck,
   {

@@ -1,8 +1,9 @@
 import { attemptId } from '../../core/safety/ids.ts';
 import { settle as settleWrite } from '../../core/safety/lease.ts';
 import { settle as contract } from '../contract.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { createStepHandler } from './throwaway.ts';
 
 /** RELEASED → HELD, after Verify has seen the new holder sign. */
 export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = async (
@@ -20,7 +21,7 @@ export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = asyn
   return { sentence: `${lease.holder} holds term ${lease.term} of ${lease.validator}.` };
 };
 
-export const handler = createHandler({ name: 'Settle', ...contract, warm: 'history' }, settle, {
+export const handler = createStepHandler({ name: 'Settle', ...contract, warm: 'history' }, settle, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,

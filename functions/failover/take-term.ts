@@ -22,11 +22,12 @@ import { requireSameTable } from '../queries/table-identity.ts';
 import { requireConfig } from '../queries/validator.ts';
 import { takeTerm as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
+import { createStepHandler } from './throwaway.ts';
 
 const describeNextSteps = ({ holder, candidate, lower, resumes }: Plan): string => {
   if (lower) return `${holder} will sign from a lower floor`;
@@ -222,17 +223,21 @@ export const takeTerm: Task<
   };
 };
 
-export const handler = createHandler({ name: 'TakeTerm', ...contract, warm: 'config' }, takeTerm, {
-  records: make.records,
-  lease: make.lease,
-  approvals: make.approvals,
-  settings: make.settings,
-  singleOperator: make.singleOperator,
-  clock: make.clock,
-  randomHex: make.randomHex,
-  chains: make.chains,
-  tableCheck: make.tableCheck,
-  fenceTests: make.fenceTests,
-  limits: make.limits,
-  metrics: make.metrics,
-});
+export const handler = createStepHandler(
+  { name: 'TakeTerm', ...contract, warm: 'config' },
+  takeTerm,
+  {
+    records: make.records,
+    lease: make.lease,
+    approvals: make.approvals,
+    settings: make.settings,
+    singleOperator: make.singleOperator,
+    clock: make.clock,
+    randomHex: make.randomHex,
+    chains: make.chains,
+    tableCheck: make.tableCheck,
+    fenceTests: make.fenceTests,
+    limits: make.limits,
+    metrics: make.metrics,
+  },
+);

@@ -16,8 +16,9 @@ import { readLoweringInput, readValidReport } from '../queries/recorded-votes.ts
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { createHandler, type Task } from '../middleware/handler.ts';
+import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { createStepHandler } from './throwaway.ts';
 
 const passMs = durationMs(3_000);
 const pollMs = durationMs(200);
@@ -160,7 +161,7 @@ export const verify: Task<
   };
 };
 
-export const handler = createHandler({ name: 'Verify', ...contract, warm: 'config' }, verify, {
+export const handler = createStepHandler({ name: 'Verify', ...contract, warm: 'config' }, verify, {
   clock: make.clock,
   metrics: make.metrics,
   records: make.records,

@@ -22,6 +22,8 @@ import { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import { Command } from '../../adapters/aws/ssm-command.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
 import { DecisionSender, TaskCanceller } from '../../adapters/aws/task-tokens.ts';
+import { ThrowawayItems } from '../../adapters/aws/throwaway-items.ts';
+import { ThrowawayKeys } from '../../adapters/aws/throwaway-keys.ts';
 import { resolveFromParameters } from '../../adapters/aws/vantage-secrets.ts';
 import { Workflow } from '../../adapters/aws/workflow.ts';
 import * as everyChain from '../../chains/index.ts';
@@ -95,6 +97,13 @@ export const fenceCommand = (): Command => command(readEnv('BATON_FENCE_DOCUMENT
 export const rejoinCommand = (): Command => command(readEnv('BATON_REJOIN_DOCUMENT'), 'rejoin');
 export const keys = (): Keys =>
   new Keys({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
+export const throwawayKeys = (): ThrowawayKeys => {
+  const keyId = readEnv('BATON_KMS_KEY');
+  const { partition, account, stack } = parseHome(readEnv('BATON_STATE_MACHINE'), keyId);
+  const principal = `arn:${partition}:iam::${account}:role/${stack}-self-test`;
+  return new ThrowawayKeys({ client: clients.kms(), keyId, principal });
+};
+export const throwawayItems = (): ThrowawayItems => new ThrowawayItems(table());
 export const power = (purpose: ReachPurpose): Power =>
   new Power({
     client: clients.ec2(),

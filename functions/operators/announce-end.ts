@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
+import { isThrowaway } from '../../core/self-test/ids.ts';
 import type { EndedEvent } from '../contract.ts';
 import type { AnnounceResult } from './announce-notice.ts';
 import { buildEndMessage } from './announce-text.ts';
@@ -29,6 +30,7 @@ export const announceEnd = async (
   signal: AbortSignal,
 ): Promise<AnnounceResult> => {
   const { name, status } = detail;
+  if (isThrowaway(name)) return { posted: 0, edited: 0, sentence: `${name} is a self-test.` };
   const edited = await refreshMessages(name, deps, signal, true);
   const thread = await findExecutionThread(name, deps, signal);
   // A failure that needs attention also sends a notice, which is posted separately.

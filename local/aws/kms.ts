@@ -15,6 +15,7 @@ interface Grant {
   readonly token: string;
   readonly name: string;
   readonly grantee: string;
+  readonly retiree?: string;
   readonly operations: readonly string[];
   readonly context: Readonly<Record<string, string>>;
   readonly createdMs: number;
@@ -57,6 +58,11 @@ const parseContext = (value: unknown): EncryptionContext => {
   }
   return entries as EncryptionContext;
 };
+
+/** A grant names one session, or a role and thereby all its sessions. */
+const isPrincipal = ({ arn }: Caller, principal: string | undefined): boolean =>
+  principal === arn ||
+  principal === arn.replace(/:sts::(\d+):assumed-role\/([^/]+)\/.*/, ':iam::$1:role/$2');
 
 /** Ends a dry run that has passed every check, before it has any effect. */
 const stopIfDryRun = (input: KmsInput): void => {
@@ -122,19 +128,22 @@ export class LocalKms implements Service {
     }
   }
 
+  #hasPropagated({ createdMs }: Grant): boolean {
+    return this.#options.clock.monotonicMs() - createdMs >= this.#options.grantDelayMs;
+  }
+
   #hasGrant(
     caller: Caller,
     action: string,
     context: EncryptionContext,
     tokens: readonly unknown[],
   ): boolean {
-    const nowMs = this.#options.clock.monotonicMs();
     return this.#grants.some(
       (grant) =>
-        grant.grantee === caller.arn &&
+        isPrincipal(caller, grant.grantee) &&
         grant.operations.includes(action) &&
         canonicalJson(grant.context) === canonicalJson(context) &&
-        (tokens.includes(grant.token) || nowMs - grant.createdMs >= this.#options.grantDelayMs),
+        (tokens.includes(grant.token) || this.#hasPropagated(grant)),
     );
   }
 
@@ -211,12 +220,48 @@ export class LocalKms implements Service {
     );
     const created = existing ?? {
       ...requested,
+      ...(typeof input['RetiringPrincipal'] === 'string' && {
+        retiree: input['RetiringPrincipal'],
+      }),
       id: this.#random(32).toString('hex'),
       token: `grant-token-${this.#random(48).toString('base64')}`,
       createdMs: this.#options.clock.monotonicMs(),
     };
     if (!existing) this.#grants.push(created);
     return { GrantId: created.id, GrantToken: created.token };
+  }
+
+  /** Omits the grants that have not propagated yet. */
+  #listGrants(input: KmsInput, caller: Caller): unknown {
+    this.#checkKey(input);
+    this.#authorize(caller, 'ListGrants', {});
+    const Grants = this.#grants
+      .filter((grant) => this.#hasPropagated(grant))
+      .filter(({ grantee }) => (input['GranteePrincipal'] ?? grantee) === grantee)
+      .map(({ id, grantee, operations, context }) => ({
+        GrantId: id,
+        GranteePrincipal: grantee,
+        Operations: operations,
+        Constraints: { EncryptionContextEquals: context },
+      }));
+    return { Grants, Truncated: false };
+  }
+
+  /** The grant alone decides who may retire it. */
+  #retireGrant(input: KmsInput, caller: Caller): unknown {
+    this.#checkKey(input);
+    const grant = this.#grants.find(
+      ({ id, token }) => id === input['GrantId'] || token === input['GrantToken'],
+    );
+    if (!grant) throw new ServiceError('NotFoundException', 'there is no such grant');
+    if (!isPrincipal(caller, grant.retiree)) {
+      throw new ServiceError(
+        'AccessDeniedException',
+        `${caller.arn} is not authorized to perform kms:RetireGrant`,
+      );
+    }
+    this.#grants.splice(this.#grants.indexOf(grant), 1);
+    return {};
   }
 
   async handle(action: string, input: KmsInput, caller: Caller): Promise<unknown> {
@@ -240,6 +285,10 @@ export class LocalKms implements Service {
         return this.#decryptFor(input, caller);
       case 'CreateGrant':
         return this.#createGrant(input, caller);
+      case 'ListGrants':
+        return this.#listGrants(input, caller);
+      case 'RetireGrant':
+        return this.#retireGrant(input, caller);
       default:
         throw new ServiceError('UnknownOperationException', `kms:${action} is not served here`);
     }

@@ -7,7 +7,7 @@ type Actions = Action | readonly Action[];
 type Arns = Text | readonly Text[];
 
 type Operator =
-  | `${'' | 'ForAllValues:' | 'ForAnyValue:'}String${'Equals' | 'NotEquals' | 'Like'}`
+  | `${'' | 'ForAllValues:' | 'ForAnyValue:'}String${'Equals' | 'NotEquals' | 'Like' | 'NotLike'}`
   | `Arn${'Equals' | 'NotEquals' | 'Like'}`
   | 'Bool'
   | 'Null';

@@ -1,3 +1,4 @@
+import { throwawayPrefix } from '../../../core/self-test/ids.ts';
 import { iamArn, partitionArn, stack, stackTags, sub } from './cloudformation.ts';
 import {
   accountRoot,
@@ -83,4 +84,25 @@ export const grantToNode = {
     'kms:EncryptionContextKeys': nodeContextKeys,
   },
   Null: { ...present('kms:GrantOperations'), ...nodeContextPresent },
+} satisfies PolicyCondition;
+
+const throwawayIds = { 'kms:EncryptionContext:validator': `${throwawayPrefix}*` };
+
+export const selfTestRoleArn = iamArn(`role/${stack}-self-test`);
+
+/** Matches a key of the self-test's throwaway validators, in the vault or sealed for a node. */
+export const throwawayContext = {
+  StringLike: throwawayIds,
+  'ForAllValues:StringEquals': { 'kms:EncryptionContextKeys': nodeContextKeys },
+  Null: present('kms:EncryptionContext:validator'),
+} satisfies PolicyCondition;
+
+/** The self-test could decrypt a real key that was sealed under one of its ids. */
+export const notThrowaway = { StringNotLike: throwawayIds } satisfies PolicyCondition;
+
+/** Matches the same grant as `grantToNode`, but to the self-test, and for a throwaway key only. */
+export const grantToSelfTest = {
+  ...grantToNode,
+  StringEquals: { ...grantToNode.StringEquals, 'kms:GranteePrincipal': selfTestRoleArn },
+  StringLike: throwawayIds,
 } satisfies PolicyCondition;

@@ -7,9 +7,13 @@ import { getArn, iamArn, ref, stack, when, type Resources } from '../helpers/clo
 import { accountRoot, allow, allowOnKey } from '../helpers/iam.ts';
 import {
   grantToNode,
+  grantToSelfTest,
   keyProperties,
+  notThrowaway,
   onSameKey,
   sealForNode,
+  selfTestRoleArn,
+  throwawayContext,
   vaultContext,
 } from '../helpers/kms.ts';
 import { lambda } from '../helpers/lambda.ts';
@@ -43,7 +47,11 @@ export const keyRelease = {
     DeletionPolicy: 'RetainExceptOnCreate',
     UpdateReplacePolicy: 'Retain',
     Properties: keyProperties('keys of validators', [
-      allowOnKey('Seal', accountRoot, 'kms:GenerateDataKey', { ...byCustodian, ...vaultContext }),
+      allowOnKey('Seal', accountRoot, 'kms:GenerateDataKey', {
+        ...byCustodian,
+        ...vaultContext,
+        ...notThrowaway,
+      }),
       // A key that was sealed for a node cannot be re-encrypted for another.
       allowOnKey('OpenVault', accountRoot, 'kms:ReEncryptFrom', {
         ...byReleaserOrCustodian,
@@ -60,16 +68,28 @@ export const keyRelease = {
       ),
       when(
         'CarriesFrom',
-        allowOnKey('CarryIn', { AWS: ref('CarryFromRoleArn') }, 'kms:ReEncryptTo', vaultContext),
+        allowOnKey('CarryIn', { AWS: ref('CarryFromRoleArn') }, 'kms:ReEncryptTo', {
+          ...vaultContext,
+          ...notThrowaway,
+        }),
       ),
       allowOnKey('SealForNode', accountRoot, 'kms:ReEncryptTo', {
         ...byReleaserOrCustodian,
         ...sealForNode,
       }),
-      // The only way to obtain Decrypt.
+      // The only way to obtain Decrypt for a real key.
       allowOnKey('GrantToNode', accountRoot, 'kms:CreateGrant', {
         ...byReleaserOrCustodian,
         ...grantToNode,
+      }),
+      // The self-test plays the custodian and both nodes of a throwaway validator.
+      allowOnKey('SealThrowaway', accountRoot, 'kms:GenerateDataKey', {
+        ArnEquals: { 'aws:PrincipalArn': selfTestRoleArn },
+        ...throwawayContext,
+      }),
+      allowOnKey('GrantToSelfTest', accountRoot, 'kms:CreateGrant', {
+        ArnEquals: { 'aws:PrincipalArn': releaserArns },
+        ...grantToSelfTest,
       }),
     ]),
   },

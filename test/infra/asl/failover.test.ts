@@ -1,5 +1,6 @@
 import aslValidator from 'asl-validator';
 import { afterAll, describe, expect, test } from 'vitest';
+import { throwawayPrefix } from '../../../core/self-test/ids.ts';
 import { signerUnknown } from '../../../core/view/signing-status.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import { amber, birch, cedar } from '../../support/core.ts';
@@ -76,6 +77,26 @@ test('the candidate signs', async () => {
 test('a plan that needs no approval takes the term immediately', async () => {
   const { states } = await execute({ Assess: [{ ...proceed, approvalRequired: false }] });
   expect(states.slice(0, 5)).toEqual(['Planned', 'Assess', 'Assessed', 'CheckRelease', 'TakeTerm']);
+});
+
+describe("the self-test's throwaway validator", () => {
+  const throwaway = { validator: `${throwawayPrefix}1-a` };
+  const failing = { Assess: [{ throws: 'AccessDenied' }] };
+
+  test('alerts nobody and fails no execution, even if a step fails', async () => {
+    const { result, states } = await execute(failing, throwaway);
+    expect(states.slice(-3)).toEqual(['Conclude', 'Concluded', 'SelfTested']);
+    expect(result.status).toBe('SUCCEEDED');
+  });
+  test('is not a validator whose id only resembles it', async () => {
+    const { result, states } = await execute(failing, { validator: `x-${throwawayPrefix}1` });
+    expect(states).toContain('CallPerson');
+    expect(result.status).toBe('FAILED');
+  });
+  test('runs the newest functions while others run the stable ones', async () => {
+    const { calls } = await execute({}, throwaway, 'hub-2');
+    expect(JSON.stringify(calls)).not.toContain(':stable');
+  });
 });
 
 describe('a planned move', () => {

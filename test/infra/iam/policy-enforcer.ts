@@ -170,11 +170,12 @@ export class PolicyEnforcer {
   /** @throws ServiceError AccessDeniedException. */
   async authorize(call: LocalCall): Promise<void> {
     const { caller, action } = call;
-    // GetCallerIdentity needs no permission. A node decrypts through its term's grant, which the
-    // local KMS enforces.
+    // GetCallerIdentity needs no permission. A node or the self-test decrypts through its term's
+    // grant, and the grant also decides who may retire it. The local KMS enforces both.
     if (
       action === 'GetCallerIdentity' ||
-      (action === 'Decrypt' && caller.arn.includes('/baton-node-'))
+      action === 'RetireGrant' ||
+      (action === 'Decrypt' && /\/baton-(node-|self-test\/)/.test(caller.arn))
     ) {
       return;
     }

@@ -136,7 +136,7 @@ const kms = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
       }),
     ];
   }
-  if (action === 'DescribeKey') return [request(action, {})];
+  if (action === 'DescribeKey' || action === 'ListGrants') return [request(action, {})];
   return [request(action, contextKeys(context(input['EncryptionContext'])))];
 };
 

@@ -1,0 +1,121 @@
+import type { z } from 'zod';
+import { collectFailures } from '../../adapters/os/failure-log.ts';
+import { hashJson } from '../../core/canonical.ts';
+import { buildThrowawayConfig } from '../../core/config/throwaway.ts';
+import { BatonError } from '../../core/errors.ts';
+import { describeCauses, isAccessDenied } from '../../core/self-test/explain-error.ts';
+import { isThrowaway } from '../../core/self-test/ids.ts';
+import { stepDenied } from '../../core/self-test/steps.ts';
+import type { Deps, Factories } from '../middleware/deps.ts';
+import {
+  createHandler,
+  type Action,
+  type HandlerSpec,
+  type MiddlewareDeps,
+} from '../middleware/handler.ts';
+import { createThrowawayChain } from './throwaway-chain.ts';
+
+/**
+ * Every way in which the workflow's steps treat the self-test's throwaway validator differently.
+ * The steps themselves do not know it: they get other dependencies, and still require a proof.
+ *
+ * The state machine has two exceptions of its own: such an execution uses the newest functions, and
+ * ends without an alert or an alarm.
+ */
+
+type StepDeps = Partial<Deps> & Pick<Deps, 'records'>;
+
+/**
+ * The self-test's role writes this configuration. If it could name other nodes or evidence, it could
+ * have Fence stop a real machine.
+ */
+const requireFixedConfig = (records: Deps['records']): Deps['records'] => ({
+  ...records,
+  readConfig: async (validator, signal) => {
+    const stored = await records.readConfig(validator, signal);
+    if (stored === undefined) return undefined;
+    const fixed = buildThrowawayConfig(validator, stored.config.nodes[0]?.principal ?? '');
+    if (hashJson(stored.config) === hashJson(fixed)) return stored;
+    throw new BatonError(
+      'ConfigInvalid',
+      `${validator} is reserved for the self-test, but has another configuration`,
+      { fix: 'If the stack is being updated, run baton doctor --self-test again afterwards.' },
+    );
+  },
+});
+
+/** Lets the self-test delete its grants without the right to delete those of real nodes. */
+const withRetirableGrants = (keys: Deps['keys']): Deps['keys'] => ({
+  keyId: keys.keyId,
+  checkRelease: (request, signal) => keys.checkRelease({ ...request, isRetirable: true }, signal),
+  releaseTo: (request, signal) => keys.releaseTo({ ...request, isRetirable: true }, signal),
+});
+
+const listExceptions = ({ records, settings, keys }: StepDeps): Partial<Deps> => ({
+  records: requireFixedConfig(records),
+  // A new stack has both switched on.
+  ...(settings && { settings: { ...settings, dryRun: false, approvalRequired: false } }),
+  chains: createThrowawayChain({ records }),
+  ...(keys && { keys: withRetirableGrants(keys) }),
+  // Its nodes are no machines, so they have no units to start.
+  rejoinCommand: {
+    sendOnce: async () => 'none',
+    result: async () => ({ outcome: 'done', output: null }),
+  },
+  // Its timings would distort those of real failovers.
+  metrics: { add: () => undefined, split: () => undefined, flush: () => undefined },
+});
+
+/**
+ * Step Functions keeps only an error's name and message, so the message must quote AWS. A denial
+ * gets a name that the state machine does not retry.
+ */
+const toStepError = (error: unknown): Error => {
+  const described = new Error(describeCauses(error), { cause: error });
+  if (error instanceof Error) described.name = error.name;
+  if (isAccessDenied(error)) described.name = stepDenied;
+  return described;
+};
+
+/** The fields by which the steps' inputs name the validator that they act on. */
+interface StepInput {
+  readonly validator?: string;
+  readonly plan?: { readonly validator: string } | undefined;
+  readonly check?: { readonly validator: string };
+}
+
+/** Runs the step unchanged, unless it acts on a throwaway validator. */
+export const withThrowawayExceptions =
+  <In, Out, Need extends keyof Deps>(
+    step: Action<In, Out, Need | 'records'>,
+  ): Action<In, Out, Need | 'records'> =>
+  async (input, deps, ...rest) => {
+    const { validator, plan, check } = input as StepInput;
+    if (!isThrowaway(validator ?? (plan ?? check)?.validator ?? '')) {
+      return step(input, deps, ...rest);
+    }
+    // A real failover continues without its optional reads and writes. The self-test must show them.
+    const survived = collectFailures();
+    try {
+      const output = await step(input, { ...deps, ...listExceptions(deps) }, ...rest);
+      const denial = survived.errors.find(isAccessDenied);
+      if (denial) throw denial;
+      return output;
+    } catch (error) {
+      throw toStepError([error, ...survived.errors].find(isAccessDenied) ?? error);
+    } finally {
+      survived.stop();
+    }
+  };
+
+/** Builds the Lambda handler of a step that the self-test runs too. */
+export const createStepHandler = <
+  I extends z.ZodType,
+  O extends z.ZodType,
+  Need extends keyof Deps,
+>(
+  spec: HandlerSpec<I, O>,
+  step: Action<z.output<I>, z.input<O>, Need | 'records'>,
+  factories: Factories<Need | 'records'> & Factories<MiddlewareDeps>,
+): ReturnType<typeof createHandler<I, O, Need | 'records'>> =>
+  createHandler(spec, withThrowawayExceptions(step), factories);
