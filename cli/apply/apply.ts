@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { hasNodes, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
@@ -117,17 +117,25 @@ const confirmChanges = async (
   return options.yes || (await context.confirm('Write this?'));
 };
 
-/** Every validator's configuration, as it will be once the file is applied. */
+/** The configuration of every validator with nodes, as it will be once the file is applied. */
 const readFleetAfter = async (
   context: Context,
-  { changes, kept }: Changes,
+  { changes, kept, monitored }: Changes,
 ): Promise<ValidatorConfig[]> => {
   const others = await mapConcurrently(kept, maxConcurrentReads, (id) =>
     context.records
       .readConfig(id)
       .catch(logAndReturn(`Reading the configuration of ${id}`, undefined)),
   );
-  return [...changes, ...others].flatMap((entry) => entry?.config ?? []);
+  const unlisted = monitored.filter(({ kind }) => kind === 'kept');
+  const prepared = await mapConcurrently(unlisted, maxConcurrentReads, ({ validator }) =>
+    context.records.monitored
+      .readPrepared(validator)
+      .catch(logAndReturn(`Reading the configuration of ${validator}`, undefined)),
+  );
+  return [...[...changes, ...others, ...monitored].map((entry) => entry?.config), ...prepared]
+    .filter((config) => config !== undefined)
+    .filter(hasNodes);
 };
 
 const findFarWatermarks = async (

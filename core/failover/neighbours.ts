@@ -72,6 +72,8 @@ export const findSharedMachines = (fleet: Fleet): SharedMachine[] => {
 /** What the table shows about one of a neighbour's nodes on the machine. */
 export interface Neighbour {
   readonly config: ValidatorConfig;
+  /** It is not enrolled, and signs with its own key on the node that `config.holder` names. */
+  readonly isPrepared?: boolean;
   readonly node: NodeId;
   readonly lease: Lease | undefined;
   readonly report: NodeReport | undefined;
@@ -79,23 +81,32 @@ export interface Neighbour {
   readonly verdict: VerdictState | undefined;
 }
 
+export const hasOwnKeyThere = ({ config, node, isPrepared }: Neighbour): boolean =>
+  isPrepared === true && config.nodes.some(({ id, name }) => id === node && name === config.holder);
+
 /** True if the neighbour has the right to sign on this node. */
-export const maySignThere = ({ config, node, lease, report }: Neighbour): boolean =>
-  config.custody === 'gate'
+export const maySignThere = (neighbour: Neighbour): boolean => {
+  const { config, node, lease, report } = neighbour;
+  if (neighbour.isPrepared) return hasOwnKeyThere(neighbour);
+  return config.custody === 'gate'
     ? report?.signing === true
     : lease?.holder === node && lease.phase !== 'FENCED';
+};
 
 /** An active-active member reports this often, and cannot sign without the table. */
 export const memberSilenceMs = maxReportIntervalMs + 3_000;
 
 /** How long the guard's report must stand still before it has stopped signing. */
-const getStopSilenceMs = ({ config, report }: Neighbour): number => {
+const getStopSilenceMs = ({ config, report, isPrepared }: Neighbour): number => {
+  // It signs without its guard.
+  if (isPrepared) return Infinity;
   if (config.custody === 'gate') return memberSilenceMs;
   const stopsWithoutTable = report?.armed === true && report.asks === undefined;
   return stopsWithoutTable ? lapseMs(durationMs(report.leaseMs), config.timing) : Infinity;
 };
 
-const hasFailed = ({ config, lease, verdict }: Neighbour): boolean => {
+const hasFailed = ({ config, lease, verdict, isPrepared }: Neighbour): boolean => {
+  if (isPrepared) return verdict === 'failing';
   // The chain shows the other members' signatures, and the verdict after a release is the previous
   // holder's.
   if (config.custody === 'gate' || lease?.phase === 'RELEASED') return false;

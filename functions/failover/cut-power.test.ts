@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { encodeTakeoverWait } from '../../core/guard/takeover-wait.ts';
+import { emptyHealthRecord } from '../../core/health/record.ts';
+import { hashChain, maxHealthAgeMs } from '../../core/health/stored.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -140,6 +142,31 @@ test.each([
     expect(world.powerOffs).toBe(offs);
   },
 );
+
+test.each([
+  ['signs there', 'amber', 'healthy', 0, 0],
+  ['was last seen failing long ago', 'amber', 'failing', maxHealthAgeMs, 0],
+  ['is failing too', 'amber', 'failing', 0, 1],
+  ['signs on another machine', 'birch', 'healthy', 0, 1],
+] as const)('a prepared neighbour that %s', async (_, holder, state, ageMs, offs) => {
+  const world = new FakeWorld();
+  world.config = makeConfig({ policy: { mode: 'auto', approvers: ['role/approver'] } });
+  world.lease = fencing();
+  const other = makeConfig({ id: 'hub-2', holder });
+  world.machines.readNeighbours = async () => [other.id];
+  const deps = world.deps();
+  const { records } = deps;
+  records.readConfig = async (id) =>
+    id === other.id ? undefined : { config: world.config, hash: '' };
+  await records.monitored.write(other, { over: null, atMs: 0 });
+  const atMs = world.clock.epochMs() - ageMs;
+  const history = { samples: [], uncounted: [], vantages: {}, memories: {} };
+  const probe = { ...history, atMs, state, details: 'So.', head: 100 };
+  const record = { ...emptyHealthRecord, probe };
+  await records.health.write(other.id, { record, savedMs: atMs, chain: hashChain(other) });
+  await call(world, fence, { ...fenceInput, waitedMs: 60_000 }, deps);
+  expect(Math.min(world.powerOffs, 1)).toBe(offs);
+});
 
 test('without approvers, the fence ends and names the neighbour', async () => {
   expect(await createSharedWorld([]).runPass(120_000)).toMatchObject({

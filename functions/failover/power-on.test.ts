@@ -37,6 +37,19 @@ test('starts the machine once, so that it stays off if an operator stops it agai
   expect([await restore(world), world.powerState]).toEqual([null, 'stopped']);
 });
 
+test('leaves a machine off on which a prepared validator would start with its own key', async () => {
+  const world = await createWorld();
+  world.lease = moved;
+  const other = makeConfig({ id: 'hub-2' });
+  world.machines.readNeighbours = async () => [other.id];
+  const deps = world.deps();
+  deps.records.readConfig = async () => undefined;
+  deps.records.readClient = async () => undefined;
+  await deps.records.monitored.write(other, { over: null, atMs: 0 });
+  expect(await restorePower(deps, world.config, amber, never)).toContain('without a guard');
+  expect(world.powerState).toBe('stopped');
+});
+
 test('leaves the machine off without the setting', async () => {
   const world = await createWorld({});
   expect([await restore(world), world.powerState]).toEqual([null, 'stopped']);

@@ -5,6 +5,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
+import { hasOwnKeyThere } from '../../core/failover/neighbours.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { decidePowerOn, onPowerOnResult } from '../../core/failover/power-on.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -49,7 +50,8 @@ export const restorePower = async (
   const clients = await Promise.all(
     guards.map((guard) => records.readClient(guard.config.id, guard.node, signal)),
   );
-  const hasUncontrolledSigner = clients.some((client) => isStopObstacle(client?.setting));
+  const hasUncontrolledSigner =
+    neighbours.some(hasOwnKeyThere) || clients.some((client) => isStopObstacle(client?.setting));
   const nowMs = clock.epochMs();
   const isSuspended = getActivePause(pause, nowMs) !== undefined || frozen !== null;
   const decision = decidePowerOn({

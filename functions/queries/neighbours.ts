@@ -5,10 +5,23 @@ import {
   maySignThere,
   type Neighbour,
 } from '../../core/failover/neighbours.ts';
+import { maxHealthAgeMs } from '../../core/health/stored.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Sources } from './sources.ts';
+import { readNodesConfig } from './validator.ts';
+
+/** Watch keeps the verdict of a validator that is not enrolled with its duty health. */
+const readPreparedVerdict = async (
+  { records, clock }: Pick<Sources, 'records' | 'clock'>,
+  validator: ValidatorId,
+  signal: AbortSignal,
+): Promise<VerdictState | undefined> => {
+  const probe = (await records.health.read(validator, signal))?.record.probe;
+  return probe && clock.epochMs() - probe.atMs < maxHealthAgeMs ? probe.state : undefined;
+};
 
 /**
  * Reads the other validators' nodes on the machine of this node. It costs one read if no machine is
@@ -16,22 +29,25 @@ import type { Sources } from './sources.ts';
  * @throws BatonError if anything cannot be read, because an unknown neighbour may be signing.
  */
 export const readNeighbours = async (
-  { records, lease: leases }: Pick<Sources, 'records' | 'lease'>,
+  { records, lease: leases, clock }: Pick<Sources, 'records' | 'lease' | 'clock'>,
   config: ValidatorConfig,
   id: NodeId,
   signal: AbortSignal,
 ): Promise<Neighbour[]> => {
   const readNodes = async (validator: ValidatorId): Promise<Neighbour[]> => {
-    const other = (await records.readConfig(validator, signal))?.config;
-    if (!other) return [];
+    const stored = await readNodesConfig({ records }, validator, signal);
+    if (!stored) return [];
+    const { config: other, isPrepared } = stored;
     return Promise.all(
       findNodesOnMachine(config, id, other).map(async (node) => {
-        const [lease, report, watched] = await Promise.all([
+        const [lease, report, verdict] = await Promise.all([
           leases.read(validator, signal),
           records.readReport(validator, node, signal),
-          records.readWatch(validator, homeVantage, signal),
+          isPrepared
+            ? readPreparedVerdict({ records, clock }, validator, signal)
+            : records.readWatch(validator, homeVantage, signal).then((watched) => watched?.state),
         ]);
-        return { config: other, node, lease, report, verdict: watched?.state };
+        return { config: other, isPrepared, node, lease, report, verdict };
       }),
     );
   };
@@ -44,7 +60,7 @@ export const readNeighbours = async (
  * read: the plan then approves no such cut, and Fence reads them again.
  */
 export const listSigningNeighbours = async (
-  deps: Pick<Sources, 'records' | 'lease'>,
+  deps: Pick<Sources, 'records' | 'lease' | 'clock'>,
   config: ValidatorConfig,
   id: NodeId,
   signal: AbortSignal,

@@ -202,6 +202,14 @@ export const powerBugs: readonly Bug[] = [
     catchers: [test('core/failover/neighbours.test.ts')],
   },
   {
+    name: 'prepared-neighbour-is-powered-off',
+    story: 'A validator that signs with its own key has no lease, so its machine counts as idle.',
+    edits: [
+      edit('core/failover/neighbours.ts', 'return hasOwnKeyThere(neighbour);', 'return false;'),
+    ],
+    catchers: [test('functions/failover/cut-power.test.ts')],
+  },
+  {
     name: 'any-approval-allows-a-shared-cut',
     story: 'An approval allows the cut of a shared machine, whichever validators it names.',
     edits: [edit('core/failover/neighbours.ts', 'isForThisCut && namesAll', 'isForThisCut')],
