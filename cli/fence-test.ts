@@ -7,7 +7,8 @@ import {
 } from '../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { formatUtc } from '../core/safety/time.ts';
-import { requireConfig } from '../functions/queries/validator.ts';
+import { listWithNodes } from '../functions/queries/monitored.ts';
+import { requireNodesConfig } from '../functions/queries/validator.ts';
 import { nodeLabel, parseValidator, type Context } from './shared/context.ts';
 import { exitCodes } from './shared/exit-codes.ts';
 import type { CommandResult } from './shared/output.ts';
@@ -30,7 +31,7 @@ interface FenceTestSummary {
 
 const summarize = async (context: Context, validator: ValidatorId): Promise<FenceTestSummary> => {
   const [{ config }, record] = await Promise.all([
-    requireConfig(context, validator),
+    requireNodesConfig(context, validator),
     context.fenceTests.read(validator),
   ]);
   const { ok, sentence } = describeFences({ config, record }, context.clock.epochMs());
@@ -64,7 +65,7 @@ export const fenceTest = async (
     });
   }
   if (only !== undefined) {
-    const { config } = await requireConfig(context, only);
+    const { config } = await requireNodesConfig(context, only);
     if (
       node !== undefined &&
       !config.nodes.some((candidate) => candidate.name === node || candidate.id === node)
@@ -81,7 +82,7 @@ export const fenceTest = async (
     ...(only === undefined ? {} : { validator: only }),
     ...(node === undefined ? {} : { node }),
   });
-  const fleet = only === undefined ? await context.records.readFleet() : [only];
+  const fleet = only === undefined ? await listWithNodes(context) : [only];
   const summaries: FenceTestSummary[] = [];
   for (const validator of fleet) summaries.push(await summarize(context, validator));
   const ok = summaries.every((summary) => summary.ok);
@@ -89,7 +90,7 @@ export const fenceTest = async (
   return {
     lines:
       summaries.length === 0
-        ? ['No validator is enrolled.']
+        ? ['No validator is enrolled or prepared.']
         : [...summaries.flatMap(({ lines }) => lines), ...(ok ? [] : [next])],
     json: { ok, validators: summaries.map(({ json }) => json) },
     ...(ok ? {} : { exitCode: exitCodes.notFit }),

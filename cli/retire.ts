@@ -67,10 +67,16 @@ const retireMonitored = async (
 ): Promise<CommandResult<'retire'>> => {
   const question = `Baton will no longer monitor ${validator}. Type ${validator} to retire it:`;
   await requireYes(context, yes, question, validator);
+  const prepared = await context.records.monitored.readPrepared(validator);
   await context.records.monitored.remove(validator);
   return {
     lines: [
       `${validator} is no longer monitored. Its open alerts resolve within two minutes.`,
+      ...(prepared
+        ? [
+            `  It keeps signing with its own key. To remove its guards: baton node remove --all --validator ${validator}`,
+          ]
+        : []),
       '  Take it out of validators.yaml, or the next apply adds it again.',
     ],
     json: { validator, retired: true },

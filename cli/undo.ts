@@ -99,7 +99,7 @@ export const undo = async (
   if (!(await context.records.readConfig(validator)) && (await monitored.readLast(validator))) {
     throw new BatonError(
       'NothingToUndo',
-      `${validator} has no nodes, so Baton keeps no history of it`,
+      `${validator} is not enrolled, so Baton keeps no history of it`,
       {
         fix: 'Edit the file, then: baton apply validators.yaml',
       },

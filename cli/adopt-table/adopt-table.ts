@@ -28,6 +28,7 @@ import { nodeLabel, type Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { diffFile } from '../plan/changes.ts';
+import { isPrepared } from '../plan/monitored-changes.ts';
 import { raiseArbiter } from './raise-arbiter.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
@@ -84,13 +85,21 @@ const loadMatchingConfigs = async (context: Context, file: string): Promise<Conf
         (id) =>
           `${id}: not in this table. Stop its guards, then enrol it again: baton apply ${file}`,
       ),
-      ...monitored.flatMap(({ validator, kind }) =>
-        kind === 'add' || kind === 'change'
-          ? [
-              `${validator}: has no nodes, and needs no adoption. Store it again: baton apply ${file}`,
-            ]
-          : [],
-      ),
+      ...monitored
+        .filter(isPrepared)
+        .map(
+          ({ validator }) =>
+            `${validator}: only prepared in this table. If it was enrolled after the backup, stop its guards, then seal its key and enrol it again: baton apply ${file}`,
+        ),
+      ...monitored
+        .filter((change) => !isPrepared(change))
+        .flatMap(({ validator, kind }) =>
+          kind === 'add' || kind === 'change' || kind === 'unprepare'
+            ? [
+                `${validator}: has no nodes, and needs no adoption. Store it again: baton apply ${file}`,
+              ]
+            : [],
+        ),
       ...kept.map(
         (id) =>
           `${id}: not in ${file}. Baton will not release its key until you adopt the table with a file that lists it.`,

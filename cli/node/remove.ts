@@ -4,8 +4,10 @@ import { checkValidator } from '../../core/config/check.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
-import type { NodeId } from '../../core/safety/ids.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { listPrepared } from '../../functions/queries/monitored.ts';
+import { readNodesConfig } from '../../functions/queries/validator.ts';
 import { type Context, requireYes } from '../shared/context.ts';
 import { endLease } from '../shared/end-lease.ts';
 import { type Admin, type AdminOptions, connectAdmin, requireInstalls } from './admin.ts';
@@ -14,6 +16,13 @@ import { fenceByCommand } from './fence.ts';
 import { requireAgent } from './agents.ts';
 import { runJob } from './installer.ts';
 import { hasOwnRole, removeFromRole } from './node-role.ts';
+import {
+  dropAllNodes,
+  hasNeverHadKey,
+  planPreparedRemoval,
+  writePreparedRemoval,
+  type PreparedRemoval,
+} from './remove-prepared.ts';
 import { deploySite, machineRole, listSites } from './sites.ts';
 import { runStep } from './step.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -69,23 +78,35 @@ export const removeFromConfig = async (context: Context, entry: NodeEntry): Prom
 };
 
 const isListed = async ({ records }: Context, node: NodeId): Promise<boolean> => {
-  const configs = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
+  const fleet = await records.readFleet();
+  const enrolled = await mapConcurrently(fleet, maxConcurrency, (validator) =>
     records.readConfig(validator),
   );
-  return configs.some((stored) => stored?.config.nodes.some(({ id }) => id === node));
+  const prepared = await listPrepared({ records }, fleet);
+  return [...enrolled.flatMap((stored) => stored?.config ?? []), ...prepared].some(({ nodes }) =>
+    nodes.some(({ id }) => id === node),
+  );
 };
 
-/** @returns false if nothing could be run on the machine. */
-const uninstall = async (admin: Admin, entry: NodeEntry): Promise<boolean> => {
+const untouched = 'Nothing was run on the machine.';
+
+/**
+ * The installer leaves a validator alone that still has its own key, and masks any other.
+ * @returns what became of the validator's unit.
+ */
+const uninstall = async (admin: Admin, entry: NodeEntry): Promise<string> => {
   const machine = await admin.at(entry.node).machines.find(entry.node.id);
   // If the role and the tag are gone, an earlier run has completed this step.
-  if ((machine?.role ?? machine?.stack) === undefined) return false;
+  if ((machine?.role ?? machine?.stack) === undefined) return untouched;
   await requireAgent(admin, entry);
-  await runJob(admin, entry, {
+  const { unit, warning } = await runJob(admin, entry, {
     act: 'uninstall',
     stop: (await admin.records.past.retirement(entry.config.id)) ? 'yes' : 'no',
   });
-  return true;
+  if (unit === 'active') return 'Its validator keeps running with its own key.';
+  return warning
+    ? 'Its validator unit is not running.'
+    : 'Its validator unit stays stopped and masked.';
 };
 
 /**
@@ -125,7 +146,7 @@ const revokeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => 
 const removeNode = async (
   admin: Admin,
   entry: NodeEntry,
-  { file, gone }: RemoveOptions,
+  { file, gone, isLeavingFile }: RemoveOptions & { readonly isLeavingFile: boolean },
 ): Promise<string[]> => {
   const { config, node } = entry;
   const label = entryLabel(entry);
@@ -133,21 +154,62 @@ const removeNode = async (
     removeFromConfig(admin, entry),
   );
   const warnings = await fenceRetiredHolder(admin, entry, gone === true);
-  const uninstalled =
-    !gone &&
-    hasId(node) &&
-    (await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry)));
+  const result =
+    !gone && hasId(node)
+      ? await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry))
+      : untouched;
   if (hasId(node)) {
     await runStep(admin, `${label}: 3/3 role and tag`, () => revokeIdentity(admin, entry));
   }
-  const stored = await admin.records.readConfig(config.id);
-  const dropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
+  const stored = await readNodesConfig(admin, config.id);
+  const dropped =
+    isLeavingFile || (stored !== undefined && (await dropEntry(file, entry, stored.config.holder)));
   return [
-    `${label} is removed. ${uninstalled ? 'Its validator unit stays stopped and masked.' : 'Nothing was run on the machine.'}`,
+    `${label} is removed. ${result}`,
     ...warnings,
     ...(dropped ? [] : [`  Take it out of ${file}.`]),
     ...(hasOwnRole(admin, node) ? [`  The role that you made stays: ${node.principal}`] : []),
   ];
+};
+
+interface Unenrolled {
+  /** The nodes that never had a key from Baton. */
+  readonly keyless: readonly NodeEntry[];
+  readonly removals: readonly PreparedRemoval[];
+  /** The validators that lose all their nodes, and go back to being monitored. */
+  readonly emptied: readonly ValidatorId[];
+}
+
+const planUnenrolled = async (
+  context: Context,
+  entries: readonly NodeEntry[],
+): Promise<Unenrolled> => {
+  const keyless: NodeEntry[] = [];
+  for (const entry of entries) if (await hasNeverHadKey(context, entry)) keyless.push(entry);
+  const removals: PreparedRemoval[] = [];
+  const emptied: ValidatorId[] = [];
+  for (const [config, chosen] of Map.groupBy(entries, (entry) => entry.config)) {
+    const removal = await planPreparedRemoval(context, config.id, chosen);
+    if (removal) removals.push(removal);
+    const losesAll =
+      config.nodes.length === chosen.filter((entry) => keyless.includes(entry)).length;
+    const remaining = removal
+      ? removal.after
+      : await context.records.monitored.readPrepared(config.id);
+    if (losesAll && !remaining) emptied.push(config.id);
+  }
+  return { keyless, removals, emptied };
+};
+
+const formatQuestion = (entries: readonly NodeEntry[], keyless: readonly NodeEntry[]): string => {
+  const list = (chosen: readonly NodeEntry[]): string => chosen.map(entryLabel).join(', ');
+  const others = entries.filter((entry) => !keyless.includes(entry));
+  if (keyless.length === 0) {
+    return `Stop and mask the validator on ${list(others)}, and take guard, role and tag away?`;
+  }
+  const masked =
+    others.length === 0 ? '' : ` The validator on ${list(others)} is stopped and masked.`;
+  return `A validator that signs with its own key keeps running; a standby's is stopped and masked.${masked} Take guard, role and tag away from ${list(entries)}?`;
 };
 
 /** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */
@@ -155,24 +217,35 @@ export const removeNodes = async (
   context: Context,
   names: readonly string[],
   options: RemoveOptions,
+  connect: typeof connectAdmin = connectAdmin,
 ): Promise<CommandResult<'node'>> => {
   const entries = await chooseNodes(names, options);
   for (const entry of entries) await requireStandby(context, entry);
-  const admin = await connectAdmin(context, options);
+  const { keyless, removals, emptied } = await planUnenrolled(context, entries);
+  const admin = await connect(context, options);
   requireInstalls(admin);
   const sites = listSites(
     admin,
     entries.map(({ node }) => node),
   );
-  await requireYes(
-    context,
-    options.yes,
-    `Stop and mask the validator on ${entries.map(entryLabel).join(', ')}, and take guard, role and tag away?`,
-  );
+  await requireYes(context, options.yes, formatQuestion(entries, keyless));
   // A site that was set up by hand does not have the install document yet.
   for (const site of options.gone ? [] : sites) await deploySite(admin, site);
   const lines: string[] = [];
-  for (const entry of entries) lines.push(...(await removeNode(admin, entry, options)));
+  for (const removal of removals) await writePreparedRemoval(admin, removal);
+  for (const entry of entries) {
+    // The prompt and the deployments take time, during which a custodian may enrol it.
+    await requireStandby(admin, entry);
+    const isLeavingFile = emptied.includes(entry.config.id);
+    lines.push(...(await removeNode(admin, entry, { ...options, isLeavingFile })));
+  }
+  for (const id of emptied) {
+    lines.push(
+      (await dropAllNodes(options.file, id))
+        ? `${id} has no nodes now, in ${options.file} too.`
+        : `${id} has no nodes now. Take its holder, nodes, custody and kmsKey out of ${options.file}.`,
+    );
+  }
   return {
     lines,
     json: {

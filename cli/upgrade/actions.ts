@@ -1,6 +1,7 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
+import { checkPrepared } from '../doctor/check-prepared.ts';
 import { loadAssessState } from '../explain/policy.ts';
 import { failover, followExecution } from '../failover/failover.ts';
 import type { Context } from '../shared/context.ts';
@@ -53,10 +54,25 @@ export const findHealthProblem = async (
   return verdict === 'healthy' ? null : `the vantages show it as ${verdict}`;
 };
 
+/** A prepared validator signs without its guards, so they only have to be alive. */
+const findSilentGuard = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<string | null> => {
+  const silent = (await checkPrepared(context, [config])).find(
+    ({ check, state }) => ['guard', 'guards'].includes(check) && state !== 'ok',
+  );
+  return silent ? `the guard of ${silent.node ?? 'a node'} does not report` : null;
+};
+
 export const createRollActions = (
   admin: Admin,
   config: ValidatorConfig,
-  { client, waitMs }: { client: ClientTarget | undefined; waitMs: number },
+  {
+    client,
+    waitMs,
+    isPrepared = false,
+  }: { client: ClientTarget | undefined; waitMs: number; isPrepared?: boolean },
 ): RollActions => {
   const { id } = config;
   const inspect = async (node: NodeConfig): Promise<Installed> => {
@@ -87,12 +103,12 @@ export const createRollActions = (
       }
       const reason = await runStep(
         admin,
-        `${id}: waiting until it signs and every node is ready`,
+        `${id}: waiting until ${isPrepared ? 'every guard reports' : 'it signs and every node is ready'}`,
         () =>
           pollUntil(
             admin,
             limitMs,
-            () => findHealthProblem(admin, id),
+            () => (isPrepared ? findSilentGuard(admin, config) : findHealthProblem(admin, id)),
             (problem) => problem === null,
           ),
       );

@@ -1,9 +1,11 @@
-import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
+import { chainLabel } from '../../core/config/config.ts';
+import { notEnrolledError } from '../../core/config/monitored.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseDuration } from '../../core/failover/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { requireConfig } from '../../functions/queries/validator.ts';
+import { listWithNodes } from '../../functions/queries/monitored.ts';
+import { requireNodesConfig, type NodesConfig } from '../../functions/queries/validator.ts';
 import { type Context, parseValidator, requireYes } from '../shared/context.ts';
 import {
   type Admin,
@@ -32,19 +34,21 @@ const maxCanaries = 20;
 /** A watcher starts each minute. */
 const watcherMs = 180_000;
 
-const loadConfigs = async (
-  context: Context,
-  names: readonly string[],
-): Promise<ValidatorConfig[]> => {
+const loadConfigs = async (context: Context, names: readonly string[]): Promise<NodesConfig[]> => {
   const ids =
-    names.length === 0
-      ? await context.records.readFleet()
-      : [...new Set(names)].map(parseValidator);
-  return mapConcurrently(
-    ids,
-    maxConcurrency,
-    async (id) => (await requireConfig(context, id)).config,
-  );
+    names.length === 0 ? await listWithNodes(context) : [...new Set(names)].map(parseValidator);
+  return mapConcurrently(ids, maxConcurrency, (id) => requireNodesConfig(context, id));
+};
+
+const describeRoll = ({ config: { id, custody }, isPrepared }: NodesConfig): string => {
+  if (isPrepared) return `${id}: its guards only; it keeps signing with its own key`;
+  return `${id}: ${custody === 'gate' ? 'one member after another' : 'standbys, a planned move, the last node'}`;
+};
+
+/** A new client needs a restart, and a prepared validator has no standby to sign meanwhile. */
+const requireEnrolled = (configs: readonly NodesConfig[]): void => {
+  const prepared = configs.find(({ isPrepared }) => isPrepared);
+  if (prepared) throw notEnrolledError(prepared.config);
 };
 
 const requireCanaries = ({ stack }: Admin, names: readonly string[]): void => {
@@ -106,19 +110,22 @@ export const upgrade = async (
   const configs = await loadConfigs(context, names);
   if (
     client &&
-    (names.length === 0 || new Set(configs.map(({ chain }) => chainLabel(chain))).size > 1)
+    (names.length === 0 || new Set(configs.map(({ config }) => chainLabel(config.chain))).size > 1)
   ) {
     throw new BatonError('InputInvalid', 'a client belongs to one chain', {
       field: '--client-path',
       fix: 'Name the validators of that chain after baton upgrade.',
     });
   }
+  if (client) requireEnrolled(configs);
   let admin = await connectAdmin(context, options);
   if (canary) requireCanaries(admin, names);
   // New functions may need new documents at every site.
   const sites = listSites(
     admin,
-    (skipStack || canary ? configs : await loadConfigs(context, [])).flatMap(({ nodes }) => nodes),
+    (skipStack || canary ? configs : await loadConfigs(context, [])).flatMap(
+      ({ config }) => config.nodes,
+    ),
   );
   const plan = [
     ...(skipStack
@@ -127,10 +134,7 @@ export const upgrade = async (
           `${admin.home.stack}: deploy Baton ${admin.ejected.build}, with new functions for ${canary ? names.join(', ') : 'every validator'}`,
         ]),
     ...sites.map((site) => describeSite(admin, site)),
-    ...configs.map(
-      ({ id, custody }) =>
-        `${id}: ${custody === 'gate' ? 'one member after another' : 'standbys, a planned move, the last node'}`,
-    ),
+    ...configs.map(describeRoll),
   ];
   for (const line of plan) context.output.progress(`~ ${line}`);
   await requireYes(context, yes, 'Go on?');
@@ -143,11 +147,13 @@ export const upgrade = async (
   for (const site of sites) await deploySite(admin, site);
   if (canary) await requireNewWatch(admin);
   const validators: RollResult[] = [];
-  for (const { id } of configs) {
+  for (const {
+    config: { id },
+  } of configs) {
     // A large fleet takes hours, during which operators may change it.
-    const { config } = await requireConfig(context, id);
+    const { config, isPrepared } = await requireNodesConfig(context, id);
     validators.push(
-      await roll(config, createRollActions(admin, config, { client, waitMs }), options),
+      await roll(config, createRollActions(admin, config, { client, waitMs, isPrepared }), options),
     );
   }
   return {

@@ -5,7 +5,7 @@ import { fillPlaceholders } from './draft.ts';
 
 /** A validator without nodes: Baton monitors it, and has no key or lease for it. */
 
-const custodyFields = ['nodes', 'holder', 'custody', 'kmsKey'];
+export const custodyFields = ['nodes', 'holder', 'custody', 'kmsKey'];
 
 /** An entry with only some of these fields is an incomplete protected validator, and is rejected. */
 export const lacksNodes = (validator: unknown): validator is Record<string, unknown> =>

@@ -33,6 +33,20 @@ describe('fence-test', () => {
     expect(world.fences.sent.map((item) => item.split('/')[0])).toEqual([amber, birch]);
     expect(new Set(world.fences.sent).size).toBe(2);
   });
+  test('the schedule also tests a prepared validator, and its failure is no error', async () => {
+    const world = new FakeWorld();
+    world.lease = undefined;
+    world.fences.powerTest = { works: false, code: 'PowerNotAllowed', how: 'So.' };
+    const deps = world.deps();
+    deps.records.readFleet = async () => [];
+    deps.records.readConfig = async () => undefined;
+    await deps.records.monitored.write(world.config, { over: null, atMs: 0 });
+    await deps.records.monitored.addToList([v]);
+    const result = await world.clock.run(fenceTest({}, deps, never, () => 500_000));
+    expect(result).toMatchObject({ validators: 1, failed: 2 });
+    expect(codes(world)).toContain(`${amber} stopped works`);
+    expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], undefined]);
+  });
   test.each([
     ['CommandNotRun', { outcome: 'unknown', reason: 'SSM says Undeliverable' }],
     ['CommandNotRun', { outcome: 'unknown', reason: 'SSM says TimedOut' }],

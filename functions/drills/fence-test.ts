@@ -1,6 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import type { FenceTestRecord } from '../../core/fleet/fence-test.ts';
-import { requireConfig } from '../queries/validator.ts';
+import { listWithNodes } from '../queries/monitored.ts';
+import { requireNodesConfig } from '../queries/validator.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { fenceTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
@@ -33,19 +34,22 @@ const formatSummary = (
 /**
  * Tests every fence that acts on a machine, as far as possible without stopping anything, and
  * records the results. A validator that is not reached in time is not recorded as tested; Survey
- * reports the age of its last success.
+ * reports the age of its last success. Survey ignores prepared validators, so their results raise no
+ * alarm.
  */
 export const fenceTest: Task<typeof contract, FenceTestDeps> = async (input, deps, signal) => {
   const fleet =
-    input.validator === undefined ? await deps.records.readFleet(signal) : [input.validator];
+    input.validator === undefined ? await listWithNodes(deps, signal) : [input.validator];
   const id = deps.randomHex(idBytes);
   const by = input.by ?? 'the schedule';
   const untested: string[] = [];
   const records: FenceTestRecord[] = [];
   await mapConcurrently(fleet, maxConcurrency, async (validator) => {
     try {
-      const { config } = await requireConfig(deps, validator, signal);
-      records.push(await testFences(deps, { validator, config, only: input.node, id, by }, signal));
+      const stored = await requireNodesConfig(deps, validator, signal);
+      records.push(
+        await testFences(deps, { validator, ...stored, only: input.node, id, by }, signal),
+      );
     } catch (error) {
       logFailure(`Testing the fences of ${validator}`, error);
       untested.push(

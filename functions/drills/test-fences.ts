@@ -11,8 +11,7 @@ import {
   type FenceVerdict,
   type RequiredFence,
 } from '../../core/fleet/fence-test.ts';
-import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import type { Lease } from '../../core/safety/lease.ts';
+import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { runDocument } from '../failover/run-document.ts';
@@ -38,11 +37,13 @@ export type FenceTestDeps =
 interface FenceTestContext {
   readonly deps: Pick<Deps, FenceTestDeps>;
   readonly config: ValidatorConfig;
-  readonly lease: Lease;
+  readonly term: Term;
   readonly node: NodeId;
   readonly signal: AbortSignal;
 }
 
+/** A webhook's request must name a term. For a prepared validator it is the one that comes first. */
+const firstTerm = 1 as Term;
 const nonceBytes = 16;
 const maxConcurrency = 10;
 /** SSM tries to deliver a command for 30 s, and the document may run for as long again. */
@@ -93,7 +94,7 @@ const testStopCommand = async ({
 const testPowerSwitch = async ({
   deps,
   config,
-  lease,
+  term,
   node,
   signal,
 }: FenceTestContext): Promise<FenceVerdict> => {
@@ -101,7 +102,7 @@ const testPowerSwitch = async ({
   const power = nodeConfig && getPowerConfig(nodeConfig);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
   const { works, code, how } = await getPowerSwitch(deps, power, findNodeSite(config, node)).test(
-    { validator: config.id, node, term: lease.term, power },
+    { validator: config.id, node, term, power },
     signal,
   );
   return { code: works || code !== 'works' ? code : 'PowerUnusable', how };
@@ -130,6 +131,7 @@ export const testFences = async (
   options: {
     readonly validator: ValidatorId;
     readonly config: ValidatorConfig;
+    readonly isPrepared?: boolean;
     readonly only?: string | undefined;
     readonly id: string;
     readonly by: string;
@@ -137,8 +139,8 @@ export const testFences = async (
   signal: AbortSignal,
 ): Promise<FenceTestRecord> => {
   const { validator, config, only, id, by } = options;
-  const lease = await deps.lease.read(validator, signal);
-  if (!lease) {
+  const term = options.isPrepared ? firstTerm : (await deps.lease.read(validator, signal))?.term;
+  if (term === undefined) {
     throw new BatonError('ValidatorUnknown', `${validator} is not enrolled`, {
       fix: 'baton apply validators.yaml',
     });
@@ -158,7 +160,7 @@ export const testFences = async (
   }
   const tested = await mapConcurrently(selected, maxConcurrency, async (fence) => ({
     ...fence,
-    ...(await testFence({ deps, config, lease, node: fence.node, signal }, fence)),
+    ...(await testFence({ deps, config, term, node: fence.node, signal }, fence)),
   }));
   // Treat a malformed record as missing.
   const previous = await deps.fenceTests.read(validator, signal).catch((error: unknown) => {

@@ -40,6 +40,15 @@ export const listPrepared = async (
   return configs.filter((config) => config !== undefined);
 };
 
+/** The enrolled validators, then the prepared ones. */
+export const listWithNodes = async (
+  deps: Pick<Sources, 'records'>,
+  signal?: AbortSignal,
+): Promise<ValidatorId[]> => {
+  const fleet = await deps.records.readFleet(signal);
+  return [...fleet, ...(await listPrepared(deps, fleet, signal)).map(({ id }) => id)];
+};
+
 /** Never rejects: a failed read is recorded in its snapshot. */
 export const readMonitoredSnapshots = (
   { records, clock }: Pick<Sources, 'records' | 'clock'>,

@@ -19,7 +19,7 @@ import {
   useCli,
   writeValidators,
 } from '../../support/cli-harness.ts';
-import { hubKey, makeConfig, yaml } from '../../support/core.ts';
+import { hubKey, makeConfig, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** The Prepare stage in the commands: a validator with nodes, but without a key or a lease. */
 
@@ -94,6 +94,12 @@ describe('apply --prepare', () => {
     expect(await records().readFleet()).toEqual([hub]);
   });
 
+  test('records that it shares a machine, so that a fence spares it', async () => {
+    await prepare(writeFile(otherEntry));
+    await enrolled();
+    expect(await records().machines.readNeighbours(hub)).toEqual(['other']);
+  });
+
   test('refuses a validator whose enrolment was interrupted', async () => {
     await records().writeConfig(makeConfig());
     await prepare();
@@ -140,6 +146,31 @@ describe('a plain apply', () => {
   });
 });
 
+test('status, fence-test, seal and retire know it', async () => {
+  await prepare();
+  await batonText('status', hub);
+  expect(text).toContain('It is prepared, and signs with its own key, so Baton only alerts.');
+  expect(text).toMatch(/never passed a test. +next: baton fence-test hub-1/);
+  await baton('fence-test');
+  expect(printedJson).toMatchObject({ validators: [{ validator: hub }] });
+  await batonText(
+    'seal',
+    hub,
+    '--key-file',
+    file('key', makeKeyFromSeed(Buffer.alloc(32, 9)).file),
+  );
+  expect(text).toMatch(/! .*baton apply checks it again/);
+  await batonText('retire', hub, '--yes');
+  expect(text).toContain('It keeps signing with its own key');
+  expect(await records().monitored.list()).toEqual([]);
+});
+
+test('adopt-table warns that it may have been enrolled after the backup', async () => {
+  await prepare();
+  await batonText('adopt-table', writeValidators(), '--yes');
+  expect(text).toContain('hub-1: only prepared in this table');
+});
+
 test('commands that need a lease name the next command, and start nothing', async () => {
   await prepare();
   for (const args of [
@@ -148,6 +179,7 @@ test('commands that need a lease name the next command, and start nothing', asyn
     ['history', hub],
     ['readmit', hub, 'amber'],
     ['retire', hub, '--stop', '--yes'],
+    ['upgrade', hub, '--client-path', '/usr/bin/gaiad'],
     ['export-key', hub, '--to', kmsKey],
   ]) {
     expect(await baton(...args), args.join(' ')).toBe(2);
