@@ -112,6 +112,35 @@ describe('a validator without nodes', () => {
     ]);
   });
 
+  test('is monitored without a gap once it is prepared, and nothing is started', async () => {
+    const stack = await createFailing();
+    await stack.run(2);
+    const options = { over: hashJson(solo), atMs: stack.clock.epochMs() };
+    const prepared = {
+      ...makeConfig({ policy: { mode: 'auto' } }),
+      id: solo.id,
+      vantages: solo.vantages,
+    };
+    expect(await stack.records.monitored.write(prepared, options)).toBe(true);
+    await stack.run(3);
+    expect(await stack.survey()).toMatchObject({
+      NeedsPerson: 0,
+      FencesFailed: 0,
+      FenceTestAgeHours: 0,
+      DutyHealthSilent: 0,
+    });
+    const page = await renderPage(stack, { page: 'validator', validator: solo.id });
+    expect(page).toContain('baton fence-test solo');
+    stack.world.observe = () => 'signing';
+    await stack.run(3);
+    expect(stack.notices).toMatchObject([
+      { subject: 'Baton: solo: not signing' },
+      { over: true, page: stack.notices[0]?.page },
+    ]);
+    expect((await stack.records.health.read(solo.id))?.record.shadowFailovers).toHaveLength(1);
+    expect([stack.world.started, stack.world.wakeUps]).toEqual([[], []]);
+  });
+
   test('keeps its open alert when it gains nodes, until it signs', async () => {
     const stack = await createFailing();
     await stack.run(2);

@@ -273,6 +273,23 @@ const runEndLease = async (context: Context, world: World): Promise<void> => {
   await undo(context, validator, { yes: true });
 };
 
+type WriteFile = (name: string, text: string) => string;
+
+/** Another validator, from `--prepare` to the note that its key is sealed. */
+const runPrepare = async (world: World, onCall: OnCall, write: WriteFile): Promise<void> => {
+  const key = makeKeyFromSeed(Buffer.alloc(32, 9));
+  const chain = { ...world.config.chain, publicKey: key.publicKey };
+  const path = write('prepared.yaml', stringify(yaml({ id: 'hub-2', chain })));
+  const context = buildContext(world, onCall, custodian);
+  await apply(context, path, { yes: true, prepare: true });
+  await apply(context, path, { yes: true });
+  await seal(context, 'hub-2', write('other-key', key.file), {});
+  const requester = buildContext(world, onCall, robin);
+  await fenceTest(requester, 'hub-2', {});
+  await status(requester, 'hub-2');
+  await doctor(requester, 'hub-2', { file: path });
+};
+
 const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-people-'));
   try {
@@ -296,6 +313,7 @@ const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
     await doctor(context, undefined, { vault: true });
     await explainPolicy(context, validator);
     await runEndLease(context, world);
+    await runPrepare(world, onCall, file);
   } finally {
     rmSync(folder, { recursive: true });
   }
