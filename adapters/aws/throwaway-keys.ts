@@ -13,6 +13,8 @@ import { withSignal } from './signal.ts';
 /** The KMS calls that only the self-test makes. Errors are the SDK's own. */
 
 const maxPages = 20;
+/** The list may still show a grant that this run or another has just retired. */
+const retiredAlready: readonly string[] = ['NotFoundException', 'InvalidGrantIdException'];
 
 export class ThrowawayKeys extends Keys {
   readonly #client: KMSClient;
@@ -87,8 +89,7 @@ export class ThrowawayKeys extends Keys {
     try {
       await this.#client.send(new RetireGrantCommand(request), withSignal(signal));
     } catch (error) {
-      // It is retired already.
-      if ((error as Error).name !== 'NotFoundException') throw error;
+      if (!retiredAlready.includes((error as Error).name)) throw error;
     }
   }
 }

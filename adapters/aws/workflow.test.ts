@@ -232,6 +232,17 @@ describe('the running executions', () => {
   });
 });
 
+test('the lists omit the executions of the self-test', async () => {
+  const executions = [name, 'baton-self-test-1-a.t1.self-test'].map((listed) => ({
+    name: listed,
+    status: 'RUNNING',
+    startDate: 1,
+  }));
+  const { workflow } = workflowWith({ executions });
+  expect(await workflow.running()).toEqual([name]);
+  expect(await workflow.list({ running: true })).toMatchObject([{ name }]);
+});
+
 describe('the whole history', () => {
   test('keeps every detail of each event', async () => {
     const details = { resource: 'invoke', resourceType: 'lambda', output: '{"Payload":{}}' };

@@ -40,6 +40,11 @@ describe('a failover that ended', () => {
     world.events = story;
     return world;
   };
+  test('is not posted if it was a self-test', async () => {
+    const world = done();
+    await invokeAnnounce(world, makeEndEvent({ name: 'baton-self-test-1-a.t1.self-test' }));
+    expect([listPosts(world), listEdits(world)]).toEqual([[], []]);
+  });
   test('is summarized in its thread: the signer, the proof, the duration and the next command', async () => {
     const world = done();
     expect(await invokeAnnounce(world, makeEndEvent())).toEqual({

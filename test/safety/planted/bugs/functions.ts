@@ -3,6 +3,28 @@ import { edit, sim, test, type Bug } from '../bug.ts';
 /** The Lambda functions, and the commands that rely on them. */
 export const functionBugs: readonly Bug[] = [
   {
+    name: 'throwaway-names-any-machine',
+    story:
+      "The steps trust the self-test's configuration, so its role could have any machine fenced.",
+    edits: [
+      edit('functions/failover/throwaway.ts', 'records: requireFixedConfig(records),', 'records,'),
+    ],
+    catchers: [test('functions/failover/throwaway.test.ts')],
+  },
+  {
+    name: 'real-validator-gets-throwaway-exceptions',
+    story:
+      'A plan for a throwaway validator lifts the dry run of the real one that the step acts on.',
+    edits: [
+      edit(
+        'functions/failover/throwaway.ts',
+        "validator ?? (plan ?? check)?.validator ?? ''",
+        "(plan ?? check)?.validator ?? validator ?? ''",
+      ),
+    ],
+    catchers: [test('functions/failover/throwaway.test.ts')],
+  },
+  {
     name: 'fence-the-configured-holder',
     story: 'Fence targets the holder in validators.yaml, which is wrong after the first failover.',
     edits: [
