@@ -3581,6 +3581,10 @@ Resources:
       Description: Tests the deployed stack with a throwaway validator and key.
       Handler: self-test.handler
       Role: !GetAtt SelfTestRole.Arn
+      VpcConfig: !If
+        - HasVantageNetwork
+        - { SubnetIds: !Ref VantageSubnetIds, SecurityGroupIds: !Ref VantageSecurityGroupIds }
+        - !Ref AWS::NoValue
       Timeout: 110
       MemorySize: 512
       LoggingConfig: { LogGroup: !Ref SelfTestLogs }
@@ -3608,11 +3612,80 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
+              - Sid: SearchOwnLog
+                Effect: Allow
+                Action: logs:FilterLogEvents
+                Resource: !GetAtt SelfTestLogs.Arn
+              - Sid: TestLogGroups
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents, logs:GetLogEvents ]
+                Resource:
+                  - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/lambda/${AWS::StackName}-*:log-stream:self-test
+                  - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/vendedlogs/*/${AWS::StackName}-*:log-stream:self-test
+              - Sid: SeeMonitoring
+                Effect: Allow
+                Action: [ logs:DescribeLogGroups, cloudwatch:DescribeAlarms, cloudwatch:GetMetricStatistics ]
+                Resource: '*'
+              - Sid: UseTestAlarm
+                Effect: Allow
+                Action:
+                  - cloudwatch:PutMetricAlarm
+                  - cloudwatch:SetAlarmState
+                  - cloudwatch:DescribeAlarmHistory
+                  - cloudwatch:DeleteAlarms
+                Resource: !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-self-test-*
+              - Sid: OnlyNotify
+                Effect: Deny
+                Action: cloudwatch:PutMetricAlarm
+                Resource: !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-self-test-*
+                Condition: { ForAnyValue:StringNotEquals: { cloudwatch:AlarmActions: [ !Ref Topic ] } }
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: ReadVantages
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fleet, config#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadVantageSecrets
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/vantage/*
               - Sid: OwnLog
                 Effect: Allow
                 Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt SelfTestLogs.Arn
               - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+        - !If
+          - HasVantageNetwork
+          - PolicyName: network
+            PolicyDocument:
+              Version: '2012-10-17'
+              Statement:
+                - Sid: Attach
+                  Effect: Allow
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                - Sid: NotByItsCode
+                  Effect: Deny
+                  Action:
+                    - ec2:AssignPrivateIpAddresses
+                    - ec2:CreateNetworkInterface
+                    - ec2:DeleteNetworkInterface
+                    - ec2:DescribeNetworkInterfaces
+                    - ec2:DescribeSubnets
+                    - ec2:UnassignPrivateIpAddresses
+                  Resource: '*'
+                  Condition:
+                    ArnEquals:
+                      lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-self-test
+          - !Ref AWS::NoValue
 
   ApprovalsApi:
     Type: AWS::Serverless::HttpApi
@@ -3856,6 +3929,7 @@ Resources:
                     - !If [ Home, !GetAtt ConcludeRole.Arn, !Ref AWS::NoValue ]
                     - !If [ Home, !GetAtt TakeRequestRole.Arn, !Ref AWS::NoValue ]
                     - !If [ Home, !GetAtt AnswerRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt SelfTestRole.Arn, !Ref AWS::NoValue ]
                     - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
                     - !If [ HasAlertTest, !GetAtt AlertTestRole.Arn, !Ref AWS::NoValue ]
           - Sid: OnlyEncrypted
@@ -4604,6 +4678,7 @@ Resources:
                   - !GetAtt ReinstateRole.Arn
                   - !GetAtt VerifyRole.Arn
                   - !GetAtt AnswerRole.Arn
+                  - !GetAtt SelfTestRole.Arn
           - Sid: OperatorsReadVantages
             Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
@@ -5377,7 +5452,7 @@ Resources:
             Resource: '*'
           - Sid: FindStack
             Effect: Allow
-            Action: cloudformation:DescribeStacks
+            Action: [ cloudformation:DescribeStacks, cloudformation:DescribeStackEvents ]
             Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
           - { Sid: SeeSchedules, Effect: Allow, Action: scheduler:ListSchedules, Resource: '*' }
           - Sid: ReadDocuments
@@ -5412,7 +5487,10 @@ Resources:
             Action: sts:AssumeRole
             Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-doctor
           - { Sid: SeeSubscribers, Effect: Allow, Action: sns:ListSubscriptionsByTopic, Resource: !Ref Topic }
-          - { Sid: SeeConcurrency, Effect: Allow, Action: lambda:GetAccountSettings, Resource: '*' }
+          - Sid: SeeConcurrency
+            Effect: Allow
+            Action: [ lambda:GetAccountSettings, cloudwatch:GetMetricStatistics ]
+            Resource: '*'
           - Sid: SelfTest
             Effect: Allow
             Action: lambda:InvokeFunction
@@ -6609,6 +6687,10 @@ Outputs:
     Condition: Home
     Description: A parameter of templates/reach.yaml.
     Value: !GetAtt FenceTestRole.Arn
+  SelfTestFunctionArn:
+    Condition: Home
+    Description: The function that baton doctor --self-test invokes.
+    Value: !GetAtt SelfTestFunction.Arn
   InstallBucketName: { Condition: Home, Description: Nodes fetch their guard from this bucket., Value: !Ref InstallBucket }
   ExecutionsLink:
     Condition: Home

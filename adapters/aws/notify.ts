@@ -29,17 +29,22 @@ export class Notify {
     this.#topic = options.topic;
   }
 
+  /** Like `send`, but rejects with the error of SNS. */
+  async publish(notice: Notice, signal?: AbortSignal): Promise<void> {
+    await this.#client.send(
+      new PublishCommand({
+        TopicArn: this.#topic,
+        Subject: toOneLine(notice.subject).slice(0, maxSubjectLength),
+        Message: toPrintable(notice.message),
+        MessageAttributes: toMessageAttributes(notice),
+      }),
+      withSignal(signal),
+    );
+  }
+
   async send(notice: Notice, signal?: AbortSignal): Promise<boolean> {
     try {
-      await this.#client.send(
-        new PublishCommand({
-          TopicArn: this.#topic,
-          Subject: toOneLine(notice.subject).slice(0, maxSubjectLength),
-          Message: toPrintable(notice.message),
-          MessageAttributes: toMessageAttributes(notice),
-        }),
-        withSignal(signal),
-      );
+      await this.publish(notice, signal);
       return true;
     } catch (error) {
       logFailure(`Publishing a notice of kind ${notice.kind}`, error);

@@ -69,6 +69,11 @@ const checkReach = (documents: StackFacts['documents'], validator: string): Diag
  */
 const spareConcurrency = 20;
 
+export const getNeededConcurrency = (schedules: number): number => 2 * schedules + spareConcurrency;
+
+export const requestConcurrency =
+  'aws service-quotas request-service-quota-increase --service-code lambda --quota-code L-B99A9384 --desired-value 1001';
+
 const checkConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => {
   const limit = observedValue(concurrency);
   // The roles of an earlier stack may not read the limit.
@@ -79,12 +84,12 @@ const checkConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => 
       'aws lambda get-account-settings',
     );
   }
-  const needed = 2 * (observedValue(schedules)?.length ?? 0) + spareConcurrency;
+  const needed = getNeededConcurrency(observedValue(schedules)?.length ?? 0);
   if (limit >= needed) return ok(`Lambda runs ${limit} functions at once here.`);
   return diagnose(
     'warn',
     `Lambda runs only ${limit} functions at once here, and this stack needs ${needed}. A failover may be throttled.`,
-    'aws service-quotas request-service-quota-increase --service-code lambda --quota-code L-B99A9384 --desired-value 1001',
+    requestConcurrency,
   );
 };
 

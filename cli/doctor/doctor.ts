@@ -3,7 +3,14 @@ import { durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { listMonitored } from '../../functions/queries/monitored.ts';
 import { parseValidator, type Context } from '../shared/context.ts';
-import { countByState, observedValue, findWorstState, type Finding } from './finding.ts';
+import {
+  countByState,
+  exitCodeByState,
+  formatCounts,
+  observedValue,
+  findWorstState,
+  type Finding,
+} from './finding.ts';
 import { checkDryRun } from './check-dry-run.ts';
 import { checkValidators } from './check-nodes.ts';
 import { formatStages } from './format-stages.ts';
@@ -17,7 +24,6 @@ import { checkMonitored } from './check-monitored.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
 import { checkWatchers } from './check-watchers.ts';
-import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
 
 export interface DoctorOptions {
@@ -67,12 +73,6 @@ const formatFinding = ({ check, validator, node, state, sentence, next }: Findin
     ...(next === null ? [] : [`             next: ${next}`]),
   ];
 };
-
-const exitCodeByState = {
-  ok: exitCodes.done,
-  fail: exitCodes.notFit,
-  unknown: exitCodes.unreachable,
-} as const;
 
 const examine = async (
   context: Context,
@@ -142,7 +142,7 @@ export const doctor = async (
   const { findings } = examination;
   const stages = await readStages(context, examination, { only, file: options.file });
   const counts = countByState(findings);
-  const summary = `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;
+  const summary = formatCounts(counts);
   const order = ['fail', 'unknown', 'warn', 'unchecked', ...(options.all ? ['ok'] : [])];
   const shown = order.flatMap((state) => findings.filter((finding) => finding.state === state));
   return {

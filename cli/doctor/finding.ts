@@ -1,4 +1,5 @@
 import type { ValidatorId } from '../../core/safety/ids.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 
 /** The findings of `baton doctor`. Each concerns one precondition of a failover. */
 
@@ -70,3 +71,12 @@ export const findWorstState = (findings: readonly Finding[]): 'ok' | 'fail' | 'u
   if (counts.fail > 0) return 'fail';
   return counts.unknown > 0 ? 'unknown' : 'ok';
 };
+
+export const exitCodeByState = {
+  ok: exitCodes.done,
+  fail: exitCodes.notFit,
+  unknown: exitCodes.unreachable,
+} as const;
+
+export const formatCounts = (counts: Readonly<Record<HealthState, number>>): string =>
+  `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;

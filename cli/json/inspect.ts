@@ -91,6 +91,10 @@ const finding = z.object({
   state: z.enum(healthStates),
   sentence: text,
   next: text.nullable(),
+  /** With --self-test: a stable code for the cause, or null if the check passed. */
+  reason: text.nullable().optional(),
+  /** With --self-test: how long the check took. */
+  durationMs: ms.optional(),
 });
 export const doctorJson = z.object({
   counts: z.record(z.enum(healthStates), count),

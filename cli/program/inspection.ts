@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import type { Program, Run, RunOffline } from './action.ts';
 
 /** Commands that inspect, test and keep records. */
@@ -26,8 +27,18 @@ const registerDoctor = (program: Program, run: Run): void => {
     .description('check that a failover could succeed now, and show how to fix each problem')
     .option('--all', 'list passed checks too')
     .option('--vault', 'also check the sealed keys (custodians only)')
+    .addOption(
+      new Option(
+        '--self-test',
+        'test the deployed stack with a throwaway validator and key',
+      ).conflicts('vault'),
+    )
     .action(
       run(async (context, validator, options) => {
+        if (options.selfTest) {
+          const { selfTest } = await import('../doctor/self-test/self-test.ts');
+          return selfTest(context, validator);
+        }
         const { doctor } = await import('../doctor/doctor.ts');
         return doctor(context, validator, options);
       }),

@@ -11,8 +11,8 @@ const line = z
 export const selfTestCheck = z.strictObject({
   /** A stable name, such as `lease-writes` or `step:TakeTerm`. */
   name: z.string().min(1).max(200),
-  /** `skipped` means that the check did not run, and so shows nothing. */
-  state: z.enum(['passed', 'warning', 'failed', 'skipped']),
+  /** `skipped` means that the check did not run, and `unknown` that it ran without a result. */
+  state: z.enum(['passed', 'warning', 'failed', 'unknown', 'skipped']),
   /**
    * A stable code such as `AccessDenied`, or null if the check passed. Not an enum, so that a
    * command line can show the results of a newer stack.
@@ -40,6 +40,16 @@ export const failed = (reason: string, message: string, next: string): CheckOutc
   reason,
   message,
   next,
+});
+
+export const warning = (reason: string, message: string, next: string): CheckOutcome => ({
+  ...failed(reason, message, next),
+  state: 'warning',
+});
+
+export const unknown = (reason: string, message: string, next: string): CheckOutcome => ({
+  ...failed(reason, message, next),
+  state: 'unknown',
 });
 
 export const skipped = (reason: string, message: string, next?: string): CheckOutcome => ({

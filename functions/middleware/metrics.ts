@@ -47,6 +47,7 @@ export const metricTable = {
   LeaseTerm: { unit: MetricUnit.Count, by: 'Validator' },
   LeasePhase: { unit: MetricUnit.Count, by: 'Validator', calm: true },
   Verdict: { unit: MetricUnit.Count, by: 'Validator', calm: true },
+  SelfTest: { unit: MetricUnit.Count },
   RelaySent: { unit: MetricUnit.Count, by: 'Destination' },
   RelayFailed: { unit: MetricUnit.Count, by: 'Destination' },
 } as const satisfies Record<

@@ -3,13 +3,19 @@ import { selfTest as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { checkMonitoring } from './check-monitoring.ts';
+import { checkVantages, type VantageDeps } from './check-vantages.ts';
+import { makeMonitoring } from './make-monitoring.ts';
 
-type Need = 'clock';
+type Need = 'randomHex' | 'metrics' | keyof VantageDeps;
 
 /** A group of checks. It reports a failure as a failed check, and never throws. */
 type CheckGroup = (deps: Pick<Deps, Need>, signal: AbortSignal) => Promise<SelfTestCheck[]>;
 
-const groups: readonly CheckGroup[] = [];
+const groups: readonly CheckGroup[] = [
+  (deps, signal) => checkMonitoring({ ...deps, monitoring: makeMonitoring() }, signal),
+  checkVantages,
+];
 
 /** Runs the checks of `baton doctor --self-test` that only a function inside the stack can run. */
 export const selfTest: Task<typeof contract, Need> = async (_input, deps, signal) => {
@@ -21,4 +27,7 @@ export const selfTest: Task<typeof contract, Need> = async (_input, deps, signal
 export const handler = createHandler({ name: 'SelfTest', ...contract }, selfTest, {
   clock: make.clock,
   metrics: make.metrics,
+  randomHex: make.randomHex,
+  records: make.records,
+  chains: make.watchChains,
 });

@@ -116,6 +116,11 @@ export const outputs: Readonly<Record<string, Output>> = {
     Description: 'A parameter of templates/reach.yaml.',
     Value: getArn('FenceTestRole'),
   },
+  SelfTestFunctionArn: {
+    Condition: 'Home',
+    Description: 'The function that baton doctor --self-test invokes.',
+    Value: getArn('SelfTestFunction'),
+  },
   InstallBucketName: {
     Condition: 'Home',
     Description: 'Nodes fetch their guard from this bucket.',

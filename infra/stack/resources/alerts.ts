@@ -46,6 +46,7 @@ const denyOtherPublishers: Statement = forPrincipal(
         when('Home', getArn('ConcludeRole')),
         when('Home', getArn('TakeRequestRole')),
         when('Home', getArn('AnswerRole')),
+        when('Home', getArn('SelfTestRole')),
         when('HasSlack', getArn('SlackRole')),
         when('HasAlertTest', getArn('AlertTestRole')),
       ],

@@ -184,7 +184,7 @@ export const operators = {
       ),
       allow(
         'FindStack',
-        'cloudformation:DescribeStacks',
+        ['cloudformation:DescribeStacks', 'cloudformation:DescribeStackEvents'],
         arn('cloudformation', `stack/${stack}/*`),
       ),
       allow('SeeSchedules', 'scheduler:ListSchedules', '*'),
@@ -205,7 +205,7 @@ export const operators = {
       ),
       assumeReachRole('doctor'),
       allow('SeeSubscribers', 'sns:ListSubscriptionsByTopic', ref('Topic')),
-      allow('SeeConcurrency', 'lambda:GetAccountSettings', '*'),
+      allow('SeeConcurrency', ['lambda:GetAccountSettings', 'cloudwatch:GetMetricStatistics'], '*'),
       // The function takes nothing from its caller, and acts only on a throwaway validator.
       allow('SelfTest', 'lambda:InvokeFunction', getArn('SelfTestFunction')),
     ],

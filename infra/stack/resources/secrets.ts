@@ -47,6 +47,7 @@ export const secrets = {
             getArn('ReinstateRole'),
             getArn('VerifyRole'),
             getArn('AnswerRole'),
+            getArn('SelfTestRole'),
           ],
         },
       }),

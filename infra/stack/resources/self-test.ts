@@ -1,6 +1,7 @@
 /** The function behind `baton doctor --self-test`. */
 import type { Resources } from '../helpers/cloudformation.ts';
 import { lambda } from '../helpers/lambda.ts';
+import { checkMonitoring } from './self-test-monitoring.ts';
 
 export const selfTest = {
   ...lambda('SelfTest', {
@@ -10,6 +11,7 @@ export const selfTest = {
     timeoutSeconds: 110,
     memoryMb: 512,
     namedRole: true,
-    statements: [],
+    probes: true,
+    statements: [...checkMonitoring],
   }),
 } satisfies Resources;

@@ -27,7 +27,8 @@ export const toLogsRequests = (
   const { logGroupName: group, logStreamName: stream } = input as Record<string, string>;
   if (group === undefined) return [{ who, action: `logs:${action}`, resource: '*' }];
   const groupArn = buildArn(stack, 'logs', `log-group:${group}`);
-  const resource = stream === undefined ? groupArn : `${groupArn}:log-stream:${stream}`;
+  // AWS authorizes a call on a whole group like one on a stream without a name.
+  const resource = `${groupArn}:log-stream:${stream ?? ''}`;
   const request = { who, action: `logs:${action}`, resource };
   const keyAction = keyActions[action];
   if (keyAction === undefined) return [request];

@@ -86,6 +86,7 @@ const identifyCallers = (call: Call): { name: string; whos: readonly Identity[] 
       'FenceTest',
       'Console',
       'TakeRequest',
+      'SelfTest',
     ].includes(call.actor)
   ) {
     return { name: call.actor, whos: [{ role: `${call.actor}Role` }] };

@@ -41,6 +41,22 @@ export const unseen: Readonly<Record<string, string>> = {
   'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
     'the same items as GetItem; a statement of its own would not fit into the policy',
   'DoctorPolicy SelfTest ': 'the simulator does not run the self-test',
+  ...Object.fromEntries(
+    [
+      'DoctorPolicy SeeConcurrency cloudwatch:',
+      ...[
+        'SearchOwnLog',
+        'TestLogGroups',
+        'SeeMonitoring',
+        'UseTestAlarm',
+        'TellPeople',
+        'ReadVantages',
+      ].map((sid) => `SelfTestRole ${sid} `),
+    ].map((permission) => [
+      permission,
+      'test/integration/self-test makes these calls, with the policies enforced',
+    ]),
+  ),
   'GateNodePolicy ': gate,
   'CustodianPolicy OpenAndClose ': gate,
   'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,

@@ -20,6 +20,7 @@ const probingFunctions = [
   'Verify',
   'Answer',
   'Slack',
+  'SelfTest',
 ];
 
 export const recordVantageCalls = async (onCall: OnCall): Promise<void> => {

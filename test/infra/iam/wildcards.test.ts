@@ -38,6 +38,7 @@ const wholeResource: Readonly<Record<string, string>> = {
   'WatchRole WithdrawRequest': 'as AnswerRole',
   'SlackRole WakeExecution': 'as AnswerRole',
   'DoctorPolicy SeeMachinesAndAlarms': noResources,
+  'SelfTestRole SeeMonitoring': noResources,
   'DoctorPolicy SeeSchedules': noResources,
   'DoctorPolicy SeeConcurrency': noResources,
   'DoctorPolicy SeeParameters': noResources,

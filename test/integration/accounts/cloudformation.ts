@@ -20,7 +20,15 @@ interface Version {
   readonly resolved: Resolved;
 }
 
+/** The fields of the event of a resource that could not be created. */
+export interface Failure {
+  readonly LogicalResourceId: string;
+  readonly ResourceType: string;
+  readonly ResourceStatusReason: string;
+}
+
 interface Deployed extends Version {
+  readonly failure?: Failure | undefined;
   readonly status: string;
   readonly atMs: number;
 }
@@ -28,6 +36,8 @@ interface Deployed extends Version {
 interface Hooks {
   /** Resolves a template that the SAM CLI has uploaded to this URL. */
   readonly uploaded: (url: string, parameters: Record<string, string>) => Resolved;
+  /** Finds a resource of a new stack that AWS would refuse to create. */
+  readonly findFailure?: (resolved: Resolved) => Promise<Failure | undefined>;
   readonly onDeployed: (resolved: Resolved) => void;
 }
 
@@ -37,6 +47,11 @@ const samStack = {
   StackStatus: 'CREATE_COMPLETE',
   Tags: [{ Key: 'ManagedStackSource', Value: 'AwsSamCli' }],
   Outputs: [{ OutputKey: 'SourceBucket', OutputValue: samBucket }],
+};
+const quotaFailure: Failure = {
+  LogicalResourceId: 'NodeRole',
+  ResourceType: 'AWS::IAM::Role',
+  ResourceStatusReason: 'Cannot exceed quota for RolesPerAccount: 1000',
 };
 const busyMs = 300;
 const invalid = (message: string) => new ServiceError('ValidationError', message);
@@ -107,13 +122,17 @@ export class CloudFormation implements Service {
       : { body, resolved };
   }
 
-  #deploy(key: string, version: Version | null): object {
+  async #deploy(key: string, version: Version | null): Promise<object> {
     if (!version) throw invalid('No updates are to be performed.');
-    let status = this.stacks.has(key) ? 'UPDATE_COMPLETE' : 'CREATE_COMPLETE';
+    const isNew = !this.stacks.has(key);
+    let failure = isNew ? await this.#hooks?.findFailure?.(version.resolved) : undefined;
     if (this.failing !== null && key.includes(this.failing)) {
-      [status, this.failing] = ['ROLLBACK_COMPLETE', null];
+      failure = quotaFailure;
+      this.failing = null;
     }
-    this.stacks.set(key, { ...version, status, atMs: this.#clock.epochMs() });
+    const completed = isNew ? 'CREATE_COMPLETE' : 'UPDATE_COMPLETE';
+    const status = failure ? 'ROLLBACK_COMPLETE' : completed;
+    this.stacks.set(key, { ...version, status, failure, atMs: this.#clock.epochMs() });
     this.#hooks?.onDeployed(version.resolved);
     return { StackId: key };
   }
@@ -122,10 +141,12 @@ export class CloudFormation implements Service {
     const { stack: StackName, outputs } = found.resolved;
     if (action === 'GetTemplateSummary') return { Parameters: listParameters(found) };
     if (action === 'DescribeStacks') {
-      const Outputs = Object.entries(outputs).map(([OutputKey, { Value }]) => ({
-        OutputKey,
-        OutputValue: Value,
-      }));
+      const Outputs = Object.entries(found.failure ? {} : outputs).map(
+        ([OutputKey, { Value }]) => ({
+          OutputKey,
+          OutputValue: Value,
+        }),
+      );
       return {
         Stacks: [
           {
@@ -147,22 +168,18 @@ export class CloudFormation implements Service {
       PhysicalResourceId: key,
       Timestamp: new Date(found.atMs).toISOString(),
     };
-    const failures = [
-      'Resource creation cancelled',
-      'Cannot exceed quota for RolesPerAccount: 1000',
-    ].map((ResourceStatusReason) => ({
-      ...event,
-      LogicalResourceId: 'NodeRole',
-      ResourceStatus: 'CREATE_FAILED',
-      ResourceStatusReason,
-    }));
+    const failures = (
+      found.failure
+        ? [{ ...found.failure, ResourceStatusReason: 'Resource creation cancelled' }, found.failure]
+        : []
+    ).map((failure) => ({ ...event, ...failure, ResourceStatus: 'CREATE_FAILED' }));
     const end = {
       ...event,
       LogicalResourceId: StackName,
       ResourceType: 'AWS::CloudFormation::Stack',
       ResourceStatus: found.status,
     };
-    return { StackEvents: [end, ...(found.status === 'ROLLBACK_COMPLETE' ? failures : [])] };
+    return { StackEvents: [end, ...failures] };
   }
 
   async handle(action: string, input: Input, caller: Caller): Promise<string> {
@@ -182,10 +199,10 @@ export class CloudFormation implements Service {
           : { Status: 'FAILED', StatusReason: 'No updates are to be performed.' },
       );
     }
-    if (action === 'ExecuteChangeSet') return xml(this.#deploy(key, this.#changeSet));
+    if (action === 'ExecuteChangeSet') return xml(await this.#deploy(key, this.#changeSet));
     if (action === 'CreateStack') {
       if (found) throw new ServiceError('AlreadyExistsException', `Stack [${name}] already exists`);
-      return xml(this.#deploy(key, this.#next(site, input, undefined)));
+      return xml(await this.#deploy(key, this.#next(site, input, undefined)));
     }
     if (!found) {
       if (action === 'DescribeStackEvents' && this.#changeSet) {
@@ -193,7 +210,8 @@ export class CloudFormation implements Service {
       }
       throw invalid(`Stack with id ${name} does not exist`);
     }
-    if (action === 'UpdateStack') return xml(this.#deploy(key, this.#next(site, input, found)));
+    if (action === 'UpdateStack')
+      return xml(await this.#deploy(key, this.#next(site, input, found)));
     if (action !== 'DeleteStack') return xml(this.#describeStack(action, key, found));
     this.stacks.delete(key);
     return '';

@@ -12,6 +12,7 @@ import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { collectPolicies } from '../../infra/iam/stack.ts';
 import { CloudFormation, samBucket } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';
+import { findLogGroupFailure } from './log-groups.ts';
 import { startS3 } from './s3.ts';
 
 /**
@@ -67,6 +68,7 @@ export const startEmptyAccount = async (
         outputs: { ...resolved.outputs, ApprovalsUrl: { Value: cloud.approvalsUrl } },
       };
     },
+    findFailure: findLogGroupFailure,
     onDeployed: ({ stack, parameters: { CanaryValidators } }) => {
       if (stack !== 'baton') return;
       const next = loadDeployment(template, { CanaryValidators: String(CanaryValidators) });
