@@ -72,7 +72,7 @@ export const ethereum: Chain = {
       const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = parseConfig(chain);
       const modeSettings =
         mode === 'signer'
-          ? { signerPort, feeRecipients: [], declareSource: true }
+          ? { signerPort, declareSource: true }
           : {
               keymanager: {
                 url: 'http://127.0.0.1:5062',

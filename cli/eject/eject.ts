@@ -41,7 +41,7 @@ const update = async (folder: string, options: EjectOptions): Promise<string[]> 
     });
   }
   await updateFolder(await findOrBuildStack(), folder);
-  const resetsDryRun = /^parameter_overrides.*DryRun=\W*true/m.test(
+  const resetsDryRun = /^(parameter_overrides.*)?DryRun ?=\W*true/m.test(
     readFileSync(join(folder, samconfigFile), 'utf8'),
   );
   return [

@@ -1,9 +1,12 @@
-import { Document, isMap, isSeq } from 'yaml';
+import { Document, isMap, isNode, isSeq, visit, type YAMLMap } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { canonicalJson } from '../../core/canonical.ts';
+import { isRecord } from '../../core/config/chain-rules.ts';
 import type { ValidatorConfig, ValidatorsFile } from '../../core/config/config.ts';
+import { FieldError } from '../../core/config/field-error.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
+import { parseDraftText } from '../shared/validators-text.ts';
 import { findEntryIndex, parseYamlDocument, parseYaml } from '../shared/yaml.ts';
 import type { InitAnswers } from './answers.ts';
 import { withOutagePolicy } from './outage-policy.ts';
@@ -68,12 +71,43 @@ const addNode = (
   { file, index }: { readonly file: ValidatorsFile; readonly index: number },
 ): void => {
   if (index < 0) {
-    throw new BatonError('ValidatorUnknown', `${validator} is not in the file`, {
+    throw new FieldError('ValidatorUnknown', `${validator} is not in the file`, {
+      path: ['node', 'validator'],
       field: 'node.validator',
       fix: `Name one of these: ${file.validators.map(({ id }) => id).join(', ')}`.slice(0, 300),
     });
   }
   document.addIn(['validators', index, 'nodes'], document.createNode(node));
+};
+
+const isSame = (left: unknown, right: unknown): boolean =>
+  canonicalJson([left ?? null]) === canonicalJson([right ?? null]);
+
+/** Gives each alias of this node its own copy. */
+const detachAliases = (document: Document, node: unknown): void => {
+  if (!isNode(node) || node.anchor === undefined) return;
+  visit(document, {
+    Alias: (_, alias) =>
+      alias.resolve(document) === node ? document.createNode(node.toJS(document)) : undefined,
+  });
+};
+
+/** Changes only what differs, so that the comments inside a section stay. */
+const updateMap = (document: Document, map: YAMLMap, before: Answered, after: Answered): void => {
+  for (const field of Object.keys(before)) if (!(field in after)) map.delete(field);
+  for (const [field, value] of Object.entries(after)) {
+    const old = before[field];
+    if (isSame(old, value)) continue;
+    // Other validators may share a section through its anchor, and must keep it.
+    detachAliases(document, map.get(field, true));
+    const node = map.get(field, true);
+    const isExtended =
+      Array.isArray(old) && Array.isArray(value) && isSame(old, value.slice(0, old.length));
+    if (isMap(node) && isRecord(old) && isRecord(value)) updateMap(document, node, old, value);
+    else if (isSeq(node) && isExtended) {
+      for (const item of value.slice(old.length)) node.add(document.createNode(item));
+    } else map.set(field, typeof value === 'object' ? document.createNode(value) : value);
+  }
 };
 
 /** Completes the entry of a validator without nodes. Fields that the answers omit stay. */
@@ -85,11 +119,7 @@ const addFirstNodes = (document: Document, answers: InitAnswers, index: number):
     'node' in answers
       ? { holder: answers.node.name, nodes: [{ ...answers.node, validator: undefined }] }
       : answers.validator;
-  for (const [field, value] of Object.entries(withProposals({ ...before, ...added }))) {
-    if (canonicalJson(value) !== canonicalJson(before[field])) {
-      entry.set(field, document.createNode(value));
-    }
-  }
+  updateMap(document, entry, before, withProposals({ ...before, ...added }));
 };
 
 /**
@@ -97,7 +127,7 @@ const addFirstNodes = (document: Document, answers: InitAnswers, index: number):
  * @throws BatonError as `apply` would.
  */
 export const addToDraft = (text: string, answers: InitAnswers, file: string): Draft => {
-  const before = parseDraftFile(parseYaml(text, file), registry);
+  const before = parseDraftText(text, file);
   const document = parseYamlDocument(text, file);
   const target = 'node' in answers ? answers.node.validator : String(answers.validator['id']);
   const index = findEntryIndex(text, file, target);
@@ -116,7 +146,10 @@ export const addToDraft = (text: string, answers: InitAnswers, file: string): Dr
         : now;
     return canonicalJson(old) === canonicalJson(withoutAddition);
   };
-  if (before.validators.every(isUnchanged)) return after;
+  const listWatched = ({ monitored = [] }: ValidatorsFile): unknown =>
+    monitored.filter(({ id }) => id !== target && before.monitored?.some((old) => old.id === id));
+  const isWatchedUnchanged = isSame(listWatched(before), listWatched(after.file));
+  if (before.validators.every(isUnchanged) && isWatchedUnchanged) return after;
   throw new BatonError(
     'ConfigInvalid',
     `${file} is structured so that this edit would also change something else`,

@@ -1,27 +1,27 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { registry } from '../../chains/registry.ts';
+import type { Node } from 'yaml';
+import { z } from 'zod';
+import { isRecord } from '../../core/config/chain-rules.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { parseDraftFile } from '../../core/config/validators-file.ts';
+import { listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
-import { validatorId } from '../../core/safety/ids.ts';
+import { tryParseJson } from '../../core/parse.ts';
+import { formatList } from '../../core/view/format.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
-import { parseAnswers, type InitAnswers } from './answers.ts';
+import { withAnswers, type InitAnswers } from './answers.ts';
 import { addToDraft, createDraft, type Draft } from './file.ts';
 import { readOptionalText, requireFree, writeAtomically } from '../shared/files.ts';
-import {
-  listCommands,
-  buildNodeSteps,
-  formatNextSteps,
-  guardFilePath,
-  type GuardStack,
-  type NodeSteps,
-} from './next-steps.ts';
-import { promptNode, promptValidator } from './prompts.ts';
-import { prompt, promptYesNo, type Terminal, withBackNavigation } from './terminal.ts';
+import { createLookupDeps, type LookupDeps } from './lookup.ts';
+import { resolveNetwork } from './networks.ts';
+import { guardFilePath, type GuardStack, type NodeSteps } from './next-steps.ts';
+import { promptAnswers, type Entry, type Fleet } from './prompts.ts';
+import { summarize, type Summary } from './summary.ts';
+import { promptYesNo, type Terminal, withBackNavigation } from './terminal.ts';
 import type { CommandResult } from '../shared/output.ts';
-import { parseYaml } from '../shared/yaml.ts';
+import { parseDraftText } from '../shared/validators-text.ts';
+import { findEntryIndex, parseYaml, parseYamlDocument } from '../shared/yaml.ts';
 
 export interface InitOptions {
   /** The path of validators.yaml. */
@@ -32,13 +32,16 @@ export interface InitOptions {
   readonly yes?: boolean;
   /** If the stack is known, it is written into the guards' files. */
   readonly stack?: GuardStack | undefined;
+  /** The names of the stack's roles and parameters begin with it. */
+  readonly stackName?: string | undefined;
+  readonly lookup?: LookupDeps;
   /** A JSON file with the answers, instead of prompts. */
   readonly answers?: string;
   /** Opens the terminal at the first prompt. @throws BatonError if there is none. */
   readonly terminal: () => Terminal;
 }
 
-const readAnswersFile = async (file: string): Promise<InitAnswers> => {
+const readAnswersFile = async (file: string): Promise<string> => {
   const text = await readOptionalText(file);
   if (text === undefined) {
     throw new BatonError('InputInvalid', `${file} does not exist`, {
@@ -46,74 +49,51 @@ const readAnswersFile = async (file: string): Promise<InitAnswers> => {
       fix: 'Give the path of a JSON file.',
     });
   }
-  return parseAnswers(text, file);
+  return text;
 };
 
-const promptAnswers = async (
-  terminal: Terminal,
-  known: readonly string[],
-): Promise<InitAnswers> => {
-  if (
-    known.length === 0 ||
-    !(await promptYesNo(
-      terminal,
-      'Add a node to a validator of the file? (No adds a validator)',
-      false,
-    ))
-  ) {
-    return promptValidator(terminal, known);
-  }
-  const knownValidator = validatorId.refine(
-    (id) => known.includes(id),
-    `expected one of ${known.slice(0, 20).join(', ')}`,
-  );
-  const validator = await prompt(terminal, {
-    field: 'validator',
-    text: 'Id of the validator',
-    schema: knownValidator,
-  });
-  return {
-    node: { ...(await promptNode(terminal)), validator: validatorId.parse(validator) } as Extract<
-      InitAnswers,
-      { node: unknown }
-    >['node'],
+export const readFleet = (text: string | undefined, out: string): Fleet => {
+  const value = text === undefined ? undefined : parseYaml(text, out);
+  const {
+    validators = [],
+    monitored = [],
+    groups,
+  } = text === undefined ? {} : parseDraftText(text, out);
+  const readSibling: Fleet['readSibling'] = async ({ id, nodes }) => {
+    const guard = await readOptionalText(guardFilePath(out, id, nodes.at(-1)?.name ?? ''));
+    return tryParseJson(z.record(z.string(), z.unknown()), guard ?? '') ?? undefined;
   };
+  const readEntry = (id: string): Entry =>
+    (value as { validators: Entry[] }).validators[findEntryIndex(text ?? '', out, id)] as Entry;
+  return { validators, monitored, groups, readEntry, readSibling };
 };
 
-const buildNextSteps = (input: {
-  draft: Draft;
-  answers: InitAnswers;
-  out: string;
-  stack: GuardStack | undefined;
-  /** The validators that had nodes before. */
-  known: readonly string[];
-}) => {
-  const { draft, answers, out, stack, known } = input;
-  const added = 'node' in answers;
-  const validator = added ? answers.node.validator : String(answers.validator['id']);
-  const config = draft.file.validators.find(({ id }) => id === validator);
-  if (!config) {
-    throw new BatonError('InputInvalid', `${validator} has no nodes; nothing was written`, {
-      field: 'validator.nodes',
-      fix: 'Give holder and nodes. A validator without nodes needs no init: see docs/validators.md.',
-    });
-  }
-  const nodes = config.nodes
-    .filter(({ name }) => !added || name === answers.node.name)
-    .map((node) => buildNodeSteps(config, node, { ...answers, stack }));
-  return { config, nodes, commands: listCommands(config, out, known.includes(validator)) };
+/** Resolves the network's name, and names the one operator unless others may approve. */
+const completeAnswers = (answers: InitAnswers, stackName: string): InitAnswers => {
+  if ('node' in answers) return answers;
+  const { chain, policy = {} } = answers.validator;
+  const approvers = [`role/${stackName}-operator`];
+  const validator = {
+    ...answers.validator,
+    ...(chain !== undefined && { chain: resolveNetwork(chain) }),
+    ...(answers.singleOperator && isRecord(policy) && { policy: { approvers, ...policy } }),
+  };
+  return { ...answers, validator };
 };
 
-const confirmDraft = async (
+/** Shows only the entry, because the file may have a thousand. */
+const confirmDraft = (
+  terminal: Terminal,
   draft: Draft,
-  options: InitOptions,
-  terminal: () => Terminal,
-  timing: string,
+  id: string,
+  out: string,
 ): Promise<boolean> => {
-  if (options.yes) return true;
-  const opened = terminal();
-  for (const line of [...draft.text.trimEnd().split('\n'), `timing: ${timing}`]) opened.print(line);
-  return promptYesNo(opened, `Write this to ${options.out}?`, false);
+  const path = ['validators', findEntryIndex(draft.text, out, id)];
+  const { range } = parseYamlDocument(draft.text, out).getIn(path, true) as Node;
+  const [start = 0, end] = range ?? [];
+  const entry = draft.text.slice(draft.text.lastIndexOf('\n', start) + 1, end);
+  for (const line of ['', ...entry.trimEnd().split('\n')]) terminal.print(line);
+  return promptYesNo(terminal, `Write this to ${out}?`, false);
 };
 
 /**
@@ -151,31 +131,36 @@ const runInit = async (
     });
   }
   if (!add) await requireFree(out, force);
-  const known =
-    before === undefined
-      ? []
-      : parseDraftFile(parseYaml(before, out), registry).validators.map(({ id }) => id);
-  const buildDraft = async (getTerminal: () => Terminal) => {
-    const answers =
-      options.answers === undefined
-        ? await promptAnswers(getTerminal(), known)
-        : await readAnswersFile(options.answers);
+  const fleet = readFleet(before, out);
+  const { stackName = 'baton', lookup = createLookupDeps(), stack } = options;
+  const build = (answers: InitAnswers): Summary & { readonly draft: Draft } => {
     const draft =
       before === undefined ? createDraft(answers, out) : addToDraft(before, answers, out);
-    const steps = buildNextSteps({ draft, answers, out, stack: options.stack, known });
-    const timing = explainTiming(steps.config.timing).sentence;
-    return {
-      ...steps,
-      draft,
-      timing,
-      isConfirmed: await confirmDraft(draft, options, getTerminal, timing),
-    };
+    return { draft, ...summarize(draft, answers, { file: out, stack, stackName }) };
   };
-  const { config, nodes, commands, draft, timing, isConfirmed } = await (options.answers ===
+  const buildDraft = async (getTerminal: () => Terminal) => {
+    const built =
+      options.answers === undefined
+        ? build(await promptAnswers(getTerminal(), { lookup, stackName, fleet }))
+        : withAnswers(await readAnswersFile(options.answers), options.answers, (answers) =>
+            build(completeAnswers(answers, stackName)),
+          );
+    const isConfirmed =
+      options.yes === true ||
+      (await confirmDraft(getTerminal(), built.draft, built.config.id, out));
+    return { ...built, isConfirmed };
+  };
+  const { config, nodes, stages, warnings, draft, isConfirmed } = await (options.answers ===
   undefined
     ? withBackNavigation(terminal(), (replaying) => buildDraft(() => replaying))
     : buildDraft(terminal));
-  const json = { file: out, validator: config.id, timing, nodes, commands };
+  const json = {
+    file: out,
+    validator: config.id,
+    timing: explainTiming(config.timing).sentence,
+    nodes,
+    commands: stages.flatMap(({ commands }) => commands),
+  };
   if (!isConfirmed) {
     return {
       lines: ['Nothing was written.'],
@@ -183,14 +168,21 @@ const runInit = async (
       exitCode: exitCodes.refused,
     };
   }
-  await writeAtomically(draft.text, out, !add && force ? 'anything' : { exactly: before ?? null });
+  const overwrite = !add && force ? 'anything' : { exactly: before ?? null };
+  const hasSecret = listVantageWarnings(config).length > 0;
+  await writeAtomically(draft.text, out, overwrite, hasSecret ? 0o600 : 0o644);
   const kept = await writeGuardFiles(config, nodes, options);
+  const guardFiles = nodes.map(({ node }) => guardFilePath(out, config.id, node));
   return {
     lines: [
-      `${out} is written. timing: ${timing}`,
+      `${out} is written. The guards’ settings are in ${formatList(guardFiles)}.`,
       ...kept,
-      '',
-      ...formatNextSteps(config, nodes, commands, out),
+      ...warnings,
+      ...stages.flatMap(({ title, commands }) => [
+        '',
+        title,
+        ...commands.map((line) => `  ${line}`),
+      ]),
     ],
     json: { ...json, written: true },
   };

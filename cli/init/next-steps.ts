@@ -3,6 +3,8 @@ import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { hasId, hasPrincipal } from '../../core/config/draft.ts';
 import { version } from '../../adapters/os/installation.ts';
+import type { InstallAnswers } from './answers.ts';
+import { applyGuardAnswers } from './guard-settings.ts';
 
 /** The steps that remain after `baton init` before this validator can be failed over. */
 
@@ -19,10 +21,8 @@ export interface GuardStack {
 export const guardFilePath = (out: string, validator: string, node: string): string =>
   join(dirname(out), 'guards', node, `${validator}.json`);
 
-export interface Install {
+export interface Install extends InstallAnswers {
   readonly stack?: GuardStack | undefined;
-  readonly unit?: string | undefined;
-  readonly socket?: string | undefined;
 }
 
 export interface NodeSteps {
@@ -89,7 +89,7 @@ export const buildNodeSteps = (
   const { unit = 'NAME.service' } = install;
   const { setup, getSocketPath } = getChain(config);
   const activeActive = config.custody === 'gate';
-  const guardChain = setup.node(config.chain, install);
+  const guardChain = applyGuardAnswers(setup.node(config.chain, install), install, node.name);
   const socket = getSocketPath ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
   return {
     node: node.name,
@@ -121,72 +121,103 @@ export const buildNodeSteps = (
   };
 };
 
-const tagCommand = (id: string): string =>
-  id.startsWith('mi-')
-    ? `aws ssm add-tags-to-resource --resource-type ManagedInstance --resource-id ${id} --tags Key=baton,Value=STACK`
-    : `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=STACK`;
+const collectStrings = (value: unknown): string[] => {
+  if (typeof value === 'string') return [value];
+  return typeof value === 'object' && value !== null
+    ? Object.values(value).flatMap(collectStrings)
+    : [];
+};
 
-const formatNodeSteps = (config: ValidatorConfig, steps: NodeSteps, out: string): string[] => {
-  if (steps.role === '') {
-    return [
-      `${guardFilePath(out, config.id, steps.node)} configures the guard of ${steps.node}. Fill in any word in CAPITALS.`,
-    ];
-  }
-  const missingFields = 'region' in steps.guard ? '' : 'region, table, keyId and ';
-  const id = steps.tags['baton-node'] ?? '';
+/** The values of a guard's file that stand for something that no answer gave. */
+export const listPlaceholders = (
+  config: ValidatorConfig,
+  node: NodeConfig,
+  guard: unknown,
+): string[] => {
+  const known = new Set(collectStrings(config));
+  const placeholders = collectStrings(buildNodeSteps(config, node, {}).guard).filter(
+    (text) => /[A-Z]{4}/.test(text) && !known.has(text),
+  );
+  return collectStrings(guard).filter((text) => placeholders.includes(text));
+};
+
+export interface Path {
+  readonly file: string;
+  readonly stackName: string;
+  /** The names of the nodes that were added. */
+  readonly added: readonly string[];
+  /** The nodes join a validator that had some before. */
+  readonly isJoining: boolean;
+  /** The stack must first be switched to one operator. */
+  readonly singleOperator: boolean;
+}
+
+const secretExamples = {
+  redfish: '{"user":"…","password":"…"}',
+  webhook: '{"secrets":["whsec_…"]}',
+} as const;
+
+const listSetupCommands = (config: ValidatorConfig, path: Path): string[] => {
+  const { file, stackName, added } = path;
+  const secrets = config.nodes.flatMap(({ name, power }) =>
+    typeof power === 'object' && added.includes(name)
+      ? `aws ssm put-parameter --type SecureString --key-id alias/${stackName}-secrets --name /${stackName}/power/${power.parameter} --value '${secretExamples[power.kind]}'`
+      : [],
+  );
   return [
-    `On ${steps.node} (${id}):`,
-    `  role ${steps.role}: attach ${steps.policies.join(', ')} of the outputs and AmazonSSMManagedInstanceCore.`,
-    `    By its tags it reads and writes ${steps.keys.join(' and ')}, and nothing else:`,
-    `    aws iam tag-role --role-name ${steps.role} --tags ${Object.entries(steps.tags)
-      .map(([key, value]) => `Key=${key},Value=${value}`)
-      .join(' ')}`,
-    `    ${tagCommand(id)}   (STACK is the name of the stack; without it no fence reaches the machine)`,
-    `  ${guardFilePath(out, config.id, steps.node)} is its guard’s configuration. Fill in ${missingFields}any word in CAPITALS.`,
-    '  Copy it to the node with the folder guard/ of `baton eject`. Then, as root:',
-    `    ${steps.install}`,
-    `    It makes baton-guard@${config.id}.service, and a drop-in baton.conf that binds ${String(steps.guard['unit'])} to it.`,
+    ...(path.singleOperator ? ['sam deploy --parameter-overrides SingleOperator=true'] : []),
+    `baton node add ${added.join(' ')} --validator ${config.id}${file === 'validators.yaml' ? '' : ` --file ${file}`}`,
+    ...secrets,
   ];
 };
 
-const nodeAddCommands = ({ id, nodes }: ValidatorConfig, file: string): string[] => {
-  const names = nodes.filter((node) => !hasPrincipal(node)).map(({ name }) => name);
-  return names.length === 0
-    ? []
-    : [
-        `baton node add ${names.join(' ')} --validator ${id}${file === 'validators.yaml' ? '' : ` --file ${file}`}`,
-      ];
+export interface Stage {
+  readonly title: string;
+  readonly commands: readonly string[];
+}
+
+/** The commands to run next, in order. */
+export const listStages = (config: ValidatorConfig, path: Path): Stage[] => {
+  const { id, custody, kmsKey, nodes, holder, policy } = config;
+  const { file, added, isJoining } = path;
+  const isAlone = policy.approvers.includes(`role/${path.stackName}-operator`);
+  const as = (role: string): string => `--profile ${isAlone ? 'operator' : role}`;
+  const setup = listSetupCommands(config, path);
+  const seal = (keyFile: string): string =>
+    `baton seal ${id} --key-file ${keyFile} --recovery age1… ${as('custodian')}`;
+  const keyFiles = getChain(config).setup.seal;
+  if (isJoining || custody === 'gate') {
+    const commands = [
+      ...setup,
+      ...(isJoining || kmsKey !== undefined ? [] : [seal(keyFiles)]),
+      `baton plan ${file}`,
+      `baton apply ${file} --plan ID`,
+      ...(custody === 'gate' ? added.map((name) => `baton gate add ${id} ${name}`) : []),
+      `baton doctor ${id} --vault`,
+    ];
+    return [{ title: 'Next, each with a role that allows it:', commands }];
+  }
+  const standby = nodes.find(({ name }) => name !== holder)?.name;
+  const drill = `baton switchover ${id} --to ${standby} --reason "first drill" ${as('requester')}`;
+  return [
+    {
+      title: 'Next, prepare. The validator keeps signing with its own key:',
+      commands: [
+        ...setup,
+        `baton apply ${file} --prepare`,
+        `baton fence-test ${id}`,
+        'baton doctor',
+      ],
+    },
+    {
+      title: 'Then protect it. docs/deploy.md explains the recovery key and the profiles:',
+      commands: [
+        // The validator still signs, so it has no final sign state yet.
+        seal(keyFiles.replace(/ --state \S+/, '')),
+        `baton apply ${file} --wait --identity identity.txt ${as('custodian')}`,
+        'sam deploy --parameter-overrides DryRun=false',
+        ...(standby === undefined ? [] : [drill]),
+      ],
+    },
+  ];
 };
-
-const sealCommand = (config: ValidatorConfig): string =>
-  `baton seal ${config.id} --key-file ${getChain(config).setup.seal}`;
-
-/**
- * The commands to run next, in order.
- * @param enrolled true if a node joins an existing validator, whose key is already sealed.
- */
-export const listCommands = (
-  config: ValidatorConfig,
-  file: string,
-  enrolled: boolean,
-): string[] => [
-  ...nodeAddCommands(config, file),
-  ...(enrolled || config.kmsKey !== undefined ? [] : [sealCommand(config)]),
-  `baton plan ${file}`,
-  `baton apply ${file} --plan ID`,
-  ...(config.custody === 'gate'
-    ? config.nodes.map(({ name }) => `baton gate add ${config.id} ${name}`)
-    : []),
-  `baton doctor ${config.id} --vault`,
-];
-
-export const formatNextSteps = (
-  config: ValidatorConfig,
-  nodes: readonly NodeSteps[],
-  commands: readonly string[],
-  out: string,
-): string[] => [
-  ...nodes.flatMap((steps) => formatNodeSteps(config, steps, out)),
-  'Then run these commands, each with a role that allows it:',
-  ...commands.map((command) => `  ${command}`),
-];

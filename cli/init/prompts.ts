@@ -1,365 +1,233 @@
 import { z } from 'zod';
 import { registry } from '../../chains/registry.ts';
-import { checkValidator } from '../../core/config/check.ts';
-import { explainTiming } from '../../core/config/check-timing.ts';
-import { node, policy, validatorConfig, vantage } from '../../core/config/config.ts';
-import { fillPlaceholders } from '../../core/config/draft.ts';
-import { accountId, type NamedSite, regionName } from '../../core/config/site.ts';
-import { evidenceKinds } from '../../core/safety/evidence.ts';
-import { nodeId, validatorId } from '../../core/safety/ids.ts';
-import { shortLease } from '../../core/config/short-lease.ts';
-import { timing } from '../../core/safety/timing.ts';
-import { socket, unit, type InitAnswers, type draftNode } from './answers.ts';
-import { proposeOutagePolicy } from './outage-policy.ts';
-import { prompt, promptYesNo, splitList, promptUntilValid, type Terminal } from './terminal.ts';
+import { canonicalJson } from '../../core/canonical.ts';
+import type {
+  ChainConfig,
+  MonitoredConfig,
+  ValidatorConfig,
+  Vantage,
+} from '../../core/config/config.ts';
+import { parseDraftFile } from '../../core/config/validators-file.ts';
+import { BatonError } from '../../core/errors.ts';
+import { validatorId } from '../../core/safety/ids.ts';
+import { checkEndpoint } from '../watch/discover.ts';
+import { toUniqueName, toVantages } from '../watch/endpoint.ts';
+import type { InitAnswers } from './answers.ts';
+import { promptChain, promptEthereumMode } from './chain-prompts.ts';
+import { promptGuards, type GuardSubject } from './guard-prompts.ts';
+import { printEndpointWarnings, promptLookup, splitUrls, type LookupDeps } from './lookup.ts';
+import { promptAnotherNode, promptNodes } from './node-prompts.ts';
+import { withOutagePolicy } from './outage-policy.ts';
+import { promptChoices, promptSingleOperator, type Choices } from './policy-prompts.ts';
+import { prompt, promptUntilAccepted, promptUntilValid, type Terminal } from './terminal.ts';
 
-/**
- * The prompts of `baton init`. Each answer is validated by the schema of validators.yaml, and each
- * group of answers by its cross-field checks.
- */
+/** The order of the questions of `baton init`. Each answer is validated before the next question. */
 
-type Node = z.input<typeof draftNode>;
-type ValidatorDraft = Omit<z.input<typeof validatorConfig>, 'nodes'> & { nodes: Node[] };
-type PolicyDraft = z.input<typeof policy>;
+/** What the file holds already. */
+export interface Fleet {
+  readonly validators: readonly ValidatorConfig[];
+  readonly monitored: readonly MonitoredConfig[];
+  readonly groups?: unknown;
+  /** A validator's entry as it is written, without defaults. */
+  readonly readEntry: (id: string) => Entry;
+  readonly readSibling: (config: ValidatorConfig) => Promise<GuardSubject['sibling']>;
+}
 
-const name = node.shape.name;
-const maxNodes = 20;
-const maxVantages = 10;
+export interface PromptDeps {
+  readonly lookup: LookupDeps;
+  /** The stack's name, with which the names of its roles begin. */
+  readonly stackName: string;
+  readonly fleet: Fleet;
+}
 
-/** Validates one part in isolation, by filling in the rest of a valid validator. */
-const validatePart = (part: Partial<ValidatorDraft>): void => {
-  const filler = {
-    id: 'filler',
-    chain: { kind: 'cometbft', chainId: 'filler', publicKey: `${'A'.repeat(43)}=` },
-    holder: 'filler',
-    nodes: [
-      { name: 'filler', id: 'i-00000000', principal: 'arn:aws:iam::000000000000:role/filler' },
-    ],
-    vantages: [
-      { name: 'one', url: 'http://one' },
-      { name: 'two', url: 'http://two' },
-    ],
-    policy: { mode: 'watch' },
-  };
-  checkValidator(validatorConfig.parse(fillPlaceholders({ ...filler, ...part })), registry);
-};
+export interface Entry extends Choices {
+  readonly id: string;
+  readonly chain: ChainConfig;
+  readonly vantages: readonly Vantage[];
+}
 
-const parsers: Readonly<Record<string, (text: string) => unknown>> = {
-  array: splitList,
-  number: Number,
-};
+const minVantages = 2;
+/** Solana's guard waits for quiet slots before it reports a stop. */
+const chainTiming: Readonly<Record<string, Choices['timing']>> = { solana: { stopMs: 5_000 } };
 
-/** Prompts for every field that has no default, with the description from the chain's schema. */
-const promptChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> => {
-  const kind = await prompt(terminal, {
-    field: 'chain.kind',
-    text: `Kind of chain: ${Object.keys(registry).join(', ')} (systemd is any daemon)`,
-    schema: z.enum(Object.keys(registry)),
-    fallback: 'cometbft',
-  });
-  const { kind: _, ...fields } = registry[kind]?.config.shape ?? {};
-  const given: ValidatorDraft['chain'] = { kind };
-  for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
-    if (schema.safeParse(undefined).success) continue;
-    const parse = parsers[schema.type] ?? String;
-    const pasted = registry[kind]?.pasted?.[field];
-    const read = (line: string): unknown => (pasted ? pasted(parse(line)) : parse(line));
-    given[field] = await prompt(terminal, {
-      field: `chain.${field}`,
-      text: schema.description ?? field,
-      schema,
-      read,
-    });
-  }
-  return given;
-};
-
-type Custody = Pick<ValidatorDraft, 'custody' | 'kmsKey'>;
-
-/** Prompts only for chains whose signer supports the arbiter. All others have custody `release`. */
-const promptCustody = async (
+/** An endpoint that does not respond may be one that only the stack can reach. */
+const checkVantage = async (
   terminal: Terminal,
-  chain: ValidatorDraft['chain'],
-): Promise<Custody> => {
-  const rules = registry[chain.kind];
-  if (rules?.arbiter?.(chain) !== true) return {};
-  const custody = await prompt(terminal, {
-    field: 'custody',
-    text: 'Custody: release (the key moves to one node at a time) or gate (several nodes sign, each signature decided by the arbiter); it never changes',
-    schema: validatorConfig.shape.custody.unwrap(),
-    fallback: 'release',
-  });
-  if (custody === 'release' || rules.keyInKms !== true) {
-    return custody === 'release' ? {} : { custody };
+  deps: LookupDeps,
+  vantage: Vantage,
+): Promise<void> => {
+  try {
+    await checkEndpoint(deps, vantage);
+  } catch (error) {
+    if (!(error instanceof BatonError) || error.code !== 'EndpointUnreachable') throw error;
+    terminal.print(`  ! ${error.message}. It is kept; type < to give another.`);
   }
-  const kmsKey = await prompt(terminal, {
-    field: 'kmsKey',
-    text: 'ARN of the KMS key that signs and never leaves KMS, or Enter for a key that is sealed',
-    schema: validatorConfig.shape.kmsKey.unwrap().or(z.literal('')),
-  });
-  return kmsKey === '' ? { custody } : { custody, kmsKey };
 };
 
-const promptSite = async (terminal: Terminal): Promise<NamedSite> => {
-  const account = await prompt(terminal, {
-    field: 'account',
-    text: 'Its AWS account, or Enter for the stack’s',
-    schema: accountId.or(z.literal('')),
-  });
-  const region = await prompt(terminal, {
-    field: 'region',
-    text: 'Its AWS Region, or Enter for the stack’s',
-    schema: regionName.or(z.literal('')),
-  });
-  return { ...(account === '' ? {} : { account }), ...(region === '' ? {} : { region }) };
-};
-
-export const promptNode = async (terminal: Terminal): Promise<Node> => {
-  const { principal, url } = node.shape;
-  const nodeName = await prompt(terminal, {
-    field: 'name',
-    text: 'Name of the node',
-    schema: name,
-  });
-  const id = await prompt(terminal, {
-    field: 'id',
-    text: 'Its instance id (i-…) or SSM managed node id (mi-…), or Enter for a machine that is not registered with AWS yet',
-    schema: z.literal('').or(nodeId),
-  });
-  const role =
-    id === ''
-      ? ''
-      : await prompt(terminal, {
-          field: 'principal',
-          text: 'Enter lets Baton make its role. For a role of your own: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
-          schema: z.literal('').or(principal),
-        });
-  const site = role === '' ? await promptSite(terminal) : {};
-  const power =
-    id.startsWith('i-') &&
-    (await promptYesNo(
-      terminal,
-      'May EC2 switch it off when nothing else proves that it stopped?',
-      true,
-    ));
-  const endpoint = await prompt(terminal, {
-    field: 'url',
-    text: 'Its own chain endpoint, or Enter for none',
-    schema: url.or(z.literal('')),
-  });
-  return {
-    name: nodeName,
-    ...(id === '' ? {} : { id }),
-    ...(role === '' ? {} : { principal: role }),
-    ...site,
-    ...(power ? { power } : {}),
-    ...(endpoint === '' || endpoint === undefined ? {} : { url: endpoint }),
-  };
-};
-
-const promptNodes = async (
+const promptVantages = async (
   terminal: Terminal,
-): Promise<Pick<ValidatorDraft, 'nodes' | 'holder'>> => {
-  const nodes = [await promptNode(terminal)];
-  while (
-    nodes.length < maxNodes &&
-    (await promptYesNo(terminal, 'Another node?', nodes.length < 2))
-  ) {
-    nodes.push(await promptNode(terminal));
-  }
-  const names = nodes.map((entry) => entry.name);
-  const holder = await prompt(terminal, {
-    field: 'holder',
-    text: 'Which node signs today?',
-    schema: z.enum(names),
-    fallback: names[0] ?? '',
-  });
-  return { holder, nodes };
-};
-
-const promptVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
+  deps: LookupDeps,
+  entry: Entry,
+): Promise<Vantage[]> => {
+  const vantages = [...entry.vantages];
+  if (vantages.length >= minVantages) return vantages;
   terminal.print(
-    'Vantages are endpoints that observe the chain. Name at least two that are not among the nodes.',
+    '\nA failover needs two endpoints that agree. They must be independent of each other and of the nodes.',
   );
-  const vantages: ValidatorDraft['vantages'] = [];
-  while (
-    vantages.length < 2 ||
-    (vantages.length < maxVantages && (await promptYesNo(terminal, 'Another vantage?', false)))
-  ) {
-    const vantageName = await prompt(terminal, {
-      field: 'name',
-      text: `Name of vantage ${vantages.length + 1}`,
-      schema: vantage.shape.name,
+  while (vantages.length < minVantages) {
+    const added = await promptUntilAccepted(terminal, async () => {
+      const line = await prompt(terminal, {
+        field: 'vantages',
+        text: vantages.length === 0 ? 'First RPC endpoint' : 'Second RPC endpoint',
+        schema: z.string().min(1, 'expected a URL').max(5_000),
+      });
+      const urls = [...vantages.map(({ url }) => url), ...splitUrls(line)];
+      const given = toVantages(urls).slice(vantages.length);
+      // Without a first endpoint the operator works offline.
+      if (entry.vantages.length > 0 && entry.chain.kind in deps.monitors) {
+        await Promise.all(given.map((vantage) => checkVantage(terminal, deps, vantage)));
+      }
+      return given;
     });
-    vantages.push({
-      name: vantageName,
-      url: await prompt(terminal, {
-        field: 'url',
-        text: 'Its endpoint, http:// or https://',
-        schema: vantage.shape.url,
-      }),
+    const named = added.map(({ name, url }) => {
+      const taken = vantages.map((vantage) => vantage.name);
+      const vantage = { name: toUniqueName(name, taken, name), url };
+      vantages.push(vantage);
+      return vantage;
     });
+    await printEndpointWarnings(terminal, deps, named);
   }
   return vantages;
 };
 
-const assumptionSchema = (kind: 'lapsed' | 'attested') =>
-  policy.shape.assumptions.unwrap().shape[kind].unwrap();
-
-const promptEvidence = async (
-  terminal: Terminal,
-): Promise<Pick<PolicyDraft, 'evidence' | 'assumptions'>> => {
-  const evidence = await prompt(terminal, {
-    field: 'policy.evidence',
-    text: `What may prove that a node cannot sign (${evidenceKinds.join(', ')})`,
-    schema: policy.shape.evidence,
-    fallback: 'relinquished, stopped, powered-off',
-    read: splitList,
-  });
-  const needed = (['lapsed', 'attested'] as const).filter((kind) => evidence?.includes(kind));
-  const assumptions: Record<string, string> = {};
-  for (const kind of needed) {
-    assumptions[kind] = await prompt(terminal, {
-      field: `policy.assumptions.${kind}`,
-      text: `${kind} depends on an assumption. State it in your own words`,
-      schema: assumptionSchema(kind),
-    });
-  }
-  return { evidence, ...(needed.length === 0 ? {} : { assumptions }) };
-};
-
-const promptPolicy = async (
-  terminal: Terminal,
-  custody: Custody['custody'],
-): Promise<PolicyDraft> => {
-  const mode = await prompt(terminal, {
-    field: 'policy.mode',
-    text: 'Mode: watch (only tell), approve (ask people) or auto (act alone)',
-    schema: policy.shape.mode.unwrap(),
-    fallback: 'approve',
-  });
-  const approvers = await prompt(terminal, {
-    field: 'policy.approvers',
-    text: 'Who may approve, comma-separated (role/NAME, user/NAME, an ARN or slack/TEAM/USER/NAME)',
-    schema: policy.shape.approvers.unwrap(),
-    fallback: 'role/baton-approver',
-    read: splitList,
-  });
-  const quorum = await prompt(terminal, {
-    field: 'policy.quorum',
-    text: 'How many of them must approve',
-    schema: policy.shape.quorum,
-    fallback: '1',
-    read: Number,
-  });
-  const evidence = await promptEvidence(terminal);
-  // An active-active node cannot sign without the arbiter, so there is nothing to choose.
-  if (custody === 'gate') return { mode, approvers, quorum, ...evidence };
-  const onControlPlaneLoss = await prompt(terminal, {
-    field: 'policy.onControlPlaneLoss',
-    text: 'When the holder cannot reach AWS: hold (keeps signing; rules out lapsed), stop (misses duties until AWS is back), or ask (keeps signing while all other guards agree)',
-    schema: policy.shape.onControlPlaneLoss.unwrap(),
-    fallback: proposeOutagePolicy(evidence),
-  });
-  return { mode, approvers, quorum, ...evidence, onControlPlaneLoss };
-};
-
-const promptTiming = async (
-  terminal: Terminal,
-  offered: ValidatorDraft['timing'],
-): Promise<ValidatorDraft['timing']> => {
-  const defaults = timing.parse(offered ?? {});
-  terminal.print(`Timing: ${explainTiming(defaults).sentence}.`);
-  if (!(await promptYesNo(terminal, 'Change it?', false))) return offered;
-  const given: Record<string, number> = {};
-  for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {
-    const schema = timing.shape[field];
-    given[field] = Number(
-      await prompt(terminal, {
-        field: `timing.${field}`,
-        text: field,
-        schema,
-        fallback: String(defaults[field]),
-        read: Number,
-      }),
-    );
-  }
-  return given;
-};
-
-/** These answers are used only in the next steps that `init` prints. */
-const promptInstall = async (
-  terminal: Terminal,
-  kind: string,
-): Promise<Pick<InitAnswers, 'unit' | 'socket'>> => {
-  const unitName = await prompt(terminal, {
-    field: 'unit',
-    text: 'systemd unit of the validator on its nodes, or Enter',
-    schema: unit.or(z.literal('')),
-  });
-  const socketPath = registry[kind]?.getSocketPath
-    ? await prompt(terminal, {
-        field: 'socket',
-        text: 'Path of its priv_validator_laddr socket, or Enter',
-        schema: socket.or(z.literal('')),
-      })
-    : '';
+const proposeChoices = (entry: Entry, approver: string | undefined): Choices => {
+  const { verdict } = entry.policy ?? {};
+  const timing = { ...chainTiming[entry.chain.kind], ...entry.timing };
   return {
-    ...(unitName === '' ? {} : { unit: unitName }),
-    ...(socketPath === '' ? {} : { socket: socketPath }),
+    policy: {
+      mode: 'approve',
+      ...entry.policy,
+      ...(approver !== undefined && { approvers: [approver], quorum: 1 }),
+      ...(verdict?.vantages === 1 && { verdict: { ...verdict, vantages: minVantages } }),
+    },
+    ...(Object.keys(timing).length > 0 && { timing }),
   };
+};
+
+/** Everything that a validator with a chain still needs for failover. */
+const promptProtection = async (
+  terminal: Terminal,
+  { lookup, stackName, fleet }: PromptDeps,
+  entry: Entry,
+): Promise<InitAnswers> => {
+  const check = (part: object): void => {
+    const validators = [withOutagePolicy({ ...entry, ...part })];
+    parseDraftFile({ version: 1, groups: fleet.groups, validators }, registry);
+  };
+  const vantages = await promptVantages(terminal, lookup, entry);
+  const nodes = await promptUntilValid(
+    terminal,
+    () => promptNodes(terminal, lookup),
+    (given) => check({ vantages, holder: given[0]?.name, nodes: given, policy: { mode: 'watch' } }),
+  );
+  const names = nodes.map(({ name }) => name);
+  const install = await promptGuards(terminal, lookup, { chain: entry.chain, vantages, names });
+  const operator = `role/${stackName}-operator`;
+  const hasApprovers = (entry.policy?.approvers ?? []).length > 0;
+  const singleOperator =
+    !hasApprovers &&
+    (await promptSingleOperator(
+      terminal,
+      fleet.validators.some(({ policy }) => policy.approvers.includes(operator)),
+    ));
+  const approver = singleOperator ? operator : `role/${stackName}-approver`;
+  const machines = { holder: names[0], nodes, vantages };
+  const choices = await promptChoices(
+    terminal,
+    { chain: entry.chain, proposed: proposeChoices(entry, hasApprovers ? undefined : approver) },
+    (given) => check({ ...machines, ...given }),
+  );
+  const { id, chain } = entry;
+  return { validator: { id, chain, ...machines, ...choices }, ...install, singleOperator };
+};
+
+/** An endpoint cannot tell how the keys shall be held. */
+const withMode = async (terminal: Terminal, entry: Entry): Promise<Entry> => {
+  const { chain } = entry;
+  if (chain.kind !== 'ethereum') return entry;
+  const mode = await promptEthereumMode(terminal, String(chain['mode']));
+  return { ...entry, chain: { ...chain, mode } };
+};
+
+const promptNodeFor = async (
+  terminal: Terminal,
+  { lookup, fleet }: PromptDeps,
+  config: ValidatorConfig,
+): Promise<InitAnswers> => {
+  const { id, chain, vantages, nodes } = config;
+  const node = await promptUntilValid(
+    terminal,
+    () => promptAnotherNode(terminal, lookup, nodes),
+    (given) => {
+      const validators = [{ ...config, nodes: [...nodes, given] }];
+      parseDraftFile({ version: 1, validators }, registry);
+    },
+  );
+  const sibling = await fleet.readSibling(config);
+  const subject = { chain, vantages, names: [node.name], sibling };
+  return { node: { ...node, validator: id }, ...(await promptGuards(terminal, lookup, subject)) };
+};
+
+const promptFor = async (
+  terminal: Terminal,
+  deps: PromptDeps,
+  id: string,
+): Promise<InitAnswers> => {
+  const config = deps.fleet.validators.find((known) => known.id === id);
+  if (config) return promptNodeFor(terminal, deps, config);
+  return promptProtection(terminal, deps, await withMode(terminal, deps.fleet.readEntry(id)));
+};
+
+const listKeys = (chain: ChainConfig): readonly string[] =>
+  (registry[chain.kind]?.listKeys(chain) ?? []).map((key) => canonicalJson([chain.kind, key]));
+
+const promptNewValidator = async (terminal: Terminal, deps: PromptDeps): Promise<InitAnswers> => {
+  const known = [...deps.fleet.validators, ...deps.fleet.monitored];
+  const ids = known.map(({ id }) => String(id));
+  const [found] = await promptLookup(terminal, deps.lookup, {
+    ifSkipped: 'Press Enter to work offline, or for any other daemon.',
+  });
+  const chain = found?.chain ?? (await promptChain(terminal));
+  const keys = new Set(listKeys(chain));
+  const same = known.find((config) => listKeys(config.chain).some((key) => keys.has(key)));
+  if (same) {
+    terminal.print(`  The file has this validator as ${same.id}, so the nodes are added there.`);
+    return promptFor(terminal, deps, same.id);
+  }
+  const id = await prompt(terminal, {
+    field: 'id',
+    help: 'Commands and alerts name the validator by this id.',
+    text: 'Id of the validator',
+    schema: validatorId.refine((given) => !ids.includes(given), 'it is already in the file'),
+    fallback: found && toUniqueName(found.id, ids, found.id),
+  });
+  const entry = { id, chain, vantages: found?.vantages ?? [] };
+  return promptProtection(terminal, deps, found ? await withMode(terminal, entry) : entry);
 };
 
 /** @throws BatonError InputInvalid after twenty invalid answers to one prompt. */
-export const promptValidator = async (
-  terminal: Terminal,
-  known: readonly string[],
-): Promise<InitAnswers> => {
-  const unusedId = validatorId.refine((id) => !known.includes(id), 'it is already in the file');
+export const promptAnswers = async (terminal: Terminal, deps: PromptDeps): Promise<InitAnswers> => {
+  const { validators, monitored } = deps.fleet;
+  const ids = [...monitored, ...validators].map(({ id }) => String(id));
+  if (ids.length === 0) return promptNewValidator(terminal, deps);
+  const another = ids.includes('new') ? '+' : 'new';
+  const shown = `${ids.slice(0, 20).join(', ')}${ids.length > 20 ? ' and others' : ''}`;
   const id = await prompt(terminal, {
-    field: 'id',
-    text: 'Id of the validator, 1–40 of a–z, 0–9 and -',
-    schema: unusedId,
+    field: 'validator',
+    help: `The file has ${shown}. To add another validator instead, type ${another}.`,
+    text: 'Add nodes to',
+    schema: z.enum([...ids, another], `expected ${another}, or one of ${shown}`),
+    fallback: monitored[0]?.id ?? (ids.length === 1 ? ids[0] : undefined),
   });
-  const chain = await promptChain(terminal);
-  const custody = await promptCustody(terminal, chain);
-  const nodes = await promptUntilValid(
-    terminal,
-    () => promptNodes(terminal),
-    (given) => {
-      validatePart({ ...given, ...custody, chain });
-    },
-  );
-  const vantages = await promptUntilValid(
-    terminal,
-    () => promptVantages(terminal),
-    (given) => {
-      validatePart({ vantages: given });
-    },
-  );
-  const chosenPolicy = await promptUntilValid(
-    terminal,
-    () => promptPolicy(terminal, custody.custody),
-    (given) => {
-      validatePart({ ...nodes, policy: given, chain });
-    },
-  );
-  const chosenTiming = await promptUntilValid(
-    terminal,
-    () =>
-      promptTiming(terminal, chosenPolicy?.evidence?.includes('lapsed') ? shortLease : undefined),
-    (given) => {
-      validatePart(given === undefined ? {} : { timing: given });
-    },
-  );
-  const validator: ValidatorDraft = {
-    id,
-    chain,
-    ...custody,
-    ...nodes,
-    vantages,
-    policy: chosenPolicy,
-    ...(chosenTiming === undefined ? {} : { timing: chosenTiming }),
-  };
-  return { validator, ...(await promptInstall(terminal, chain.kind)) };
+  return id === another ? promptNewValidator(terminal, deps) : promptFor(terminal, deps, id);
 };

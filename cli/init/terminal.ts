@@ -53,6 +53,8 @@ export const withBackNavigation = async <T>(
       if (next >= history.length) terminal.print(line);
     },
     ask: async (question) => {
+      // An endpoint may respond differently now, and then other questions follow.
+      if (history[next]?.question !== question) history.length = next;
       const line = history[next]?.line ?? (await terminal.ask(question));
       if (line.trim() !== back) {
         history[next] = { question, line };
@@ -135,12 +137,9 @@ export const promptYesNo = async (
   throw tooManyTries(text);
 };
 
-/** Splits a comma-separated list. */
+/** Splits a list at commas and spaces. */
 export const splitList = (line: string): string[] =>
-  line
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
+  line.split(/[\s,]+/).filter((part) => part !== '');
 
 /**
  * Repeats an attempt that prompts and then uses the answer, until it throws no BatonError.

@@ -1,21 +1,14 @@
 import * as z from 'zod';
 import { getChain } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
-import { parseWith } from '../../core/parse.ts';
+import { parseFields } from '../../core/config/parse-fields.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import { unit } from '../init/answers.ts';
-import { guardFilePath, buildNodeSteps } from '../init/next-steps.ts';
-import { parseYaml } from '../shared/yaml.ts';
+import { guardFilePath, listPlaceholders } from '../init/next-steps.ts';
+import { readYaml } from '../shared/yaml.ts';
 import type { NodeEntry } from './entries.ts';
 
 export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: string };
-
-const collectStrings = (value: unknown): string[] => {
-  if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null
-    ? Object.values(value).flatMap(collectStrings)
-    : [];
-};
 
 /**
  * Reads the guard configuration that `baton init` wrote. The guard validates the rest on its node.
@@ -29,22 +22,19 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
     code: 'ConfigInvalid',
     fix: 'Copy the file of another node, or write it as docs/add-a-node.md shows.',
   });
-  const value = parseYaml(text, file);
-  const known = new Set(collectStrings(config));
-  const placeholders = collectStrings(buildNodeSteps(config, node, {}).guard).filter(
-    (string) => /[A-Z]{4}/.test(string) && !known.has(string),
-  );
-  const unfilled = collectStrings(value).filter((string) => placeholders.includes(string));
-  if (unfilled.length > 0) {
-    throw new BatonError('ConfigInvalid', `${file} still holds ${unfilled.join(', ')}`, {
-      field: 'guards',
-      fix: 'Replace each word in CAPITALS, then run it again.',
-    });
-  }
-  parseWith(
-    z.looseObject({ validator: z.literal(config.id), unit, chain: getChain(config).node }),
-    value,
-    { what: file, code: 'ConfigInvalid' },
-  );
-  return value as GuardFile;
+  return readYaml(text, file, (value) => {
+    const unfilled = listPlaceholders(config, node, value);
+    if (unfilled.length > 0) {
+      throw new BatonError('ConfigInvalid', `${file} still holds ${unfilled.join(', ')}`, {
+        field: 'guards',
+        fix: 'Replace each word in CAPITALS, then run it again.',
+      });
+    }
+    parseFields(
+      z.looseObject({ validator: z.literal(config.id), unit, chain: getChain(config).node }),
+      value,
+      { what: file, code: 'ConfigInvalid' },
+    );
+    return value as GuardFile;
+  });
 };

@@ -167,7 +167,7 @@ export const registerInit = (program: Program, runOffline: RunOffline): void => 
       'create validators.yaml and the guards’ files interactively; --stack fills in the table and the KMS key',
     )
     .option('--out <file>', 'the output file', 'validators.yaml')
-    .option('--add', 'add a validator or node to an existing file, keeping its comments')
+    .option('--add', 'add nodes or a validator to an existing file, keeping its comments')
     .option('--answers <file>', 'read the answers from JSON: {"validator": {…}} or {"node": {…}}')
     .option('--force', 'overwrite an existing file')
     .option('--yes', 'do not ask for confirmation')
@@ -176,7 +176,10 @@ export const registerInit = (program: Program, runOffline: RunOffline): void => 
         const { init } = await import('../init/init.ts');
         const { openTerminal } = await import('../init/terminal.ts');
         const stack = await loadGuardStack(program.opts());
-        return init({ ...options, stack, terminal: openTerminal });
+        const { readDeployTarget } = await import('../shared/samconfig.ts');
+        const stackName =
+          program.opts().stack ?? process.env['BATON_STACK'] ?? (await readDeployTarget()).stack;
+        return init({ ...options, stack, stackName, terminal: openTerminal });
       }),
     );
 };

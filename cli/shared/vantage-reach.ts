@@ -33,6 +33,21 @@ const requireParameters = ({ id, vantages }: MonitoredConfig): void => {
 
 const privateNamePattern = /^[^.]+$|\.(local|internal|lan|home\.arpa)$/;
 
+const toHost = (hostname: string): string =>
+  hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
+
+export const isPrivateHost = async (
+  { resolve }: Pick<StackNetwork, 'resolve'>,
+  hostname: string,
+): Promise<boolean> => {
+  const host = toHost(hostname);
+  const addresses =
+    isIP(host) === 0
+      ? await resolve(host).catch(logAndReturn<string[]>(`Resolving ${host}`, []))
+      : [host];
+  return addresses.length === 0 ? privateNamePattern.test(host) : !addresses.some(isPublic);
+};
+
 const findProblem = async (
   network: StackNetwork,
   { name, url }: Vantage,
@@ -41,18 +56,11 @@ const findProblem = async (
   if (isLoopback(hostname)) {
     return `Vantage ${name} is at ${hostname}, which the stack can never reach. Use the machine's network address.`;
   }
-  const host = hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
-  const isName = isIP(host) === 0;
-  const addresses = isName
-    ? await network.resolve(host).catch(logAndReturn<string[]>(`Resolving ${host}`, []))
-    : [host];
-  const isPrivate =
-    addresses.length === 0 ? privateNamePattern.test(host) : !addresses.some(isPublic);
-  if (!isPrivate) return null;
+  if (!(await isPrivateHost(network, hostname))) return null;
   if (await network.hasSubnets().catch(logAndReturn("Reading the stack's subnets", false))) {
     return null;
   }
-  return `Vantage ${name} has the private address ${host}, which the stack reaches only from your VPC. Set the stack parameters VantageSubnetIds and VantageSecurityGroupIds, or use a public endpoint.`;
+  return `Vantage ${name} has the private address ${toHost(hostname)}, which the stack reaches only from your VPC. Set the stack parameters VantageSubnetIds and VantageSecurityGroupIds, or use a public endpoint.`;
 };
 
 /** @param network undefined in the local cloud, which runs on this machine. */

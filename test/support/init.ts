@@ -3,12 +3,11 @@ import type { HttpRequest } from '../../chains/http.ts';
 import { monitors } from '../../chains/monitors.ts';
 import type { LookupDeps } from '../../cli/init/lookup.ts';
 import type { Terminal } from '../../cli/init/terminal.ts';
-import { amber } from './core.ts';
 import { PlainCometbft } from './plain-cometbft.ts';
 
 /** Scripted input for `baton init`, line by line. */
 
-export const role = (name: string, id: string): string =>
+const role = (name: string, id: string): string =>
   `arn:aws:sts::123456789012:assumed-role/baton-node-${name}/${id}`;
 export const cedar = {
   name: 'cedar',
@@ -52,20 +51,28 @@ export const fakeLookup: LookupDeps = {
   resolve: async () => [],
 };
 
-export const hub = ['hub-1', '', 'cosmoshub-4', 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=', ''];
-export const nodeAmber = ['amber', amber, role('amber', amber), '', 'http://10.0.1.10:26657'];
-export const nodeCedar = ['y', cedar.name, cedar.id, cedar.principal, ''];
-export const vantages = ['east', 'http://10.0.3.10:26657', 'west', 'http://10.0.4.10:26657', ''];
-export const policy = ['', 'role/baton-approver, user/robin', '2', '', ''];
-export const install = ['gaiad.service', '/run/gaiad/privval.sock'];
-export const allAnswers = [
-  ...hub,
-  ...nodeAmber,
-  ...nodeCedar,
-  'n',
-  '',
-  ...vantages,
-  ...policy,
-  'n',
-  ...install,
-];
+/**
+ * A terminal that gives each question the next unused answer whose key begins it, and otherwise
+ * presses Enter. It agrees to write the file, unless an answer says otherwise.
+ */
+export const answeringTerminal = (
+  answers: Readonly<Record<string, string | readonly string[]>>,
+): { terminal: Terminal; questions: string[]; printed: string[]; listUnused: () => string[] } => {
+  const queues = Object.entries({ 'Write this': 'y', ...answers }).map(([start, lines]) => ({
+    start,
+    lines: [lines].flat(),
+  }));
+  const questions: string[] = [];
+  const printed: string[] = [];
+  const terminal: Terminal = {
+    ask: async (question) => {
+      questions.push(question);
+      return queues.find(({ start }) => question.startsWith(start))?.lines.shift() ?? '';
+    },
+    print: (line) => void printed.push(line),
+    close: () => undefined,
+  };
+  const listUnused = (): string[] =>
+    queues.filter(({ lines }) => lines.length > 0).map(({ start }) => start);
+  return { terminal, questions, printed, listUnused };
+};

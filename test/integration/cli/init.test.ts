@@ -1,13 +1,10 @@
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
-import { init, type InitOptions } from '../../../cli/init/init.ts';
 import { guardFilePath } from '../../../cli/init/next-steps.ts';
-import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
-import { parseGuardConfig } from '../../../guard/config.ts';
 import {
   baton,
   dir,
@@ -19,17 +16,8 @@ import {
   expectError,
 } from '../../support/cli-harness.ts';
 import { amber, yaml } from '../../support/core.ts';
-import {
-  cedar,
-  hub,
-  install,
-  nodeAmber,
-  nodeCedar,
-  role,
-  scriptedTerminal,
-  vantages,
-  allAnswers,
-} from '../../support/init.ts';
+import { cedar } from '../../support/init.ts';
+import { savedForms } from '../../support/saved-forms.ts';
 
 useCli();
 
@@ -43,200 +31,6 @@ const read = (): ReturnType<typeof parseValidatorsFile> =>
 
 beforeEach(() => {
   rmSync(out(), { force: true });
-});
-
-const withTerminal = (terminal: Terminal, options: Partial<InitOptions> = {}) =>
-  init({ out: out(), add: false, force: false, yes: false, terminal: () => terminal, ...options });
-
-describe('init at a terminal', () => {
-  test('writes the answers, and prints the next steps', async () => {
-    const { terminal, printed, remaining: left } = scriptedTerminal([...allAnswers, 'y']);
-    const { lines, json } = await withTerminal(terminal);
-    expect(left).toEqual([]);
-    const [item] = read().validators;
-    expect(item).toMatchObject({
-      id: 'hub-1',
-      chain: { kind: 'cometbft', chainId: 'cosmoshub-4' },
-      holder: 'amber',
-      nodes: [
-        { name: 'amber', power: true, url: 'http://10.0.1.10:26657' },
-        { name: 'cedar', power: false },
-      ],
-      vantages: [{ name: 'east' }, { name: 'west' }],
-      policy: {
-        mode: 'approve',
-        approvers: ['role/baton-approver', 'user/robin'],
-        quorum: 2,
-        evidence: ['relinquished', 'stopped', 'powered-off'],
-        onControlPlaneLoss: 'hold',
-        powerOn: true,
-      },
-    });
-    expect(printed).toContain('  - id: hub-1');
-    expect(printed.at(-1)).toBe(
-      'timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 15000 ms; a silent guard has stopped after 18579 ms',
-    );
-    expect(json).toMatchObject({
-      written: true,
-      nodes: [
-        {
-          node: 'amber',
-          role: 'baton-node-amber',
-          tags: { 'baton-node': amber, 'baton-validator': 'hub-1' },
-          keys: ['lease#hub-1', `node#hub-1#${amber}`],
-          policies: ['NodePolicyArn'],
-        },
-        { node: 'cedar', role: 'baton-node-cedar' },
-      ],
-      commands: [
-        'baton seal hub-1 --key-file priv_validator_key.json --state priv_validator_state.json',
-        `baton plan ${out()}`,
-        `baton apply ${out()} --plan ID`,
-        'baton doctor hub-1 --vault',
-      ],
-    });
-    expect(lines).toContain(
-      '    ./install.sh --validator hub-1 --config hub-1.json --unit gaiad.service --socket /run/gaiad/privval.sock',
-    );
-    expect(lines).toContain(
-      `    aws iam tag-role --role-name baton-node-amber --tags Key=baton-node,Value=${amber} Key=baton-validator,Value=hub-1`,
-    );
-    for (const { guard } of json.nodes) {
-      expect(parseGuardConfig(JSON.stringify(guard), 'g')).toMatchObject({
-        validator: 'hub-1',
-        unit: 'gaiad.service',
-        timing: { leaseMs: 15_000 },
-        onControlPlaneLoss: 'hold',
-      });
-    }
-  });
-  test('an invalid answer gets the schema’s message immediately, and is prompted for again', async () => {
-    const { terminal, printed } = scriptedTerminal([
-      'Hub 1',
-      ...hub.slice(0, 1),
-      'doge',
-      ...allAnswers.slice(1),
-      'y',
-    ]);
-    await withTerminal(terminal);
-    expect(printed.slice(1, 3)).toEqual([
-      '  id: expected 1–40 of a–z, 0–9 and -',
-      expect.stringMatching(/^ {2}chain\.kind: .*cometbft/),
-    ]);
-    expect(read().validators[0]?.id).toBe('hub-1');
-  });
-  test('a group of inconsistent answers is repeated, without losing the others', async () => {
-    const twice = ['y', 'amber', cedar.id, cedar.principal, '', 'n', ''];
-    const { terminal, printed } = scriptedTerminal([
-      ...hub,
-      ...nodeAmber,
-      ...twice,
-      ...allAnswers.slice(hub.length),
-      'y',
-    ]);
-    await withTerminal(terminal);
-    expect(printed.join('\n')).toContain('two nodes share "amber"');
-    expect(read().validators[0]?.nodes).toHaveLength(2);
-  });
-  test('evidence that depends on an assumption prompts for it', async () => {
-    const assumption = 'Both clocks are kept by chrony with two sources.';
-    const careful = ['auto', '', '', 'stopped, lapsed', 'trust me', assumption, ''];
-    const { terminal, printed, questions } = scriptedTerminal([
-      ...hub,
-      ...nodeAmber,
-      ...nodeCedar,
-      'n',
-      '',
-      ...vantages,
-      ...careful,
-      'y',
-      '',
-      '',
-      '',
-      '',
-      '20000',
-      ...install,
-      'y',
-    ]);
-    await withTerminal(terminal);
-    expect(questions.filter((question) => question.startsWith('lapsed depends'))).toHaveLength(2);
-    expect(printed.some((line) => line.startsWith('  policy.assumptions.lapsed: '))).toBe(true);
-    expect(read().validators[0]).toMatchObject({
-      policy: {
-        mode: 'auto',
-        evidence: ['stopped', 'lapsed'],
-        assumptions: { lapsed: assumption },
-      },
-      // The short lease is offered.
-      timing: { leaseMs: 20_000, stopMs: 300, marginMs: 1_000 },
-    });
-  });
-  test('unsafe timing is prompted for again', async () => {
-    const { terminal, printed } = scriptedTerminal([
-      ...allAnswers.slice(0, -3),
-      'y',
-      '',
-      '',
-      '',
-      '',
-      '5000',
-      'n',
-      ...install,
-      'y',
-    ]);
-    await withTerminal(terminal);
-    expect(printed.join('\n')).toContain('= 10000 ms ≥ lease 5000 ms');
-    expect(read().validators[0]?.timing.leaseMs).toBe(15_000);
-  });
-  test.each(['n', ''])('without a yes (%j) nothing is written', async (last) => {
-    const { terminal } = scriptedTerminal([...allAnswers, last]);
-    expect(await withTerminal(terminal)).toMatchObject({ exitCode: 4, json: { written: false } });
-    expect(() => statSync(out())).toThrow('ENOENT');
-  });
-  test('gives up after twenty invalid answers', async () => {
-    const { terminal } = scriptedTerminal(Array.from({ length: 20 }, () => 'NO'));
-    await expect(withTerminal(terminal)).rejects.toMatchObject({
-      code: 'InputInvalid',
-      field: 'id',
-    });
-  });
-  test('prompts for the paths of a generic daemon', async () => {
-    const daemon = ['eth-1', 'systemd', '/duties', '/slot', '/head', '/slot'];
-    const { terminal } = scriptedTerminal([...daemon, ...allAnswers.slice(hub.length, -1), 'y']);
-    const { lines } = await withTerminal(terminal);
-    expect(read().validators[0]?.chain).toEqual({
-      kind: 'systemd',
-      progressPath: '/duties',
-      progressPointer: '/slot',
-      headPath: '/head',
-      headPointer: '/slot',
-    });
-    expect(lines).toContain('  baton seal eth-1 --key-file FILE');
-  });
-  test('--add can add a node interactively', async () => {
-    await withTerminal(scriptedTerminal([...allAnswers, 'y']).terminal);
-    const { terminal } = scriptedTerminal([
-      'y',
-      'hub-9',
-      'hub-1',
-      'elm',
-      'i-0e1e1e1e1e1e1e1e1',
-      role('elm', 'i-0e1e1e1e1e1e1e1e1'),
-      'n',
-      '',
-      'y',
-    ]);
-    const { json } = await withTerminal(terminal, { add: true });
-    expect(read().validators[0]?.nodes.map(({ name }) => name)).toEqual(['amber', 'cedar', 'elm']);
-    expect(json).toMatchObject({
-      nodes: [{ node: 'elm' }],
-      commands: [
-        `baton plan ${out()}`,
-        `baton apply ${out()} --plan ID`,
-        'baton doctor hub-1 --vault',
-      ],
-    });
-  });
 });
 
 describe('init --answers', () => {
@@ -253,13 +47,13 @@ describe('init --answers', () => {
     expect(printedJson).toMatchObject({ counts: { enrol: 1 } });
   });
   test.each<[string, unknown, string, string]>([
-    ['no JSON', undefined, 'InputInvalid', 'is not JSON'],
+    ['no JSON', undefined, 'InputInvalid', 'answers.json:1:2'],
     ['another field', { validator: plain, colour: 'red' }, 'InputInvalid', 'colour'],
     [
       'a node that is none',
       { validator: { ...plain, nodes: [{ name: 'amber', id: 'amber' }] } },
       'ConfigInvalid',
-      'validators.0.nodes.0.id',
+      'hub-1: nodes.0.id',
     ],
     [
       'one vantage',
@@ -281,6 +75,23 @@ describe('init --answers', () => {
     expect(
       readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml'),
     ).toEqual([]);
+  });
+  const pretty = JSON.stringify({ validator: plain, unit: 'gaiad' }, null, 2);
+  test.each<[string, string, string, string]>([
+    ['a trailing comma', '"gaiad"', '"gaiad",', 'comma'],
+    ['a typo in the policy', '"approvers"', '"aprovers"', 'Did you mean approvers'],
+    ['a misspelt network', '"chainId"', '"network": "cosmohub", "chainId"', 'mean cosmoshub'],
+    ['a wrong guard setting', '"unit"', '"guard": {"rcp": "x"}, "unit"', 'Did you mean rpc'],
+  ])('%s is reported with its line in the answers', async (_, before, after, cause) => {
+    const line = pretty.slice(0, pretty.indexOf(before)).split('\n').length;
+    expect(await initFrom(file('answers.json', pretty.replace(before, after)))).toBe(2);
+    expect(JSON.stringify(printedJson)).toMatch(
+      new RegExp(`answers.json:${line}:\\d+: .*${cause}`),
+    );
+  });
+  test.each(savedForms)('answers saved as %s are read', async (_, save) => {
+    writeFileSync(join(dir, 'answers.json'), save(pretty));
+    expect(await initFrom(join(dir, 'answers.json'))).toBe(0);
   });
   test('keeps an existing file unless --force is given', async () => {
     file('fleet.yaml', 'mine');
@@ -392,38 +203,71 @@ validators:
   });
 });
 
-describe('init, for a newcomer', () => {
-  test('goes back over a mistaken answer, a rejected one and the last question', async () => {
-    const { terminal, remaining: left } = scriptedTerminal([
-      '<',
-      'hub-9',
-      'no-chain',
-      '<',
-      ...allAnswers.slice(0, 2),
-      'wrong-4',
-      '<',
-      ...allAnswers.slice(2),
-      '<',
-      '/run/other.sock',
-      'y',
-    ]);
-    const { lines } = await withTerminal(terminal);
-    expect(left).toEqual([]);
-    expect(read().validators).toMatchObject([{ id: 'hub-1', chain: { chainId: 'cosmoshub-4' } }]);
-    expect(lines.join()).toContain('--socket /run/other.sock');
+describe('the guards and the next steps of init --answers', () => {
+  const recipient = `0x${'ab'.repeat(20)}`;
+  const keys = { mode: 'signer', publicKeys: [`0x${'a'.repeat(96)}`] };
+  const withChain = (chain: object, rest: object = {}): string =>
+    answers({ validator: { ...plain, chain }, ...rest });
+  const readGuard = (node: string): Record<string, unknown> =>
+    JSON.parse(readFileSync(guardFilePath(out(), 'hub-1', node), 'utf8')) as Record<
+      string,
+      unknown
+    >;
+
+  test('lists baton node add and the stages, and no manual step', async () => {
+    await batonText('init', '--answers', answers({ validator: plain }), '--out', out(), '--yes');
+    expect(text).toMatch(/baton node add amber birch[^]*--prepare[^]*--recovery[^]*--wait/);
+    expect(text).not.toMatch(/aws iam|install\.sh|read timeout/);
   });
-  test('writes a valid file for each guard, and keeps an existing one', async () => {
-    const stack = { region: 'eu-west-1', table: 'leases', keyId: 'arn:key' };
-    await withTerminal(scriptedTerminal([...allAnswers, 'y']).terminal, { stack, force: true });
-    const guardFile = join(dir, 'guards', 'cedar', 'hub-1.json');
-    expect(parseGuardConfig(readFileSync(guardFile, 'utf8'), guardFile)).toMatchObject({
-      ...stack,
-      node: cedar.id,
+  test.each([
+    [
+      { network: 'mainnet', ...keys },
+      { kind: 'ethereum', slotsPerEpoch: 32 },
+    ],
+    [{ kind: 'ethereum', genesisValidatorsRoot: 'gnosis', ...keys }, { slotsPerEpoch: 16 }],
+    [{ kind: 'near', network: 'mainnet', accountId: 'a.near' }, { chainId: 'mainnet' }],
+    [
+      { ...(plain['chain'] as object), chainId: undefined, network: 'cosmoshub' },
+      { chainId: 'cosmoshub-4' },
+    ],
+    [{ ...(plain['chain'] as object), chainId: 'juno' }, { chainId: 'juno' }],
+  ])('resolves the network of %j', async (chain, expected) => {
+    expect(await initFrom(withChain(chain), '--force')).toBe(0);
+    expect(read().validators[0]?.chain).toMatchObject(expected);
+  });
+  test.each([
+    [{ network: 'moon' }, {}, 'Baton does not know'],
+    [{ network: 'testnet' }, {}, 'without chain.kind'],
+    [{ network: 'hoodi', genesisValidatorsRoot: 'mainnet', ...keys }, {}, 'contradicts'],
+    [{ network: 'hoodi', ...keys }, { feeRecipients: [] }, 'at least one address'],
+    [{ network: 'hoodi', ...keys }, { unit: 'vc', guard: { beacon: 5 } }, 'beacon'],
+    [{ network: 'hoodi', ...keys }, { guards: { elm: {} } }, 'elm'],
+    [plain['chain'] as object, { feeRecipients: [recipient] }, 'is for Ethereum'],
+  ])('refuses %j with %j', async (chain, rest, message) => {
+    expect(await initFrom(withChain(chain, rest))).toBe(2);
+    expectError({ message: expect.stringContaining(message) as string });
+  });
+  test('writes the unit, the fee recipients and each guard’s settings', async () => {
+    const beacon = 'http://127.0.0.1:3500';
+    const rest = {
+      unit: 'lighthouse-vc',
+      feeRecipients: [recipient],
+      guards: { birch: { beacon } },
+    };
+    expect(await initFrom(withChain({ network: 'hoodi', ...keys }, rest), '--force')).toBe(0);
+    expect(readGuard('birch')).toMatchObject({
+      unit: 'lighthouse-vc.service',
+      chain: { beacon, feeRecipients: [recipient] },
     });
-    writeFileSync(guardFile, 'filled in by hand');
-    rmSync(out());
-    await withTerminal(scriptedTerminal([...allAnswers, 'y']).terminal);
-    expect(readFileSync(guardFile, 'utf8')).toBe('filled in by hand');
+    expect(readGuard('amber')).toMatchObject({ chain: { beacon: 'http://127.0.0.1:5052' } });
+  });
+  test('writes no empty list of fee recipients, and warns about an existing one', async () => {
+    expect(await initFrom(withChain({ network: 'hoodi', ...keys }), '--force')).toBe(0);
+    const chain = readGuard('amber')['chain'] as { kind: string };
+    expect(chain).not.toHaveProperty('feeRecipients');
+    expect(registry['ethereum']?.getWarning?.({ ...chain, feeRecipients: [] })).toContain(
+      'signs no',
+    );
   });
   test('does not suggest a beacon node’s port for the signer', () => {
     const chain = {
@@ -443,8 +287,9 @@ describe('what the holder does without AWS', () => {
     assumptions: { lapsed: 'Both clocks are kept by chrony with two sources.' },
   };
   const readGuardPolicy = (id: string): unknown =>
-    parseGuardConfig(readFileSync(guardFilePath(out(), id, 'amber'), 'utf8'), 'g')
-      .onControlPlaneLoss;
+    (
+      JSON.parse(readFileSync(guardFilePath(out(), id, 'amber'), 'utf8')) as Record<string, unknown>
+    )['onControlPlaneLoss'];
 
   test.each([
     ['hold by default', { approvers }, 'hold'],

@@ -322,7 +322,7 @@ describe('editing a file that begins with one', () => {
       soloEntry,
     ]);
     expect((printedJson['commands'] as string[]).join('\n')).toMatch(
-      /^baton node add amber .*\nbaton seal hub-1 /,
+      /^baton node add amber .*\nbaton apply .* --prepare\n[^]*\nbaton seal hub-1 /,
     );
   });
 });

@@ -1,7 +1,9 @@
 import { createDraft } from '../../../cli/init/file.ts';
-import { promptValidator } from '../../../cli/init/prompts.ts';
+import { readFleet } from '../../../cli/init/init.ts';
+import { promptAnswers } from '../../../cli/init/prompts.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { amber, birch } from '../../support/core.ts';
+import { answeringTerminal, fakeLookup } from '../../support/init.ts';
 import { publicKey, validator } from './enrolment.ts';
 import { chainId } from './guard-run.ts';
 
@@ -11,29 +13,30 @@ import { chainId } from './guard-run.ts';
  */
 export const buildInitConfig = async (mode: 'auto' | 'approve'): Promise<ValidatorConfig> => {
   const principal = (id: string): string => `arn:aws:sts::123456789012:assumed-role/node/${id}`;
-  const answers: readonly (readonly [RegExp, string[]])[] = [
-    [/^Id of the validator/, [validator]],
-    [/chain.?id/i, [chainId]],
-    [/public.?key|pub_key/i, [publicKey]],
-    [/^Name of the node/, ['amber', 'birch']],
-    [/^Its instance id/, [amber, birch]],
-    [/role of your own/, [principal(amber), principal(birch)]],
-    [/^Name of vantage/, ['east', 'west']],
-    [/^Its endpoint/, ['https://east.example', 'https://west.example']],
-    [/^Mode/, [mode]],
-    [/^Who may approve/, ['role/approver']],
-  ];
-  const given = await promptValidator(
-    {
-      ask: async (question) =>
-        answers.find(([pattern]) => pattern.test(question))?.[1].shift() ?? '',
-      print: () => undefined,
-      close: () => undefined,
-    },
-    [],
-  );
+  const { terminal, listUnused } = answeringTerminal({
+    'Write this': [],
+    Network: 'cometbft',
+    'Chain id': chainId,
+    'Public key': publicKey,
+    'Id of the validator': validator,
+    'First RPC': 'https://east.example https://west.example',
+    'Names of the nodes': 'amber birch',
+    'Instance id': [amber, birch],
+    Unit: 'gaiad',
+    'Change the custody': 'y',
+    Mode: mode,
+    'Who may approve': 'role/approver',
+  });
+  const given = await promptAnswers(terminal, {
+    lookup: fakeLookup,
+    stackName: 'baton',
+    fleet: readFleet(undefined, 'validators.yaml'),
+  });
   const [config] = createDraft(given, 'validators.yaml').file.validators;
-  const unused = answers.find(([, left]) => left.length > 0);
-  if (!config || unused) throw new Error(`baton init no longer asks ${String(unused?.[0])}`);
-  return config;
+  const unused = listUnused();
+  if (!config || unused.length > 0) throw new Error(`baton init no longer asks ${unused.join()}`);
+  // `baton node add` writes the principals.
+  const nodes = config.nodes.map((node) => ({ ...node, principal: principal(node.id) }));
+  const vantages = ['east', 'west'].map((name) => ({ name, url: `https://${name}.example` }));
+  return { ...config, nodes, vantages };
 };

@@ -1,0 +1,452 @@
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, test } from 'vitest';
+import type { Connect } from '../../../chains/index.ts';
+import { registry } from '../../../chains/registry.ts';
+import { init, type InitOptions } from '../../../cli/init/init.ts';
+import { guardFilePath } from '../../../cli/init/next-steps.ts';
+import { readGuardFile } from '../../../cli/node/guard-file.ts';
+import { parseYaml } from '../../../cli/shared/yaml.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { parseDraftFile } from '../../../core/config/validators-file.ts';
+import { parseGuardConfig } from '../../../guard/config.ts';
+import { amber, birch } from '../../support/core.ts';
+import { answeringTerminal, fakeLookup, hubChain } from '../../support/init.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
+import { networks } from '../../system/watch/networks.ts';
+
+type Answers = Parameters<typeof answeringTerminal>[0];
+
+let out = '';
+beforeEach(() => {
+  out = join(tempDirForTest('init-'), 'validators.yaml');
+});
+
+const { address = '', publicKey = '' } = hubChain.members[0] ?? {};
+const recipient = `0x${'ab'.repeat(20)}`;
+const blsKey = `0x${'a'.repeat(96)}`;
+const machines = {
+  'Names of the nodes': 'amber birch',
+  'Instance id': [amber, birch],
+  Unit: 'gaiad',
+};
+const nodes = { 'Second RPC': 'https://west.example', ...machines };
+const online = {
+  'RPC endpoint': 'https://east.example',
+  Validator: address,
+  'Id of': 'hub-1',
+  ...nodes,
+};
+const offline = { 'Id of': 'hub-1', 'First RPC': 'https://east.example', ...nodes };
+const advanced = { ...online, 'Change the custody': 'y' };
+
+const read = (): ValidatorConfig => {
+  const file = parseDraftFile(parseYaml(readFileSync(out, 'utf8'), out), registry);
+  return file.validators.at(-1) as ValidatorConfig;
+};
+
+/** As `baton node add` reads it, which refuses every placeholder. */
+const readGuard = (name: string): Record<string, unknown> => {
+  const config = read();
+  const node = config.nodes.find((entry) => entry.name === name);
+  if (!node) throw new Error(`no node ${name}`);
+  return readGuardFile(out, { config, node });
+};
+
+const run = async (answers: Answers, options: Partial<InitOptions> = {}) => {
+  const { terminal, questions, printed, listUnused } = answeringTerminal(answers);
+  const result = await init({ out, lookup: fakeLookup, terminal: () => terminal, ...options });
+  expect(listUnused()).toEqual([]);
+  return { ...result, questions, printed: printed.join('\n') };
+};
+
+describe('with an endpoint', () => {
+  test('asks 16 questions for two Cosmos nodes, and prints the stages', async () => {
+    const { questions, printed, lines, json } = await run({
+      ...online,
+      'Region of amber': 'eu-west-1',
+    });
+    expect(questions).toEqual([
+      'RPC endpoint: ',
+      'Validator: ',
+      `Id of the validator [cometbft-${address.slice(0, 8).toLowerCase()}]: `,
+      'Second RPC endpoint: ',
+      'Names of the nodes: ',
+      'Instance id of amber: ',
+      'Region of amber [home]: ',
+      'Power switch of amber (ec2, redfish, webhook, none) [ec2]: ',
+      'Instance id of birch: ',
+      'Region of birch [eu-west-1]: ',
+      'Power switch of birch (ec2, redfish, webhook, none) [ec2]: ',
+      'Unit on the nodes: ',
+      'Path of the signer socket [/run/gaiad/privval.sock]: ',
+      'Who approves, two people or one alone [two]: ',
+      'Change the custody, policy or timing? [y/N]: ',
+      `Write this to ${out}? [y/N]: `,
+    ]);
+    expect(read()).toMatchObject({
+      id: 'hub-1',
+      chain: { kind: 'cometbft', chainId: 'hub', publicKey },
+      holder: 'amber',
+      nodes: [
+        { name: 'amber', id: amber, region: 'eu-west-1', power: true },
+        { name: 'birch', id: birch, region: 'eu-west-1', power: true },
+      ],
+      vantages: [{ name: 'east-example' }, { name: 'west-example' }],
+      policy: {
+        mode: 'approve',
+        approvers: ['role/baton-approver'],
+        evidence: ['relinquished', 'stopped', 'powered-off'],
+        onControlPlaneLoss: 'hold',
+        powerOn: true,
+      },
+    });
+    expect(readGuard('birch')).toMatchObject({
+      unit: 'gaiad.service',
+      chain: { socket: 'unix:///run/gaiad/privval.sock' },
+      onControlPlaneLoss: 'hold',
+    });
+    expect(json.commands).toEqual([
+      `baton node add amber birch --validator hub-1 --file ${out}`,
+      `baton apply ${out} --prepare`,
+      'baton fence-test hub-1',
+      'baton doctor',
+      'baton seal hub-1 --key-file priv_validator_key.json --recovery age1… --profile custodian',
+      `baton apply ${out} --wait --identity identity.txt --profile custodian`,
+      'sam deploy --parameter-overrides DryRun=false',
+      'baton switchover hub-1 --to birch --reason "first drill" --profile requester',
+    ]);
+    expect(printed).toContain('  - id: hub-1');
+    expect(`${printed}${lines.join()}`).not.toContain('read timeout');
+  });
+
+  const base58 = '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi';
+  const sessionKeys = (byte: string): string => `0x${'00'.repeat(32)}${byte.repeat(32)}`;
+  test.each<[string, Answers, object]>([
+    ['ethereum', { 'Fee recipients': recipient }, { mode: 'signer', feeRecipients: [recipient] }],
+    ['solana', { 'Public key of that identity': [base58, base58] }, { spareIdentity: base58 }],
+    ['near', {}, { publicKey: expect.stringMatching(/^ed25519:\w{43,44}$/) }],
+    [
+      'polkadot',
+      { 'Public session keys': [sessionKeys('11'), sessionKeys('22')] },
+      { babeKey: `0x${'22'.repeat(32)}`, witness: 'https://east.example' },
+    ],
+  ])('finds a validator of %s, and leaves no placeholder', async (kind, answers, expected) => {
+    const network = networks[kind]?.();
+    const chain = network?.validators[0]?.chain;
+    if (!network || !chain) throw new Error(`no simulated network of ${kind}`);
+    const connect: Connect =
+      () =>
+      async ({ pathname, search }, { body }) =>
+        network.respond({ path: `${pathname}${search}`, body }, 300_000);
+    const fields = ['voteAccount', 'accountId', 'stash', 'publicKeys'];
+    const query = String(fields.map((field) => chain[field]).find(Boolean));
+    const { questions } = await run(
+      { ...online, Validator: query, ...answers },
+      { lookup: { ...fakeLookup, connect } },
+    );
+    expect(read().chain).toMatchObject(chain);
+    expect(readGuard('birch')).toMatchObject({ chain: expected });
+    expect(questions.length).toBeLessThanOrEqual(kind === 'ethereum' ? 18 : 21);
+  });
+
+  test('only the owner can read a file with a secret in a URL', async () => {
+    const { printed } = await run({ ...online, 'Second RPC': 'https://west.example/?key=1' });
+    expect(printed).toContain('has a query in its URL');
+    expect(statSync(out).mode & 0o777).toBe(0o600);
+  });
+});
+
+describe('offline', () => {
+  test.each<[string, Answers, object]>([
+    ['cosmoshub', { 'Public key': publicKey }, { kind: 'cometbft', chainId: 'cosmoshub-4' }],
+    ['cometbft', { 'Chain id': 'Osmosis', 'Public key': publicKey }, { chainId: 'osmosis-1' }],
+    [
+      'Mainnet',
+      { 'BLS public keys': blsKey, 'Fee recipients': recipient },
+      { kind: 'ethereum', genesisValidatorsRoot: expect.stringMatching(/^0x4b363db9/) },
+    ],
+    [
+      'ethereum',
+      { 'BLS public keys': blsKey, genesis_validators_root: 'gnosis', 'Fee recipients': recipient },
+      { genesisValidatorsRoot: expect.stringMatching(/^0xf5dcb556/), slotsPerEpoch: 16 },
+    ],
+    [
+      'systemd',
+      {
+        'Path on each': '/duties',
+        'JSON pointer': ['/slot', '/slot'],
+        'Path of the document': '/head',
+        Command: ['/bin/ctl health', '/bin/ctl ready'],
+      },
+      { kind: 'systemd', progressPath: '/duties', headPath: '/head' },
+    ],
+  ])('%s needs no endpoint', async (network, answers, chain) => {
+    const lookup = { ...fakeLookup, connect: () => expect.fail('it made a request') };
+    await run({ ...offline, Network: network, ...answers }, { lookup });
+    expect(read().chain).toMatchObject(chain);
+    expect(readGuard('amber')).toMatchObject({ unit: 'gaiad.service' });
+  });
+
+  const ethereum = { ...offline, Network: 'hoodi', 'BLS public keys': blsKey };
+  test('mode keymanager asks for the client’s API, and sets the fee recipient', async () => {
+    const { printed } = await run({
+      ...ethereum,
+      'Mode, signer': 'keymanager',
+      'Fee recipient': recipient,
+      'File with': 'none',
+      Folders: '/var/lib/vc/keys, /var/lib/vc/secrets',
+    });
+    expect(printed).toContain('keymanager: Baton imports the keys');
+    expect(readGuard('amber')).toMatchObject({
+      chain: {
+        keymanager: {
+          tokenFile: null,
+          restartProves: true,
+          keystoreDirs: ['/var/lib/vc/keys', '/var/lib/vc/secrets'],
+          proposers: { default: { feeRecipient: recipient } },
+        },
+      },
+    });
+  });
+  test('an empty list of fee recipients is never written', async () => {
+    const { lines, printed } = await run({ ...ethereum, 'Fee recipients': ['', '0x12', 'any'] });
+    expect(printed).toContain('expected at least one address');
+    expect(readGuard('amber')['chain']).not.toHaveProperty('feeRecipients');
+    expect(lines.join()).toContain('signs any registration');
+  });
+});
+
+describe('the nodes', () => {
+  test('can be bare metal in another account, with Redfish or a webhook', async () => {
+    const uuid = '38947555-7742-3448-3784-82334782383A';
+    const { json, printed } = await run(
+      {
+        ...online,
+        'Instance id': ['', ''],
+        'Region of amber': '022222222222/eu-west-1',
+        'Region of birch': 'home',
+        'Power switch': ['ec2', 'redfish', 'webhook'],
+        'URL of': ['https://10.0.8.21', 'https://fence.example.com/power'],
+        'System id': '1',
+        UUID: uuid,
+        'SHA-256': `sha256 Fingerprint=${Array(32).fill('AB').join(':')}`,
+      },
+      { stackName: 'ours' },
+    );
+    const [first, second] = read().nodes;
+    expect(first).toMatchObject({ account: '022222222222', region: 'eu-west-1' });
+    expect(first?.power).toEqual({
+      kind: 'redfish',
+      url: 'https://10.0.8.21',
+      system: '1',
+      uuid: uuid.toLowerCase(),
+      fingerprint: 'ab'.repeat(32),
+      parameter: 'amber',
+      allowPrivate: true,
+    });
+    expect(second).not.toHaveProperty('region');
+    expect(second?.power).toEqual({
+      kind: 'webhook',
+      url: 'https://fence.example.com/power',
+      parameter: 'birch',
+    });
+    expect(printed).toContain('none: when this machine is lost');
+    expect(json.commands.join('\n')).toMatch(
+      /--name \/ours\/power\/amber .*\n.*\/ours\/power\/birch/,
+    );
+  });
+  test('a repeated name, id or endpoint is asked again at once', async () => {
+    const { printed } = await run({
+      ...online,
+      'Second RPC': ['http://EAST.example/', 'https://website.example', 'https://dead.example'],
+      'Names of the nodes': ['amber, amber', 'amber, birch'],
+      'Instance id': [amber, amber, birch],
+    });
+    for (const cause of [
+      'given twice',
+      'no chain',
+      'It is kept',
+      'each name once',
+      'has this id',
+    ]) {
+      expect(printed).toContain(cause);
+    }
+  });
+});
+
+describe('the policy', () => {
+  test('one person alone gets the operator’s role, and the command that allows it', async () => {
+    const { json, printed } = await run(
+      { ...online, 'Who approves': 'one' },
+      { stackName: 'ours' },
+    );
+    expect(printed).toContain('Nobody else checks your moves');
+    expect(read().policy).toMatchObject({ approvers: ['role/ours-operator'], quorum: 1 });
+    expect(json.commands[0]).toBe('sam deploy --parameter-overrides SingleOperator=true');
+    expect(json.commands.join()).not.toMatch(/custodian|requester/);
+  });
+  test('evidence that depends on an assumption asks for it, and gets the short lease', async () => {
+    const assumption = 'Both clocks are kept by chrony with two sources.';
+    const { printed } = await run({
+      ...advanced,
+      'Mode, approve': 'auto',
+      'Accepted evidence': 'stopped, lapsed',
+      'lapsed depends': ['trust me', assumption],
+      'Change it': 'y',
+      leaseMs: '20000',
+    });
+    expect(printed).toContain('  policy.assumptions.lapsed: ');
+    expect(printed.match(/read timeout/g)).toHaveLength(1);
+    expect(read()).toMatchObject({
+      policy: { mode: 'auto', assumptions: { lapsed: assumption }, onControlPlaneLoss: 'stop' },
+      timing: { leaseMs: 20_000, stopMs: 300, marginMs: 1_000 },
+    });
+  });
+  test('an inconsistent policy and unsafe timing are asked again', async () => {
+    const { printed } = await run({
+      ...advanced,
+      'Who may approve': ['', 'role/baton-approver, user/robin'],
+      'How many': ['2', '2'],
+      'Change it': ['y', 'n'],
+      leaseMs: '5000',
+    });
+    expect(printed).toContain('1 approvers for a quorum of 2');
+    expect(printed).toContain('= 10000 ms ≥ lease 5000 ms');
+    expect(read()).toMatchObject({ policy: { quorum: 2 }, timing: { leaseMs: 15_000 } });
+  });
+  test('custody gate asks for the key’s location, but not what happens without AWS', async () => {
+    const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
+    const { json, questions } = await run({
+      ...advanced,
+      Custody: 'gate',
+      ARN: ['alias/hub-1', kmsKey],
+    });
+    expect(questions.join()).not.toContain('cannot reach AWS');
+    expect(read()).toMatchObject({
+      custody: 'gate',
+      kmsKey,
+      policy: { onControlPlaneLoss: 'stop' },
+    });
+    expect(json.nodes[0]).toMatchObject({
+      keys: ['arbiter#hub-1', `member#hub-1#${amber}`, `node#hub-1#${amber}`],
+      policies: ['NodePolicyArn', 'GateNodePolicyArn', 'SigningNodePolicyArn'],
+      guard: { custody: 'gate' },
+    });
+    expect(json.commands.slice(1)).toEqual([
+      `baton plan ${out}`,
+      `baton apply ${out} --plan ID`,
+      'baton gate add hub-1 amber',
+      'baton gate add hub-1 birch',
+      'baton doctor hub-1 --vault',
+    ]);
+  });
+  test('custody gate with a sealed key suggests seal', async () => {
+    const { json } = await run({ ...advanced, Custody: 'gate' });
+    expect(json.commands[1]).toMatch(/^baton seal hub-1 .* --state .* --recovery /);
+  });
+});
+
+describe('--add', () => {
+  const watched = `# ours
+version: 1
+validators:
+  - id: hub-1 # do not rename
+    chain: {kind: cometbft, chainId: hub, publicKey: '${publicKey}'}
+    vantages:
+      # free of charge
+      - {name: east, url: 'https://east.example'}
+    policy:
+      haltAfterMs: 90000 # slow blocks
+      verdict: {vantages: 1}
+    health: {mute: [NotInSet]}
+`;
+  const listComments = (text: string): string[] => text.match(/#.*$/gm) ?? [];
+
+  test('gives a watched validator its nodes in 14 questions, and keeps the rest', async () => {
+    writeFileSync(out, watched);
+    const { questions, json } = await run(nodes, { add: true });
+    expect(questions[0]).toBe('Add nodes to [hub-1]: ');
+    expect(questions).toHaveLength(14);
+    expect(listComments(readFileSync(out, 'utf8'))).toEqual(listComments(watched));
+    expect(read()).toMatchObject({
+      holder: 'amber',
+      vantages: [{ name: 'east' }, { name: 'west-example' }],
+      policy: { haltAfterMs: 90_000, verdict: { vantages: 2 }, onControlPlaneLoss: 'hold' },
+      health: { mute: ['NotInSet'] },
+    });
+    expect(json.commands[1]).toBe(`baton apply ${out} --prepare`);
+  });
+  test('recognizes a validator that the file has under another id', async () => {
+    writeFileSync(out, watched);
+    const lookup = { 'RPC endpoint': 'https://east.example', Validator: address };
+    const { printed } = await run({ 'Add nodes to': 'new', ...lookup, ...nodes }, { add: true });
+    expect(printed).toContain('The file has this validator as hub-1');
+    expect(read().id).toBe('hub-1');
+  });
+  test('does not change another watched validator that shares its vantages', async () => {
+    const shared = `${watched.replace('vantages:\n', 'vantages: &all\n')}  - id: other
+    chain: {kind: cometbft, chainId: other, publicKey: '${publicKey}'}
+    vantages: *all
+`;
+    writeFileSync(out, shared);
+    await run(nodes, { add: true });
+    const file = parseDraftFile(parseYaml(readFileSync(out, 'utf8'), out), registry);
+    expect(file.validators[0]?.vantages).toHaveLength(2);
+    expect(file.monitored?.[0]?.vantages).toHaveLength(1);
+  });
+  test('a further node takes the settings of the others as its defaults', async () => {
+    await run({ ...online, Unit: 'cosmovisor', 'Path of the signer': '/srv/hub/signer.sock' });
+    const { json } = await run(
+      { 'Add nodes to': ['hub-9', ''], 'Name of the new': ['amber', 'cedar'] },
+      { add: true },
+    );
+    expect(read().nodes.map(({ name }) => name)).toEqual(['amber', 'birch', 'cedar']);
+    expect(readGuard('cedar')).toMatchObject({
+      unit: 'cosmovisor.service',
+      chain: { socket: 'unix:///srv/hub/signer.sock' },
+    });
+    expect(json.commands).toEqual([
+      `baton node add cedar --validator hub-1 --file ${out}`,
+      `baton plan ${out}`,
+      `baton apply ${out} --plan ID`,
+      'baton doctor hub-1 --vault',
+    ]);
+  });
+});
+
+describe('the dialogue', () => {
+  test.each(['n', ''])('without a yes (%j) nothing is written', async (last) => {
+    const result = await run({ ...online, 'Write this': last });
+    expect(result).toMatchObject({ exitCode: 4, json: { written: false } });
+    expect(existsSync(out)).toBe(false);
+  });
+  test('gives up after twenty invalid answers', async () => {
+    await expect(run({})).rejects.toMatchObject({ code: 'InputInvalid', field: 'network' });
+  });
+  test('goes back over a mistaken answer, a rejected one and the last question', async () => {
+    await run({
+      ...online,
+      'RPC endpoint': ['<', 'https://east.example'],
+      'Id of': ['hub-9', 'hub-1'],
+      'Second RPC': ['west', '<', 'https://west.example'],
+      'Change the custody': ['', 'y'],
+      'Write this': ['<', 'y'],
+      'Mode, approve': 'watch',
+    });
+    expect(read()).toMatchObject({ id: 'hub-1', policy: { mode: 'watch' } });
+  });
+  test('writes a valid file for each guard, and keeps an existing one', async () => {
+    const stack = { region: 'eu-west-1', table: 'leases', keyId: 'arn:key' };
+    await run(online, { stack });
+    const file = guardFilePath(out, 'hub-1', 'birch');
+    expect(parseGuardConfig(readFileSync(file, 'utf8'), file)).toMatchObject({
+      ...stack,
+      node: birch,
+    });
+    writeFileSync(file, 'filled in by hand');
+    rmSync(out);
+    await run(online);
+    expect(readFileSync(file, 'utf8')).toBe('filled in by hand');
+  });
+});
