@@ -137,13 +137,15 @@ export const diffValidator = async (
 export interface DiffOptions {
   /** Enrol nobody: a validator that is not enrolled is stored as prepared. */
   readonly prepare?: boolean | undefined;
+  /** The caller may not be a custodian, so the note that `seal` leaves stands for the sealed key. */
+  readonly usesSealNote?: boolean;
 }
 
 /** @throws BatonError AlreadyEnrolled if it is too late for `--prepare`. */
 const staysUnenrolled = async (
   { records }: ReadContext,
   { config, kind, before }: Change,
-  { prepare = false }: DiffOptions,
+  { prepare = false, usesSealNote = false }: DiffOptions,
 ): Promise<boolean> => {
   const { id } = config;
   if (kind !== 'enrol') return false;
@@ -157,6 +159,7 @@ const staysUnenrolled = async (
   if (prepare) return true;
   if (before || config.kmsKey !== undefined) return false;
   if (!(await records.monitored.readPrepared(id))) return false;
+  if (usesSealNote) return !(await records.monitored.hasSealNote(id));
   return !((await records.vaults.readKey(id)) ?? (await records.vaults.readStaged(id)));
 };
 

@@ -54,7 +54,12 @@ export const plan = async (
   file: string,
   options: PlanOptions,
 ): Promise<CommandResult<'plan'>> => {
-  const { changes: stored, monitored, kept, id } = await diffFile(context, file, options);
+  const {
+    changes: stored,
+    monitored,
+    kept,
+    id,
+  } = await diffFile(context, file, { ...options, usesSealNote: true });
   await reviewVantages(context, [...stored, ...monitored]);
   const changes: Change[] = [];
   for (const change of stored)

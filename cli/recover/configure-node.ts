@@ -168,7 +168,7 @@ export const configureNode = async (
     };
   }
   const { before, text, name } = await addNodeToText(validator, options);
-  const changes = await diffText(context, text, options.file);
+  const changes = await diffText(context, text, options.file, { usesSealNote: true });
   requireOnlyThisNode(changes, { validator, name, file: options.file });
   for (const line of changes.changes
     .filter(({ kind }) => kind !== 'unchanged')

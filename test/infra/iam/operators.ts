@@ -42,6 +42,7 @@ import { report } from '../../../cli/report/report.ts';
 import { retire } from '../../../cli/retire.ts';
 import { seal } from '../../../cli/seal/seal.ts';
 import { status } from '../../../cli/status/status.ts';
+import { plan } from '../../../cli/plan/plan.ts';
 import { undo } from '../../../cli/undo.ts';
 import type { Context } from '../../../cli/shared/context.ts';
 import { createStackReader, type ReaderClients } from '../../../cli/doctor/stack-reader-aws.ts';
@@ -283,8 +284,9 @@ const runPrepare = async (world: World, onCall: OnCall, write: WriteFile): Promi
   const context = buildContext(world, onCall, custodian);
   await apply(context, path, { yes: true, prepare: true });
   await apply(context, path, { yes: true });
-  await seal(context, 'hub-2', write('other-key', key.file), {});
   const requester = buildContext(world, onCall, robin);
+  await plan(requester, path, {});
+  await seal(context, 'hub-2', write('other-key', key.file), {});
   await fenceTest(requester, 'hub-2', {});
   await status(requester, 'hub-2');
   await doctor(requester, 'hub-2', { file: path });

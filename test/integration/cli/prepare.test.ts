@@ -121,6 +121,8 @@ describe('a plain apply', () => {
     const path = writeValidators();
     await prepare(path);
     expect(await seal(hubKey.file)).toBe(0);
+    await baton('plan', path);
+    expect(printedJson).toMatchObject({ changes: [{ kind: 'enrol' }] });
     await baton('apply', path, '--yes');
     expectError({ field: '--attest' });
     expect(await applyAttested(path)).toBe(0);
