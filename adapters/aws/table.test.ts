@@ -156,3 +156,20 @@ describe("the table's identity", () => {
     });
   });
 });
+
+test.each([
+  [['us-east-1'], 'safe'],
+  [['us-east-1', 'eu-west-1'], 'unsafe'],
+  [['eu-west-1'], 'unsafe'],
+])('a table in us-east-1 that lists the replicas %j is %s', async (regions, state) => {
+  const TableArn = 'arn:aws:dynamodb:us-east-1:123456789012:table/baton';
+  const Replicas = regions.map((RegionName) => ({ RegionName }));
+  expect(await checkWith(described({ TableArn, Replicas })).check.safety()).toMatchObject({
+    state,
+  });
+});
+
+test('the facts of a table include when it was created', async () => {
+  const { check } = checkWith(described({ TableId: 'id', CreationDateTime: 1_700_000_000 }));
+  expect(await check.identity()).toMatchObject({ createdMs: 1_700_000_000_000 });
+});

@@ -32,6 +32,8 @@ const describeTableResponse = z.object({
   Table: z.object({
     TableName: z.string(),
     TableId: tableId.optional(),
+    TableArn: z.string().optional(),
+    CreationDateTime: z.date().optional(),
     RestoreSummary: z
       .object({ SourceTableArn: z.string().optional(), RestoreDateTime: z.date().optional() })
       .optional(),
@@ -55,7 +57,11 @@ const cacheTtlMs = durationMs(30_000);
 const maxStaleMs = durationMs(120_000);
 
 const checkConsistency = (description: DescribedTable): TableSafety => {
-  const regions = description.Replicas.map(({ RegionName }) => RegionName);
+  // A table that CloudFormation created as a global table may list its own Region.
+  const ownRegion = description.TableArn?.split(':')[3];
+  const regions = description.Replicas.map(({ RegionName }) => RegionName).filter(
+    (region) => region !== ownRegion,
+  );
   if (description.MultiRegionConsistency === 'STRONG') {
     return { state: 'safe', sentence: 'The table is strongly consistent over its Regions.' };
   }
@@ -72,6 +78,7 @@ const checkConsistency = (description: DescribedTable): TableSafety => {
 const toTableFacts = ({
   TableId: id,
   RestoreSummary: restore,
+  CreationDateTime: created,
 }: DescribedTable): TableFacts | null =>
   id === undefined
     ? null
@@ -80,6 +87,7 @@ const toTableFacts = ({
         restored: restore
           ? { from: restore.SourceTableArn ?? null, atMs: restore.RestoreDateTime?.getTime() ?? 0 }
           : null,
+        ...(created && { createdMs: created.getTime() }),
       };
 
 /** Describes the source of a restored table for operators. */

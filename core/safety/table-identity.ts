@@ -29,6 +29,8 @@ export interface TableFacts {
   readonly id: string;
   /** The source and time of the backup, or null if the table was not restored. */
   readonly restored: { readonly from: string | null; readonly atMs: number } | null;
+  /** When the table was created. It gives the stack's age, and is no part of the identity. */
+  readonly createdMs?: number;
 }
 
 const excludedNode = z.object({
