@@ -18,6 +18,7 @@ import { parseDocument, LocalSsm } from './aws/ssm.ts';
 import { localCloudFormation, localLambda, localScheduler } from './aws/stack.ts';
 import { LocalStates } from './aws/states.ts';
 import { Deliveries, toPublished, listSubscriptions } from './aws/subscriptions.ts';
+import { commandPolls, throttlePolls } from './aws/throttle.ts';
 import { account, region, stack, type Artifacts, type Deployment } from './deployment.ts';
 import { startDynamo } from './dynamo.ts';
 import { LambdaPool } from './lambda/pool.ts';
@@ -283,7 +284,12 @@ const createServices = (
     perSite(options.machines, (machines) =>
       localEc2({ machines, clock, settleMs: pace.settleMs, lagMs: pace.settleMs }),
     ),
-    createSsm(options, deployment, shared.signal),
+    throttlePolls(
+      createSsm(options, deployment, shared.signal),
+      commandPolls,
+      // The SDK's random backoff would decide which proof wins. The simulator fails Fence's polls.
+      ({ arn }) => !arn.endsWith(`/${stack}-fence`),
+    ),
   ];
   return { states, kms, monitoring, subscribers, all, late };
 };

@@ -218,10 +218,10 @@ export class Command {
       if (status !== 'Success') return { outcome: 'unknown', reason: `SSM says ${details}` };
       return parseSuccess(outputLine);
     } catch (cause) {
-      const { name } = cause as Error;
+      const { name, code } = cause as NodeJS.ErrnoException;
       return isRefusal(cause)
         ? { outcome: 'unknown', reason: name }
-        : { outcome: 'pending', failure: name };
+        : { outcome: 'pending', failure: code ?? name };
     }
   }
 }

@@ -110,8 +110,6 @@ export const startUnits = async (
   }).catch((error: Error): CommandResult => ({ outcome: 'failed', reason: error.message }));
 };
 
-export { explainCommand };
-
 /** Its height is compared with the other nodes', so that Rejoin needs no vantage. */
 const explainUnfit = ({ config, node }: RejoinAttempt, reports: Reports): string | null => {
   const head = Math.max(...Object.values(reports).map((report) => report?.height ?? 0));

@@ -1,3 +1,4 @@
+import { explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { z } from 'zod';
 import { isQuarantined } from '../../core/failover/quarantine.ts';
 import { getNodeName } from '../../core/view/format.ts';
@@ -5,7 +6,7 @@ import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { type rejoin as contract, rejoinFunction } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { explainCommand, startUnits, tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
+import { startUnits, tryEndQuarantine, type RejoinNeed } from './rejoin-node.ts';
 import { restartHolder } from './restart-holder.ts';
 import { rejoinSweep } from './rejoin-sweep.ts';
 import { createStepHandler } from './throwaway.ts';

@@ -1,3 +1,4 @@
+import { explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { z } from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
@@ -7,7 +8,7 @@ import { getNodeName } from '../../core/view/format.ts';
 import type { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readReports, waitForNewReports } from '../queries/reports.ts';
-import { explainCommand, startUnits, type RejoinNeed } from './rejoin-node.ts';
+import { startUnits, type RejoinNeed } from './rejoin-node.ts';
 
 /** Watch cannot try again meanwhile, and the machine may simply be dead. */
 const commandLimitMs = 15_000;

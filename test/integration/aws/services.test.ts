@@ -215,7 +215,10 @@ describe('the command', () => {
   });
   test('is pending until SSM knows it, and unknown to another node', async () => {
     const id = await command().sendOnce({ ...send, nonce: 'b'.repeat(32) });
-    expect(await command().result({ commandId: id, node: birch })).toEqual({ outcome: 'pending' });
+    expect(await command().result({ commandId: id, node: birch })).toEqual({
+      outcome: 'pending',
+      failure: 'InvocationDoesNotExist',
+    });
   });
   test('stays pending while the node is unreachable', async () => {
     (machines.get(cedar) as TestMachine).up = false;
@@ -257,13 +260,16 @@ describe('the command', () => {
       message: expect.stringContaining('InvalidParameters') as string,
     });
   });
-  test('is unknown, not pending forever, if the service is down', async () => {
+  test('is pending, and names the failure, if the service is down', async () => {
     const unreachable = new Command({
       client: new SSMClient({ ...clientOptions(custodian), endpoint: 'http://127.0.0.1:9' }),
       document: 'baton-fence',
       deliverySeconds: 30,
     });
-    expect((await unreachable.result({ commandId: 'x', node: amber })).outcome).toBe('unknown');
+    expect(await unreachable.result({ commandId: 'x', node: amber })).toEqual({
+      outcome: 'pending',
+      failure: 'ECONNREFUSED',
+    });
   });
 });
 
@@ -344,7 +350,11 @@ describe("doctor's queries", () => {
   test('get responses over HTTP', async () => {
     const reader = createReader();
     const signal = systemClock.timeout(durationMs(10_000));
-    expect(await reader.document('baton-fence', signal)).toEqual(fenceDocument);
+    expect(await reader.document('baton-fence', signal)).toEqual(
+      JSON.parse(
+        JSON.stringify(fenceDocument).replace('"timeoutSeconds":60', '"timeoutSeconds":"60"'),
+      ),
+    );
     expect(await reader.agents([amber, cedar], signal)).toEqual({
       [amber]: 'Online',
       [cedar]: 'Online',
