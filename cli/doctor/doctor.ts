@@ -151,7 +151,7 @@ export const doctor = async (
       options.all ? summary : `${summary} Add --all to list what is ok.`,
       ...(examination.isFleetKnown ? ['', ...formatStages(stages)] : []),
     ],
-    json: { counts, findings },
+    json: { counts, findings, stages },
     exitCode: exitCodeByState[findWorstState(findings)],
   };
 };

@@ -11,6 +11,7 @@ import { nodeReport } from '../../core/safety/report.ts';
 import { levels } from '../../core/view/findings.ts';
 import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { healthStates } from '../doctor/finding.ts';
+import { stageNames, stepNames } from '../doctor/stage.ts';
 import { healthSummaryJson } from './duty-health.ts';
 import { text, ms, count, validator, lease } from './fields.ts';
 
@@ -69,7 +70,7 @@ export const statusJson = z.object({
         .nullable(),
     }),
   ),
-  /** The validators without nodes, if there are any. */
+  /** The validators that are only monitored or prepared, if there are any. */
   monitored: z
     .array(
       z.object({
@@ -79,6 +80,13 @@ export const statusJson = z.object({
         level: z.enum(levels),
         remarks,
         duty: healthSummaryJson.nullable(),
+        /** Set if it has nodes, but is not enrolled. */
+        prepared: z
+          .object({
+            nodes: z.array(z.object({ name: text, id: nodeId })),
+            fences: z.object({ ok: z.boolean(), sentence: text }).nullable(),
+          })
+          .optional(),
       }),
     )
     .optional(),
@@ -99,6 +107,17 @@ const finding = z.object({
 export const doctorJson = z.object({
   counts: z.record(z.enum(healthStates), count),
   findings: z.array(finding),
+  /** Each validator's stage and next command. Absent with `--self-test`. */
+  stages: z
+    .array(
+      z.object({
+        validator,
+        stage: z.enum(stageNames),
+        step: z.enum(stepNames),
+        next: text.nullable(),
+      }),
+    )
+    .optional(),
 });
 
 export const explainExecutionJson = z.object({

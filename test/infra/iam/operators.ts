@@ -185,6 +185,7 @@ const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
   const caller = { ...nobody, arn };
   const served = {
     ...buildServices(world),
+    cloudformation: empty,
     cloudwatch: empty,
     scheduler: empty,
     sts: empty,

@@ -225,6 +225,12 @@ const cloudwatch = (stack: Stack, { action, input }: Call): AnonymousRequest[] =
     resource: buildArn(stack, 'cloudwatch', `alarm:${String(input['AlarmNamePrefix'])}x`),
   },
 ];
+const cloudformation = (stack: Stack, { action, input }: Call): AnonymousRequest[] => [
+  {
+    action: `cloudformation:${action}`,
+    resource: buildArn(stack, 'cloudformation', `stack/${String(input['StackName'])}/1`),
+  },
+];
 const scheduler = (_stack: Stack, { action }: Call): AnonymousRequest[] => [
   { action: `scheduler:${action}`, resource: '*' },
 ];
@@ -246,6 +252,7 @@ const translators = {
   sfn: states,
   sns,
   approvals,
+  cloudformation,
   cloudwatch,
   scheduler,
   lambda,

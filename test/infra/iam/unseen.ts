@@ -30,8 +30,6 @@ export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
   ...(Object.fromEntries(clientItems) as Record<string, string>),
-  'DoctorPolicy FindStack ':
-    'called before a command has its context; test/integration/cli/settings.test.ts makes the call',
   ...Object.fromEntries(
     ['FenceRole', 'RejoinRole', 'FenceTestRole', 'DoctorPolicy'].map((holder) => [
       `${holder} Reach `,

@@ -29,8 +29,9 @@ export interface Services {
 }
 
 export interface Call {
-  /** `approvals` is the approvers' endpoint. No function calls the last three. */
-  readonly service: keyof Services | 'approvals' | 'cloudwatch' | 'scheduler' | 'lambda';
+  /** `approvals` is the approvers' endpoint. No function calls the last four. */
+  readonly service:
+    keyof Services | 'approvals' | 'cloudwatch' | 'scheduler' | 'lambda' | 'cloudformation';
   readonly action: string;
   readonly input: Input;
   /** See `Caller.actor`. */
