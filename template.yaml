@@ -4849,6 +4849,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#client
+                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#keys
                   - bell
               'Null':
                 dynamodb:LeadingKeys: 'false'
@@ -4878,6 +4879,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#client
+                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#keys
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: Read3
             Effect: Allow
@@ -4902,6 +4904,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#client
+                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#keys
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: Read4
             Effect: Allow
@@ -4926,6 +4929,7 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#client
+                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#keys
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
 
   GateNodePolicy:

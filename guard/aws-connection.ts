@@ -3,6 +3,7 @@ import type { Table } from '../adapters/aws/items.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { throttleFailures } from '../adapters/os/failure-log.ts';
 import { readProxySetting } from '../adapters/os/proxy.ts';
+import { BatonError } from '../core/errors.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { explainAwsFailure, isAwsFailure, isCredentialRejection } from './aws-failures.ts';
 import type { GuardConfig } from './config.ts';
@@ -19,6 +20,23 @@ interface ConnectionOptions {
   readonly log: (message: string) => void;
   readonly clock?: Clock;
 }
+
+/**
+ * Without a Region no request could be sent. A guard that cannot read the lease is useless, so it
+ * fails immediately.
+ */
+export const requireRegion = (config: GuardConfig): string => {
+  const region = config.region ?? process.env['AWS_REGION'];
+  if (region !== undefined && region !== '') return region;
+  throw new BatonError(
+    'ConfigInvalid',
+    'region is not set: expected the Region of the lease table',
+    {
+      field: 'region',
+      fix: 'Add "region" to the configuration of the guard.',
+    },
+  );
+};
 
 const logProxy = (log: ConnectionOptions['log']): void => {
   const proxy = readProxySetting();

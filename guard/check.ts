@@ -10,6 +10,7 @@ import { systemClock } from '../adapters/os/clock.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
 import { connectToAws } from './aws-connection.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
+import { readMarker } from './hand-over/marker.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 import { requireSafeMachine } from './preflight.ts';
 import { listUserCommands } from './programs.ts';
@@ -131,11 +132,12 @@ const checkUnit = async (file: string): Promise<string> => {
 };
 
 /**
- * Stops the unit and its container while no guard is running.
+ * Stops the unit and its container while no guard is running, unless the validator has its own key.
  * @throws Error if the stop cannot be confirmed.
  */
 const stopUnit = async (file: string): Promise<string> => {
   const config = loadGuardConfig(file);
+  if (readMarker(config.paths.stateDir) !== null) return '';
   const units = createValidatorUnit(config, { isSandboxed: true });
   await ensureStopped({
     unit: config.unit,

@@ -301,6 +301,7 @@ export class Guard {
     const { config, reporter, peers } = this.#options;
     const backoff = this.#getBackoff(term);
     try {
+      if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();
       const { lastReport } = reporter;
       const declaration = buildDeclaration(term, config, { peers: peers?.peerIds, lastReport });
       if (lastReport?.armedTerm === term) {
@@ -402,6 +403,7 @@ export class Guard {
       await this.#driver.demote(this.#stopSignal());
       this.#isOpen = false;
       if (this.#options.unit) await this.#options.unit.confirmStop();
+      if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();
       const localWatermark: Watermark | null = this.#options.reporter.lostRecord
         ? null
         : await this.#driver.watermark();

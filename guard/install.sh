@@ -1,13 +1,16 @@
 #!/bin/sh
 # Installs, upgrades or removes the guard of one validator on this node. It never starts signing: a
 # node holds no key until the lease names it.
-# The validator never runs without its guard. It is stopped before the guard is, and only the new
-# guard's own read of the lease starts it again.
+# A validator that runs with its own key is left alone until --hand-over (guard/hand-over/). After
+# that it never runs without its guard. It is stopped before the guard is, and only the new guard's
+# own read of the lease starts it again.
 set -eu
 
 usage() {
   cat <<'TEXT'
-Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PATH] [--key-file PATH]... [--sums SHA256]
+Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PATH] [--key-file PATH]... [--sums SHA256] [--stop]
+       install.sh --validator ID --unit NAME.service --hand-over [--key-file PATH]... [--state FILE] [--home DIR]
+       install.sh --validator ID --unit NAME.service --hand-back [--key-file FILE] [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --rollback
        install.sh --validator ID --unit NAME.service --uninstall
 
@@ -17,16 +20,23 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --config FILE      the guard's configuration (JSON); the new guard checks it, and this machine, before anything is written
   --unit NAME        the validator's own systemd unit
   --socket PATH      CometBFT only: the priv_validator_laddr socket; it must be the one of the configuration
-  --key-file PATH    where the validator would find a key of its own: refused while the validator's key is there; may be repeated
+  --key-file PATH    where the validator would find a key of its own: refused while the validator's key is there; may be repeated.
+                     With --hand-over: a key file to take away that Baton cannot find. With --hand-back: the key to restore
+  --stop             stop a validator that runs with its own key, and bind it to its guard now
+  --hand-over        stop the validator, move its key aside, and make it sign only through its guard
+  --hand-back        make it sign with a plain key file again; refused while a lease can give the key to a node
+  --state FILE       CometBFT only: the sign state of tmkms or horcrux, or the output of baton export-state
+  --home DIR         CometBFT only: the node's home folder, if its unit does not show it
   --sums SHA256      what `npm run bundle:guard` printed: the sum of SHA256SUMS
   --rollback         back to the release before this one, with its configuration
-  --uninstall        stop and mask the validator, then take its guard away; says what is left
+  --uninstall        stop and mask the validator, then take its guard away; says what is left.
+                     A validator that has its own key keeps running
 TEXT
 }
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-2}"; }
 log() { printf '%s\n' "$1"; }
 
-validator='' config='' unit='' socket='' sums='' act=install
+validator='' config='' unit='' socket='' sums='' state='' node_home='' stop=no act=install
 key_files='' # one path a line
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -37,6 +47,11 @@ while [ $# -gt 0 ]; do
     --key-file) key_files="$key_files${2:-}
 "; shift 2 ;;
     --sums) sums=${2:-}; shift 2 ;;
+    --state) state=${2:-}; shift 2 ;;
+    --home) node_home=${2:-}; shift 2 ;;
+    --stop) stop=yes; shift ;;
+    --hand-over) act=over; shift ;;
+    --hand-back) act=back; shift ;;
     --rollback) act=rollback; shift ;;
     --uninstall) act=uninstall; shift ;;
     --help) usage; exit 0 ;;
@@ -60,6 +75,12 @@ dropin="/etc/systemd/system/$unit.d"
 # Not in /etc, so that a fence can create its mask there, which takes precedence.
 guard_file="/usr/local/lib/systemd/system/$guard"
 proxy_file="/etc/baton/$validator.proxy"
+state_dir="/var/lib/baton/$validator"
+# While this file exists the validator has its own key (guard/hand-over/marker.ts).
+marker="$state_dir/own-key"
+keeps_key=no
+[ ! -e "$marker" ] || keeps_key=yes
+hand_over="sudo $home/current/install.sh --validator $validator --unit $unit --hand-over"
 umask 022
 
 show() { systemctl show -p "$2" --value "$1" 2>/dev/null; }
@@ -86,7 +107,7 @@ stop_both() {
 
 # If the guard is the signer, the node may keep running: without a guard it gets no signatures.
 stop_for() { # KIND
-  if [ "$1" = cometbft ]; then
+  if [ "$1" = cometbft ] || [ "$keeps_key" = yes ]; then
     systemctl stop "$guard" 2>/dev/null || true
     is_down "$guard"
   else
@@ -100,7 +121,8 @@ switch_to() { # RELEASE
   point current "$1"
   place "$from/guard.json" "/etc/baton/$validator.json" 0600
   place "$from/guard.service" "$guard_file" 0644
-  place "$from/validator.conf" "$dropin/baton.conf" 0644
+  # A CometBFT node's drop-in binds nothing, and a hand-over by hand needs it.
+  if [ "$keeps_key" = no ] || [ "$(read_kind "$1")" = cometbft ]; then place "$from/validator.conf" "$dropin/baton.conf" 0644; fi
   place "$from/facts.env" "/etc/baton/$validator.env" 0644
   systemctl daemon-reload
 }
@@ -119,7 +141,7 @@ check_effective_units() { # KIND
     printf 'install.sh: a drop-in of %s sets BATON_ROOT, NODE_OPTIONS or LD_PRELOAD: take it out (systemctl cat %s)\n' "$guard" "$guard" >&2
     return 1
   fi
-  [ "$1" = cometbft ] && return 0
+  if [ "$1" = cometbft ] || [ "$keeps_key" = yes ]; then return 0; fi
   expect_property "$unit" BindsTo "(^| )$guard " && expect_property "$unit" After "(^| )$guard " && expect_property "$unit" Restart '^no ' &&
     expect_property "$unit" KillMode '^(control-group|mixed) ' && expect_property "$unit" SendSIGKILL '^yes ' && expect_property "$unit" TimeoutStopUSec '^2s '
 }
@@ -155,6 +177,58 @@ find_other_owner() { grep -lx "VALIDATOR_UNIT=$unit" /etc/baton/*.env 2>/dev/nul
 read_installed_unit() { sed -n 's/^VALIDATOR_UNIT=//p' "/etc/baton/$validator.env" 2>/dev/null; }
 if [ "$act" != install ] && [ "$(read_installed_unit)" != "$unit" ]; then
   fail "--unit is '$unit': the guard of $validator on this node is for '$(read_installed_unit)' (/etc/baton/$validator.env)"
+fi
+
+# Fences, rejoins and changes of this installation run one after the other.
+lock_node() {
+  install -d -m 0700 "$state_dir"
+  (umask 077 && : >>"$state_dir/lock")
+  exec 8>>"$state_dir/lock"
+  flock -w 60 8 || fail "another command for $validator is at work on this machine" 4
+}
+if [ "$act" != install ] || [ -d "$state_dir" ]; then
+  lock_node
+  if [ -e "$marker" ]; then keeps_key=yes; else keeps_key=no; fi
+fi
+
+# Runs with the guard's environment, which decides how it reaches AWS.
+run_hand() ( # ARGUMENT...
+  set -a
+  # shellcheck disable=SC1090
+  [ ! -r "$proxy_file" ] || . "$proxy_file"
+  set +a -f
+  for entry in $(systemctl show-environment) $(show "$guard" Environment); do
+    case "$entry" in AWS_*=*) export "${entry?}" ;; esac
+  done
+  exec "$home/current/run" --config "/etc/baton/$validator.json" --hand "$@"
+)
+if [ "$act" = over ] || [ "$act" = back ]; then
+  grep -qs -- --hand-over "$home/current/install.sh" || fail "the guard of $validator is missing or too old for this: baton upgrade $validator"
+  set -- "$act"
+  while IFS= read -r entry; do [ -z "$entry" ] || set -- "$@" --key-file "$entry"; done <<KEYS
+$key_files
+KEYS
+  [ -z "$state" ] || set -- "$@" --state "$state"
+  [ -z "$node_home" ] || set -- "$@" --home "$node_home"
+  run_hand "$@"
+  exit 0
+fi
+
+if [ "$act" = uninstall ] && [ "$keeps_key" = yes ]; then
+  [ ! -e "$state_dir/hand-over/record.json" ] || fail "a hand-over of $validator was interrupted: finish it with --hand-over, or undo it with --hand-back" 4
+  # The drop-in goes first, so that the guard's end cannot stop the validator.
+  rm -f "$dropin/baton.conf"
+  rmdir "$dropin" 2>/dev/null || true
+  systemctl daemon-reload
+  systemctl disable "$guard" >/dev/null 2>&1 || true
+  systemctl stop "$guard" 2>/dev/null || true
+  is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
+  rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file" "/etc/baton/$validator.env"
+  rm -rf "/run/baton/$validator" "$home" "$marker"
+  systemctl daemon-reload
+  log "Removed the guard of $validator."
+  log "Warning: $unit keeps its own key; it was left as it is."
+  exit 0
 fi
 
 if [ "$act" = uninstall ]; then
@@ -208,6 +282,7 @@ if [ "$act" = uninstall ]; then
   log 'Left on purpose, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
   log "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
   [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
+  [ ! -d "$state_dir/hand-over" ] || log "  $state_dir/hand-over may hold the key file that the hand-over kept."
   log "Take them away only when no other node can sign for $validator, and never the watermark while its key exists."
   exit 0
 fi
@@ -216,6 +291,7 @@ if [ "$act" = rollback ]; then
   now=$(read_release current) before=$(read_release previous)
   if [ -z "$before" ] || [ ! -d "$home/$before/installed" ]; then fail "there is no release of $validator before this one"; fi
   require_unmasked
+  [ "$keeps_key" = no ] || grep -qs -- --hand-over "$home/$before/install.sh" || fail "release $before would not leave a validator with its own key alone" 4
   (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the release $before is not as it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
   stop_for "$(read_kind "$now")" || fail "$unit or $guard does not stop; nothing was changed" 3
@@ -298,11 +374,20 @@ for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/l
   undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry" | head -n 1) || continue
   [ "$kind" = cometbft ] || fail "$entry comes after baton.conf and says '$undone': that would undo what binds $unit to its guard. Take the line out, or rename the file to sort before baton.conf"
 done
+# A first guard leaves a running validator alone. A CometBFT guard then checks for itself whether the
+# node has a key (guard/hand-over/own-key.ts).
+is_first=no
+if [ ! -L "$home/current" ] && is_down "$guard" && ! is_down "$unit"; then is_first=yes keeps_key=yes; fi
+if [ "$is_first" = yes ] && [ -n "$socket" ] && awk -v path="${socket}" '$6 == "03" && $8 == path { found = 1 } END { exit !found }' /proc/net/unix; then
+  fail "another signer is connected to $socket, and the guard would compete with it: give the guard another socket in chain.socket"
+fi
+binds=no
+if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then binds=yes keeps_key=no; fi
 
 # --- Staging. Files are written, but none of them runs yet.
 release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
-[ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is installed and runs."; exit 0; }
+[ "$binds" = yes ] || [ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is installed and runs."; exit 0; }
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
 rm -rf "$stage"
@@ -326,6 +411,8 @@ if grep -Eq '"([^"]* )?(unix://)?/(home|root|run/user)/' "$config"; then sees=re
 # The SSM agent of a hybrid node keeps the machine's credentials in /root/.aws.
 case "$(fact node)" in mi-*) sees=read-only ;; esac
 [ "$(fact userCommands)" != yes ] || sees=read-only
+# The guard searches the home of the client's user for copies of the key.
+[ "$kind" = systemd ] || sees=read-only
 sed -e "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" -e "s|^ProtectHome=.*|ProtectHome=$sees|" \
   "$stage/systemd/baton-guard@.service" >"$stage/installed/guard.service"
 # Some nodes keep their signing record or keys in files of their own user. The guard writes those
@@ -379,6 +466,7 @@ roll_back() { # REASON
   systemctl stop "$guard" 2>/dev/null || true
   if [ -z "$now" ] || [ "$now" = "$release" ]; then
     systemctl disable "$guard" >/dev/null 2>&1 || true
+    [ "$keeps_key" = no ] || fail "the guard of $validator is not running; $unit was left as it is. See: journalctl -u $guard" 3
     fail "the guard of $validator is not running, and $unit stays down. See: journalctl -u $guard" 3
   fi
   switch_to "$now"
@@ -386,20 +474,32 @@ roll_back() { # REASON
   fail "back to release $now: its guard runs, and opens when it has read the lease" 3
 }
 running_kind=$kind
-# On a node without a guard, the validator keeps signing until its key is handed over, so a CometBFT
-# node is left running.
 if [ -n "$now" ]; then running_kind=$(read_kind "$now"); fi
 # A change of kind stops the node as well.
 [ "$running_kind" = "$kind" ] || running_kind=both
 stop_for "$running_kind" || fail "$unit or $guard does not stop; release $now stays" 3
+if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
+  install -d -m 0700 "$state_dir"
+  (umask 077 && echo found >"$marker" && sync "$marker" "$state_dir")
+  # An earlier guard may have left its binding.
+  rm -f "$dropin/baton.conf"
+fi
 switch_to "$release"
+[ "$binds" = no ] || rm -f "$marker"
 check_effective_units "$kind" || roll_back "a drop-in or another unit file undoes what was installed"
-[ "$standby" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
+[ "$standby" = yes ] || [ "$keeps_key" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
 start_guard || roll_back "the guard of release $release does not start"
 [ -z "$now" ] || [ "$now" = "$release" ] || point previous "$now"
 for entry in "$home"/*/; do
   entry=$(basename "$entry")
   case "$entry" in current | previous | "$release" | "$(read_release previous)") ;; *) rm -rf "${home:?}/$entry" ;; esac
 done
+if [ "$is_first:$kind" = yes:cometbft ]; then
+  run_hand standby || log "Warning: $unit could not be pointed at its guard. If this node is a standby, run: $hand_over"
+fi
+if [ -e "$marker" ]; then
+  log "The guard of $validator runs (release $release). It only reports, and leaves $unit alone until: $hand_over"
+  exit 0
+fi
 log "The guard of $validator runs (release $release) and holds nothing until the lease names this node."
 log "Next: baton status $validator"

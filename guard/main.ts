@@ -9,6 +9,7 @@ import { MemberStore } from '../adapters/aws/members.ts';
 import { createRecords } from '../adapters/aws/records.ts';
 import { TableCheck } from '../adapters/aws/table.ts';
 import type { Driver, DriverOptions } from '../chains/driver.ts';
+import { getHandOverRules } from '../chains/hand-overs.ts';
 import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
 import { invalidateTermRecord } from '../chains/term-record.ts';
 import { getChain } from '../chains/registry.ts';
@@ -16,11 +17,13 @@ import { StateFile } from '../chains/watermark-file.ts';
 import { explainTiming } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
+import type { KeyFiles } from '../core/guard/key-files.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
+import { runCommand } from '../adapters/os/commands.ts';
 import { randomHex, systemClock } from '../adapters/os/clock.ts';
-import { connectToAws } from './aws-connection.ts';
+import { connectToAws, requireRegion } from './aws-connection.ts';
 import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 import { getListenAddress, isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
@@ -32,6 +35,9 @@ import {
   throttleFailures,
 } from '../adapters/os/failure-log.ts';
 import { Guard } from './guard.ts';
+import { runHandCommand } from './hand-over/command.ts';
+import { Observer } from './hand-over/observer.ts';
+import { followOwnKey, type OwnKeyFollower } from './hand-over/own-key.ts';
 import { runListener } from './listener.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
@@ -69,23 +75,6 @@ const diskFreeBytes = (folder: string): number | null => {
   }
 };
 
-/**
- * Without a Region no request could be sent. A guard that cannot read the lease is useless, so it
- * fails immediately.
- */
-const requireRegion = (config: GuardConfig): string => {
-  const region = config.region ?? process.env['AWS_REGION'];
-  if (region !== undefined && region !== '') return region;
-  throw new BatonError(
-    'ConfigInvalid',
-    'region is not set: expected the Region of the lease table',
-    {
-      field: 'region',
-      fix: 'Add "region" to the configuration of the guard.',
-    },
-  );
-};
-
 const maxRestartMs = durationMs(30_000);
 let loggedWaiting = false;
 
@@ -109,14 +98,17 @@ interface Runnable extends Pick<Guard, 'run'> {
   readonly getStatus: () => GuardStatus;
 }
 
-/**
- * The dependencies that both kinds of guard share.
- * @param restartGuard stops this guard, so that systemd starts a new one.
- */
+interface Lifecycle {
+  /** Stops this guard, so that systemd starts a new one. */
+  readonly restartGuard: () => void;
+  readonly ownKey: OwnKeyFollower;
+}
+
+/** The dependencies that all kinds of guard share. */
 const createSharedParts = (
   config: GuardConfig,
   notify: ServiceNotify,
-  restartGuard: () => void,
+  { restartGuard, ownKey }: Lifecycle,
 ) => {
   const region = requireRegion(config);
   const { table, caller } = connectToAws(config, { region, log });
@@ -150,7 +142,7 @@ const createSharedParts = (
     await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
   const unit = openUnit(config);
-  const signingUnit = isGuardSigner(config) ? undefined : unit;
+  const signingUnit = isGuardSigner(config) || ownKey.atStart ? undefined : unit;
   const reporter = new Reporter({
     config,
     clock: systemClock,
@@ -167,7 +159,10 @@ const createSharedParts = (
     read: (signal) => records.readReport(config.validator, config.node, signal),
     write: (report, condition, signal) => records.writeReport(report, condition, signal),
     markRival: (report, rival, signal) => records.markRival(report, rival, signal),
-    confirmStop: signingUnit && (() => signingUnit.confirmStop()),
+    confirmStop: async () => {
+      await ownKey.requireNone();
+      await signingUnit?.confirmStop();
+    },
     diskFreeBytes: () => diskFreeBytes(config.paths.stateDir),
     pause: (signal) => {
       onWaitingForTable(watchdog);
@@ -193,7 +188,16 @@ const createSharedParts = (
         audit: signingUnit && (() => signingUnit.audit()),
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
-      await Promise.all([guard.run(signal), watchClient({ ...watch, check }, signal)]);
+      const follow = {
+        isHealthy: () => reporter.health.distress === null,
+        write: (found: KeyFiles) => records.writeKeyFiles(config, found, timeout()),
+        onChange: restartGuard,
+      };
+      await Promise.all([
+        guard.run(signal),
+        watchClient({ ...watch, check }, signal),
+        ownKey.run(follow, signal),
+      ]);
     },
   });
   const wakeWatch = (report: NodeReport): Promise<void> =>
@@ -217,13 +221,10 @@ const createSharedParts = (
 const createLeaseGuard = (
   config: GuardConfig,
   notify: ServiceNotify,
-  {
-    createDriver,
-    restartGuard,
-  }: { createDriver: (options: DriverOptions) => Driver; restartGuard: () => void },
+  { createDriver, ...lifecycle }: Lifecycle & { createDriver: (options: DriverOptions) => Driver },
 ): Runnable => {
   const { lease, keys, state, watchdog, reporter, wakeWatch, withClientWatch, unit, signingUnit } =
-    createSharedParts(config, notify, restartGuard);
+    createSharedParts(config, notify, lifecycle);
   const { peers } = config;
   const guard = new Guard({
     config,
@@ -241,6 +242,7 @@ const createLeaseGuard = (
     wakeWatch,
     log,
     unit: signingUnit,
+    requireNoOwnKey: lifecycle.ownKey.requireNone,
     driver: (maySign) =>
       createDriver({
         config,
@@ -295,15 +297,14 @@ const createMemberGuard = (
   {
     createDriver,
     publicKey,
-    restartGuard,
-  }: {
+    ...lifecycle
+  }: Lifecycle & {
     createDriver: (options: MemberDriverOptions) => MemberDriver;
     publicKey: string | null;
-    restartGuard: () => void;
   },
 ): Runnable => {
   const { caller, table, keys, state, watchdog, reporter, memberTable, withClientWatch, unit } =
-    createSharedParts(config, notify, restartGuard);
+    createSharedParts(config, notify, lifecycle);
   const arbiter = new ArbiterStore(table);
   const guard = new MemberGuard({
     config,
@@ -353,25 +354,45 @@ const createRestartDriver = async (config: GuardConfig): Promise<Driver> => {
   });
 };
 
-/** Creates the kind of guard that the configured custody needs. */
+const createObserver = (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  { run = runCommand, ...lifecycle }: Lifecycle & { run: typeof runCommand | undefined },
+): Runnable => {
+  const { reporter, watchdog, withClientWatch } = createSharedParts(config, notify, lifecycle);
+  const observer = new Observer({
+    clock: systemClock,
+    reporter,
+    log,
+    readProgress: (signal) => getHandOverRules(config.chain).readProgress(config, run, signal),
+    onCycle: () => watchdog.feed(),
+  });
+  notify.send('READY=1');
+  return withClientWatch(observer, () => observer.status);
+};
+
+/** Creates the kind of guard that the node's state and the configured custody need. */
 const createGuard = async (
   config: GuardConfig,
   notify: ServiceNotify,
   restartGuard: () => void,
 ): Promise<Runnable> => {
   const chain = getChain({ id: config.validator, chain: config.chain });
+  const hasMachine = !isDrill(config, process.env['BATON_ROOT']);
+  const units = openUnit(config);
+  const ownKey = await followOwnKey({ config, clock: systemClock, units, hasMachine, log });
+  const lifecycle = { restartGuard, ownKey };
+  const run = hasMachine ? await createCommandRunner(config, thisMachine) : undefined;
+  if (ownKey.atStart) return createObserver(config, notify, { ...lifecycle, run });
   if (config.custody === 'gate' && chain.memberDriver) {
     const createDriver = await chain.memberDriver();
     const publicKey = chain.getPublicKey(config.chain);
-    return createMemberGuard(config, notify, { createDriver, publicKey, restartGuard });
+    return createMemberGuard(config, notify, { createDriver, publicKey, ...lifecycle });
   }
   const createDriver = await chain.driver();
-  const run = isDrill(config, process.env['BATON_ROOT'])
-    ? undefined
-    : await createCommandRunner(config, thisMachine);
   const createDriverWithRunner = (options: DriverOptions): Driver =>
     createDriver({ ...options, run });
-  return createLeaseGuard(config, notify, { createDriver: createDriverWithRunner, restartGuard });
+  return createLeaseGuard(config, notify, { createDriver: createDriverWithRunner, ...lifecycle });
 };
 
 const main = async (): Promise<void> => {
@@ -383,6 +404,9 @@ const main = async (): Promise<void> => {
     restart: { type: 'string' },
     'check-unit': { type: 'string' },
     'stop-unit': { type: 'string' },
+    hand: { type: 'string' },
+    state: { type: 'string' },
+    home: { type: 'string' },
   } as const;
   const { values } = parseArgs({ options: { config: { type: 'string' }, ...commandOptions } });
   const output = await runInstallerCommand(
@@ -396,6 +420,10 @@ const main = async (): Promise<void> => {
   }
   const configFile = resolve(values.config ?? '/etc/baton/validator.json');
   const config = loadGuardConfig(configFile);
+  if (values.hand !== undefined) {
+    const options = { ...values, keyFiles: values['key-file'] ?? [] };
+    process.exit(await runHandCommand(config, values.hand, options));
+  }
   if (values.restart !== undefined) {
     log(
       await restart(

@@ -29,6 +29,8 @@ export interface GuardOptions {
   readonly driver: (maySign: () => boolean) => Driver;
   /** Absent if the guard is the signer. */
   readonly unit?: Pick<ValidatorUnit, 'audit' | 'confirmStop'> | undefined;
+  /** Rejects if the validator can sign without this guard. */
+  readonly requireNoOwnKey?: () => Promise<void>;
   /** Under policy `ask`: the validator's other guards. */
   readonly peers?: Pick<Peers, 'peerIds' | 'run'> | undefined;
   readonly log: (message: string) => void;

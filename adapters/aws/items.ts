@@ -39,6 +39,7 @@ export const itemKeys = {
   node: (validator: string, node: string) => `node#${validator}#${node}`,
   rest: (validator: string, node: string) => `node#${validator}#${node}#table`,
   client: (validator: string, node: string) => `node#${validator}#${node}#client`,
+  keyFiles: (validator: string, node: string) => `node#${validator}#${node}#keys`,
   config: (validator: string) => `config#${validator}`,
   configBefore: (validator: string) => `config#${validator}#before`,
   /** Under `config#`, where custodians of every release may write. */

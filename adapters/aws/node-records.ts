@@ -6,6 +6,7 @@ import {
   type QuarantineNotes,
 } from '../../core/failover/quarantine.ts';
 import { clientInfo, type ClientInfo } from '../../core/guard/client.ts';
+import { keyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
 import type { ReportCondition, WriteReply } from '../../core/safety/sole-writer.ts';
@@ -18,6 +19,8 @@ import { itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { matchExactly, putReport } from './report.ts';
 
 const clientItem = z.strictObject({ client: clientInfo });
+/** The attribute has this name because a node's policy lists the names that it may write. */
+const keyFilesItem = z.object({ client: keyFiles });
 
 const notesKey = (validator: ValidatorId, node: NodeId): string =>
   `${itemKeys.quarantine(validator, node)}#notes`;
@@ -96,6 +99,24 @@ export const nodeRecords = (table: Table) => ({
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(table, itemKeys.client(validator, node), { client }, null, signal);
+  },
+
+  async readKeyFiles(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<KeyFiles | undefined> {
+    const pk = itemKeys.keyFiles(validator, node);
+    return (await readParsed(table, pk, keyFilesItem, signal))?.client;
+  },
+
+  /** A separate item, because released commands reject a client item with unknown fields. */
+  async writeKeyFiles(
+    { validator, node }: NodeKey,
+    found: KeyFiles,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(table, itemKeys.keyFiles(validator, node), { client: found }, null, signal);
   },
 
   readQuarantine(

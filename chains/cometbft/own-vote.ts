@@ -70,6 +70,13 @@ export class OwnVote {
     });
   }
 
+  /** Takes over the last vote of the signer that this node had before its guard. */
+  adopt(last: Watermark): void {
+    const signed = { watermark: last, detail: null };
+    this.#state.save(signed);
+    this.#save(last, signed);
+  }
+
   /** Call before raising the watermark to `floor`. @throws if the write fails. */
   saveBeforeRaise(floor: Watermark): void {
     const state = this.#state.load();

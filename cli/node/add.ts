@@ -1,8 +1,11 @@
 import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
 import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
+import { formatInstallerCommand } from '../../core/guard/key-files.ts';
+import { isEnded } from '../../core/safety/lease.ts';
 import { type Context, requireYes } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import {
@@ -16,7 +19,7 @@ import { suggestRestart, whenOnline } from './agents.ts';
 import { listChainDifferences } from './chain-differences.ts';
 import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } from './entries.ts';
 import { type GuardFile, readGuardFile } from './guard-file.ts';
-import { buildGuardJob, type Installed, uploadFile, runJob } from './installer.ts';
+import { buildGuardJob, uploadFile, runJob } from './installer.ts';
 import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from './node-role.ts';
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
 import { setupFailed, pollUntil, runStep, withRetries } from './step.ts';
@@ -99,32 +102,6 @@ const createNodeRole = async (admin: Admin, entry: NodeEntry, file: string): Pro
   await writeField(file, entry, 'principal', getNodeRole(admin, entry.node).principal);
 };
 
-/** The installer stops the validator. Only a CometBFT node that has no guard yet keeps running. */
-const requireIdle = async (admin: Admin, entry: NodeEntry, installed: Installed): Promise<void> => {
-  const { config, node } = entry;
-  const lease = await admin.lease.read(config.id);
-  if (lease?.holder === node.id && installed.guard === 'active') {
-    throw new BatonError(
-      'StillInUse',
-      `${entryLabel(entry)} is the holder, and a new guard interrupts its signing`,
-      { fix: `baton switchover ${config.id}, or add --stop` },
-    );
-  }
-  if (
-    !lease &&
-    config.holder === node.name &&
-    installed.release === '' &&
-    installed.unit === 'active' &&
-    config.chain.kind !== 'cometbft'
-  ) {
-    throw new BatonError(
-      'StillInUse',
-      `${entryLabel(entry)} runs the validator, which its guard stops until you seal and apply`,
-      { fix: 'When you are ready for that, add --stop.' },
-    );
-  }
-};
-
 const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<void> => {
   const { node, guard } = entry;
   const { ejected } = admin;
@@ -140,20 +117,30 @@ const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promis
     `${JSON.stringify({ ...guard, ...stackSettings, ...role }, null, 2)}\n`,
   );
   const installed = await runJob(admin, entry, { act: 'look', unit: guard.unit });
-  if (
+  const { id } = entry.config;
+  const lease = await admin.lease.read(id);
+  // While the lease names a signer, a validator with a key of its own would be a second one.
+  const binds = stop || (lease !== undefined && !isEnded(lease));
+  const isCurrent =
     installed.release === ejected.release &&
     installed.config === sha256Hex(config) &&
-    installed.guard === 'active'
-  ) {
-    return;
+    installed.guard === 'active';
+  const hasOwnKey = reportsDistress(await admin.records.readReport(id, node.id), 'OwnKey');
+  if (isCurrent && !(stop && hasOwnKey)) return;
+  if (!stop && lease?.holder === node.id && installed.guard === 'active') {
+    throw new BatonError(
+      'StillInUse',
+      `${entryLabel(entry)} is the holder, and a new guard interrupts its signing`,
+      { fix: `baton switchover ${id}, or add --stop` },
+    );
   }
-  if (!stop) await requireIdle(admin, entry, installed);
   const mayStop = stop || installed.guard !== 'active';
   await runJob(admin, entry, {
     ...(await buildGuardJob(admin, installed)),
     ...(await uploadFile(admin, 'config', config)),
     unit: guard.unit,
     stop: mayStop ? 'yes' : 'no',
+    bind: binds ? 'yes' : 'no',
   });
 };
 
@@ -206,6 +193,21 @@ export const setUpNodes = async (
     );
   }
   for await (const entry of whenOnline(admin, entries)) await startGuard(admin, entry, stop);
+};
+
+/** Only the operator knows whether a running node other than the holder really is a standby. */
+const describeOwnKey = async (admin: Admin, entry: NewNode): Promise<string[]> => {
+  const { config, node, guard } = entry;
+  const report = await withRetries(admin, () => admin.records.readReport(config.id, node.id));
+  if (!reportsDistress(report, 'OwnKey')) return [];
+  const label = entryLabel(entry);
+  if (config.holder === node.name) {
+    return [`${label}: ${guard.unit} keeps signing with its own key until the hand-over.`];
+  }
+  return [
+    `${label}: ${guard.unit} was running, so it was left alone. If it is a standby, run on that machine:`,
+    `    ${formatInstallerCommand({ validator: config.id, unit: guard.unit }, '--hand-over')}`,
+  ];
 };
 
 const registerCommand = ({ id, code }: HybridActivation, region: string): string =>
@@ -269,6 +271,7 @@ export const addNodes = async (
     nodes.push({ validator: config.id, name: node.name, id, register: null });
   }
   await setUpNodes(admin, registered, options);
+  const notes = await Promise.all(registered.map((entry) => describeOwnKey(admin, entry)));
   const needsRegistration = nodes.some(({ register }) => register !== null);
   return {
     lines: [
@@ -280,9 +283,10 @@ export const addNodes = async (
               `    ${register}`,
             ],
       ),
+      ...notes.flat(),
       needsRegistration
         ? '  next: run the same command again'
-        : `  next, as custodian: seal the key if it is new, then baton apply ${file}`,
+        : `  next, as custodian: baton apply ${file}, with --prepare if its key is not sealed yet`,
     ],
     json: { nodes },
     exitCode: needsRegistration ? exitCodes.handedOver : exitCodes.done,

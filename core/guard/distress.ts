@@ -11,6 +11,8 @@ export type DistressCode =
   | 'RecordLost'
   /** A full disk or an outage of AWS keeps the guard from opening its gate. */
   | 'OpenInterrupted'
+  /** The validator can sign without its guard, which therefore only reports. */
+  | 'OwnKey'
   /** The guard could not check its node. */
   | 'HealthUnknown'
   /** The chain waits for a duty at or below the watermark, which no holder may sign. */
@@ -31,6 +33,11 @@ export const validatorDown = (error: unknown): Distress => ({
   code: 'ValidatorDown',
   message: (error as Error).message.slice(0, 200),
 });
+
+export const ownKey: Distress = {
+  code: 'OwnKey',
+  message: 'the validator on this node has its own key, and is not handed over to its guard.',
+};
 
 export const signerStopped: Distress = {
   code: 'SignerStopped',

@@ -63,6 +63,7 @@ mainSteps:
           [ -n "$unit" ] || unit=$(fact VALIDATOR_UNIT)
 
           try() { "$@" >"$work/said" 2>&1 9>&- || refuse "$(tail -n 4 "$work/said")"; }
+          read_warning() { warning=$(sed -n 's/^Warning: //p' "$work/said" | tr '\n"\134' '   ' | tr -cd ' -~' | head -c 900); }
           # The link goes by standard input: other users could read a command line.
           fetch() { # NAME
             if command -v curl >/dev/null; then
@@ -93,8 +94,9 @@ mainSteps:
               sed -E "s|(\"build\"[[:space:]]*:[[:space:]]*\")[^\"]*|\\1$(job build)|" "$config" >"$work/config"
             fi
             spare_holder
-            try sh "$work/release/install.sh" --validator "$SSM_Validator" --config "$work/config" --unit "$unit"
-            warning=$(sed -n 's/^Warning: //p' "$work/said" | tr '\n"\134' '   ' | tr -cd ' -~' | head -c 900)
+            if [ "$(job bind)" = yes ]; then set -- --stop; else set --; fi
+            try sh "$work/release/install.sh" --validator "$SSM_Validator" --config "$work/config" --unit "$unit" "$@"
+            read_warning
           }
 
           install_client() {
@@ -138,6 +140,7 @@ mainSteps:
               if [ -e "$home/current/install.sh" ]; then
                 spare_holder
                 try sh "$home/current/install.sh" --validator "$SSM_Validator" --unit "$unit" --uninstall
+                read_warning
               fi
               ;;
             *) refuse "this document does not know the job" ;;

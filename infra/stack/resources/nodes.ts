@@ -38,7 +38,7 @@ const readLease = ({ sidSuffix, tag, validator }: Slot): Statement =>
 
 const writeReport = ({ sidSuffix, tag, validator }: Slot): Statement => {
   const report = `node#${validator}#${node}`;
-  const keys = [report, `${report}#table`, `${report}#client`];
+  const keys = [report, `${report}#table`, `${report}#client`, `${report}#keys`];
   const required = ['dynamodb:LeadingKeys', 'dynamodb:Attributes'];
   // Only the first slot checks that the tags exist; more checks would not fit into the policy. In
   // the other slots every key contains both tags, so a role that lacks one matches no key.

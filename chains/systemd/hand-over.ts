@@ -1,0 +1,16 @@
+import type { HandOverRules } from '../hand-over.ts';
+import { parseNode } from './config.ts';
+import { parseHealth } from './driver.ts';
+
+/** Baton knows neither the place nor the format of a daemon's key: the operator names the file. */
+export const systemdHandOver: HandOverRules = {
+  readProgress: async ({ chain, timing }, run) => {
+    const { exitCode, stdout } = await run(parseNode(chain).healthCommand, {
+      timeoutMs: timing.stopMs,
+    });
+    return (exitCode === 0 ? parseHealth(stdout) : null) ?? { synced: false, height: null };
+  },
+  listKeyPlaces: () => [],
+  recognize: () => 'other',
+  listMissingSteps: () => [],
+};

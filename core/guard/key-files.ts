@@ -1,0 +1,44 @@
+import * as z from 'zod';
+import { toOneLine } from '../safety/text.ts';
+
+const path = z.string().overwrite(toOneLine).max(1_000);
+
+export const maxKeyFiles = 20;
+
+/** What a node found when it searched its disk for the validator's key. Never the key itself. */
+export const keyFiles = z.object({
+  /**
+   * - `pending`: the validator on this node still has its own key.
+   * - `reversible`: the hand-over kept the key, so `--hand-back` can make this node sign again.
+   * - `none`: the node signs only through its guard.
+   */
+  handOver: z.enum(['pending', 'reversible', 'none']),
+  /** The validator's unit, for the commands that the operator must type. */
+  unit: path,
+  files: z
+    .array(
+      z.object({
+        path,
+        /**
+         * - `loaded`: the validator loads it, and the hand-over removes it.
+         * - `kept`: the hand-over moved it here.
+         * - `copy`: any other file with the validator's key.
+         * - `possible`: a key file whose public key cannot be read.
+         */
+        role: z.enum(['loaded', 'kept', 'copy', 'possible']),
+      }),
+    )
+    .max(maxKeyFiles),
+  /** The folders that were searched. Empty if Baton cannot recognise this chain's keys. */
+  searched: z.array(path).max(maxKeyFiles),
+  /** False if the search reached a limit. */
+  isComplete: z.boolean(),
+});
+export type KeyFiles = z.infer<typeof keyFiles>;
+
+/** The installer's command on a node. */
+export const formatInstallerCommand = (
+  { validator, unit }: { readonly validator: string; readonly unit: string },
+  option: string,
+): string =>
+  `sudo /opt/baton/${validator}/current/install.sh --validator ${validator} --unit ${unit} ${option}`;

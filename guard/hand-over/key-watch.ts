@@ -1,0 +1,56 @@
+import { isDeepStrictEqual } from 'node:util';
+import { logFailure } from '../../adapters/os/failure-log.ts';
+import { keyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
+import { durationMs, type Clock } from '../../core/safety/time.ts';
+
+/** The loops that run beside a guard or an observer, and follow the validator's own key. */
+
+/** An operator who has just deleted a copy should not wait long to see that. */
+const untidyMs = durationMs(15_000);
+const tidyMs = durationMs(600_000);
+const ownKeyMs = durationMs(2_000);
+
+interface KeyFileWatch {
+  readonly clock: Pick<Clock, 'sleep'>;
+  readonly search: () => Promise<KeyFiles>;
+  readonly write: (found: KeyFiles) => Promise<void>;
+}
+
+/** Reports the key files until the signal aborts, whenever they have changed. It never throws. */
+export const watchKeyFiles = async (
+  { clock, search, write }: KeyFileWatch,
+  signal: AbortSignal,
+): Promise<void> => {
+  let written: KeyFiles | undefined;
+  while (!signal.aborted) {
+    let isTidy = false;
+    try {
+      const found = keyFiles.parse(await search());
+      isTidy = found.handOver !== 'pending' && found.files.every(({ role }) => role === 'kept');
+      if (!isDeepStrictEqual(found, written)) await write(found);
+      written = found;
+    } catch (error) {
+      // For example, an older stack rejects this item.
+      logFailure('Reporting key files', error);
+    }
+    const isSettled = isTidy && written?.handOver === 'none';
+    await clock.sleep(isSettled ? tidyMs : untidyMs, signal).catch(() => undefined);
+  }
+};
+
+/** Resolves with true as soon as `hasChanged` does, or with false when the signal aborts. */
+export const waitForChange = async (
+  clock: Pick<Clock, 'sleep'>,
+  hasChanged: () => Promise<boolean>,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  for (;;) {
+    await clock.sleep(ownKeyMs, signal).catch(() => undefined);
+    if (signal.aborted) return false;
+    try {
+      if (await hasChanged()) return true;
+    } catch (error) {
+      logFailure('Checking whether the validator has its own key', error);
+    }
+  }
+};
