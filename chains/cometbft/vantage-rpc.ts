@@ -115,6 +115,23 @@ export const findSetMember = async (
   return null;
 };
 
+/** The validator's part of the voting power at the head, from 0 to 1. */
+export const readPowerShare = async (
+  endpoint: Endpoint,
+  { chainId, address }: { readonly chainId: string; readonly address: string },
+): Promise<number> => {
+  const { head } = await readStatus(endpoint, chainId);
+  const set: SetMember[] = [];
+  for (let page = 1; page <= maxValidatorPages; page += 1) {
+    const { members, count, total } = await readSetPage(endpoint, head, page);
+    set.push(...members.values());
+    if (set.length >= total || count === 0) break;
+  }
+  const totalPower = set.reduce((sum, { voting_power: power = 0 }) => sum + power, 0);
+  if (totalPower === 0) throw new Error('it shows no voting power');
+  return (set.find((entry) => entry.address === address)?.voting_power ?? 0) / totalPower;
+};
+
 /** The first page of the consensus set, which holds the largest validators. */
 export const listLargestMembers = async (
   endpoint: Endpoint,

@@ -170,12 +170,15 @@ const withStagedKey = (change: Change, admission: Admission | undefined): Change
   };
 };
 
+/** `attested`: the chain cannot confirm the silence, and the operator accepts that. */
+export type Silence = 'confirmed' | 'attested' | 'declined';
+
 /** If the chain cannot confirm that the new keys are silent, the operator's statement must do. */
 const confirmSilence = async (
   context: Context,
   admissions: readonly Admission[],
   options: ApplyOptions & { readonly attest: string },
-): Promise<'confirmed' | 'attested' | 'declined'> => {
+): Promise<Silence> => {
   if (await requireSilentKeys(context, admissions)) return 'confirmed';
   const configs = admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []);
   const statement =
@@ -188,11 +191,13 @@ const confirmSilence = async (
 /**
  * `baton apply`: validates the whole file, shows what would change, asks for confirmation, and only
  * then writes.
+ * @param handOver waits for one validator's silence, instead of requiring it now.
  */
 export const apply = async (
   context: Context,
   file: string,
   options: ApplyOptions,
+  handOver?: { readonly validator: string; readonly waitForSilence: () => Promise<Silence> },
 ): Promise<CommandResult<'apply'>> => {
   const stored = await diffFile(context, file, options);
   const { id, monitored } = stored;
@@ -260,7 +265,14 @@ export const apply = async (
       mayPrompt: !options.yes,
     });
   }
-  const silence = await confirmSilence(context, admissions, { ...options, attest });
+  if (handOver && newKeys.some(({ config }) => config.id !== handOver.validator)) {
+    throw new BatonError('InputInvalid', `${file} gives a new key to another validator too`, {
+      field: '--wait',
+      fix: 'Apply that change first, without --wait.',
+    });
+  }
+  const silence = await (handOver?.waitForSilence() ??
+    confirmSilence(context, admissions, { ...options, attest }));
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
   const watermarks = await readStartingWatermarks(context, newKeys);

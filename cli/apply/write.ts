@@ -12,6 +12,7 @@ import {
 } from '../../core/safety/watermark.ts';
 import { formatWhoMaySign } from '../../core/view/signing-status.ts';
 import { withClaims, type Admission } from '../shared/admission/admit.ts';
+import { requireHandedOver } from '../shared/admission/handed-over.ts';
 import { highestWatermark, raiseStartingWatermark } from '../shared/admission/watermark.ts';
 import { forEachLane } from '../shared/arbiter-lanes.ts';
 import type { Context } from '../shared/context.ts';
@@ -179,6 +180,7 @@ export const writeEnrolment = async (
   options: WriteOptions & { readonly floor: Watermark; readonly statement: string },
 ): Promise<string> => {
   const { config, vault } = admission;
+  await requireHandedOver(context, config);
   const enrolment: Enrolment =
     config.custody === 'gate'
       ? (floor) => openArbiter(context, config, floor)

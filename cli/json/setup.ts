@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { validatorId } from '../../core/safety/ids.ts';
 import { text, count, validator } from './fields.ts';
+import { doctorJson } from './inspect.ts';
 
 /** The JSON output of `plan`, `apply`, `init` and `cost`. */
 
@@ -34,6 +35,10 @@ export const applyJson = z.object({
   /** Set if the stack is too old to monitor them. */
   warning: text.optional(),
   applied: z.boolean(),
+  /** With `--wait`: what was checked before the hand-over. */
+  checks: doctorJson.shape.findings.optional(),
+  /** With `--wait`: how long the chain showed no signature, if it showed one before. */
+  downMs: count.optional(),
 });
 
 export const planJson = z.object({

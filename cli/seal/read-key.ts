@@ -85,7 +85,8 @@ const readBare = (bytes: Buffer, chain: ChainConfig | undefined): ParsedKey | nu
   return bytes.length === seedBytes ? cometbftKey.readBare(bytes) : null;
 };
 
-const openBytes = async (
+/** @param file names the source in messages. @throws BatonError KeyInvalid. */
+export const parseKeyBytes = async (
   file: string,
   bytes: Buffer,
   { chain, warn }: KeyFileOptions,
@@ -140,7 +141,7 @@ export const readKeyFile = async (file: string, options: KeyFileOptions): Promis
       { field, fix },
     );
   }
-  return isRaw ? toRawKey(bytes) : openBytes(file, bytes, options);
+  return isRaw ? toRawKey(bytes) : parseKeyBytes(file, bytes, options);
 };
 
 /** @throws BatonError InputInvalid or KeyInvalid. */

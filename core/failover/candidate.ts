@@ -1,3 +1,4 @@
+import { reportsDistress } from '../compat/legacy-text.ts';
 import { nodeName } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -55,6 +56,16 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   const { config, request } = input;
   const { to, onward } = request;
   const statusCommand = `baton status ${config.id}`;
+  // ReleaseKey would refuse too, but only after a fence has stopped the one signer.
+  if (reportsDistress(input.reports[lease.holder], 'OwnKey')) {
+    const holder = nodeName(config, lease.holder);
+    const refusal = refuse(
+      'NoCandidate',
+      `The validator on ${holder} has its own key, so no other node may sign.`,
+      `On ${holder}: install.sh --hand-over (docs/keys.md)`,
+    );
+    return noCandidate('candidate', 'the holder has its own key', 'a hand-over', refusal);
+  }
   // An upgrade across several releases uses an operator's switchover, so builds need not be
   // compatible then.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';

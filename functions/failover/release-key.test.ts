@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
+import { formatDistress, ownKey } from '../../core/guard/distress.ts';
 import {
   amber,
   birch,
@@ -48,6 +49,12 @@ describe('release-key', () => {
       sealed: { node: birch, term: 2 },
     });
     expect(world.released).toEqual([{ node: birch, term: 2 }]);
+  });
+  test('releases nothing while the fenced holder has its own key', async () => {
+    const world = fenced();
+    setReport(amber, { distress: formatDistress(ownKey) })(world);
+    await expect(call(world, releaseKey, input)).rejects.toThrow('has its own key');
+    expect(world.released).toEqual([]);
   });
   test('uses the head if a disk restored from a snapshot reports a stale watermark', async () => {
     const old = { watermark: { kind: 'consensus', height: 90, round: 1, step: 2 } } as const;

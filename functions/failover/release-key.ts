@@ -1,3 +1,4 @@
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
@@ -78,11 +79,16 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
-  await requireSameTable(
+  const reports = await requireSameTable(
     deps,
     { config, lease, relinquishes: evidence.kind === 'relinquished' },
     signal,
   );
+  // Read after the lease. A hand-back reports first and then reads the lease, so one sees the other.
+  if (reports.some((found) => found?.node === lease.holder && reportsDistress(found, 'OwnKey'))) {
+    const message = `${lease.holder} has its own key, so it signs again when its validator starts`;
+    throw new BatonError('EvidenceRefused', message, { fix: 'docs/keys.md, section Hand-over' });
+  }
   const head = await deps.chains.getHead(config, signal);
   const reason = explainNotReady({
     config,

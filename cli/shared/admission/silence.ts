@@ -24,6 +24,7 @@ const blocksMs = durationMs(30_000);
 /** Probe a little longer than it takes for a stalled head to count as a halt. */
 const spareMs = 5_000;
 const maxProbeMs = 120_000;
+const epochsMs = 900_000;
 const requestMs = durationMs(10_000);
 
 const haltMs = ({ policy }: ValidatorConfig): DurationMs =>
@@ -79,6 +80,46 @@ const checkKeys = async (
   config.chain.kind === 'ethereum'
     ? checkEpochSilence(context, config, cache)
     : checkDutyPeriod(context, config, await probeSignatures(context, config));
+
+/** The checks of `requireSilence`, for a caller that waits until they pass. */
+export class SilenceWatch {
+  readonly #context: SilenceContext;
+  readonly #config: ValidatorConfig;
+  #compared: Baselines = {};
+  /** When a vantage last showed a new signature, or null if none has. */
+  lastSignedMs: number | null = null;
+
+  constructor(context: SilenceContext, config: ValidatorConfig) {
+    this.#context = context;
+    this.#config = config;
+  }
+
+  /** After this long without a result, the chain will give none. Ethereum needs two epochs. */
+  get undecidedLimitMs(): number {
+    return this.#config.chain.kind === 'ethereum' ? epochsMs : blocksMs + haltMs(this.#config);
+  }
+
+  /** One probe from each vantage, compared with its latest signature. */
+  async probe(): Promise<SigningCheck> {
+    const { signs, compared } = await probeForSignatures(
+      this.#context,
+      { config: this.#config, compared: this.#compared, forMs: durationMs(0) },
+      this.#context.clock.timeout(blocksMs),
+    );
+    this.#compared = compared;
+    if (signs.state === 'signs') {
+      this.lastSignedMs = Math.max(...Object.values(compared).map(({ atMs }) => atMs));
+    }
+    return signs;
+  }
+
+  /** Adds the chain's own rule to a probe that saw no signature. Only this result counts. */
+  conclude(probed: SigningCheck): Promise<SigningCheck> {
+    return this.#config.chain.kind === 'ethereum'
+      ? checkEpochSilence(this.#context, this.#config, new RoundCache())
+      : checkDutyPeriod(this.#context, this.#config, probed);
+  }
+}
 
 const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: SigningCheck): void => {
   if (signs.state === 'signs' || signs.state === 'stopped') return;
