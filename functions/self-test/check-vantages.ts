@@ -31,6 +31,7 @@ interface Target {
 const concurrency = 32;
 const allProbesMs = durationMs(75_000);
 const probeMs = durationMs(10_000);
+const resolveMs = durationMs(3_000);
 const retryMs = durationMs(1_000);
 /** Of each state, further results are summed up in one row. */
 const maxRows = 12;
@@ -73,10 +74,18 @@ const readConfigs = async (
   };
 };
 
-const resolveHost = async (host: string): Promise<string[]> =>
-  (await lookup(host, { all: true })).map(({ address }) => address);
+/** Empty if the name does not resolve in time. A lookup cannot be aborted. */
+const resolveHost = ({ clock }: VantageDeps, host: string): Promise<string[]> =>
+  Promise.race([
+    lookup(host, { all: true }).then((all) => all.map(({ address }) => address)),
+    clock.sleep(resolveMs).then(() => []),
+  ]).catch(logAndReturn<string[]>(`Resolving ${host}`, []));
 
-const explainFailure = async ({ url }: Vantage, details: string): Promise<CheckOutcome> => {
+const explainFailure = async (
+  deps: VantageDeps,
+  { url }: Vantage,
+  details: string,
+): Promise<CheckOutcome> => {
   const { hostname } = new URL(url);
   if (['localhost', '127.0.0.1', '[::1]'].includes(hostname)) {
     return failed(
@@ -86,10 +95,7 @@ const explainFailure = async ({ url }: Vantage, details: string): Promise<CheckO
     );
   }
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
-  const addresses =
-    isIP(host) === 0
-      ? await resolveHost(host).catch(logAndReturn<string[]>(`Resolving ${host}`, []))
-      : [host];
+  const addresses = isIP(host) === 0 ? await resolveHost(deps, host) : [host];
   const fixNetwork =
     'sam deploy --save-params --parameter-overrides VantageSubnetIds=… VantageSecurityGroupIds=…   (docs/validators.md)';
   if (addresses.length === 0) {
@@ -122,7 +128,7 @@ const probeTarget = async (
   const label = `${redactUrl(vantage.url)}${users > 1 ? ` (used by ${users} validators)` : ''}`;
   const late = unknown('OutOfTime', `There was no time left to probe ${label}.`, checkAgain);
   let problem = '';
-  // Watch too is not troubled by one lost request.
+  // Watch also tolerates one lost request.
   for (const isRetry of [false, true]) {
     if (isRetry) await clock.sleep(retryMs);
     if (deadline.aborted) return late;
@@ -130,11 +136,12 @@ const probeTarget = async (
     if (result.head !== null) return passed(`${label} shows height ${result.head}.`);
     problem = result.sentence.replace(/\.$/, '');
   }
-  return explainFailure(vantage, `Lambda cannot use ${label}: ${problem}.`);
+  return explainFailure(deps, vantage, `Lambda cannot use ${label}: ${problem}.`);
 };
 
 const limitRows = (checks: readonly SelfTestCheck[]): SelfTestCheck[] =>
-  [...Map.groupBy(checks, ({ state }) => state).values()].flatMap((group) => {
+  [...new Set(checks.map(({ state }) => state))].flatMap((state) => {
+    const group = checks.filter((check) => check.state === state);
     const rest = group.slice(maxRows);
     const [first] = rest;
     if (!first || rest.length === 1) return group;
