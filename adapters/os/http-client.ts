@@ -9,7 +9,13 @@ import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from './clock.ts';
-import { isLoopback, readProxyEnv, type Environment } from './proxy.ts';
+import {
+  isLoopback,
+  lacksProxySupport,
+  proxyUnsupported,
+  readProxyEnv,
+  type Environment,
+} from './proxy.ts';
 
 /**
  * One HTTP exchange on a kept-alive connection, limited in time and size, without redirects. It
@@ -45,6 +51,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   [/^ECONNREFUSED$/, 'nothing listens on its port'],
   [/CERT|^UNABLE_TO_VERIFY/, 'its certificate is not trusted'],
   [/^(ERR_SSL|EPROTO$)/, 'its port does not speak this TLS'],
+  [/^ERR_PROXY_UNSUPPORTED$/, proxyUnsupported.reason],
   [/^ERR_PROXY/, 'the proxy did not connect to it'],
   [/^ERR_INVALID_CHAR$/, 'a header contains an invalid character'],
   [/^Z_/, 'its response cannot be decompressed'],
@@ -93,7 +100,10 @@ interface Agents {
   readonly https: HttpsAgent;
 }
 
-/** Selects the agent for a URL. This machine is never reached through a proxy. */
+/**
+ * Selects the agent for a URL. This machine is never reached through a proxy. The returned function
+ * throws for a URL that needs a proxy, if this Node cannot use one.
+ */
 export const createAgents = (env: Environment): ((url: URL) => HttpAgent) => {
   const create = (proxyEnv?: Record<string, string>): Agents => {
     const options = { keepAlive: true, timeout: idleMs, ...(proxyEnv && { proxyEnv }) };
@@ -102,9 +112,12 @@ export const createAgents = (env: Environment): ((url: URL) => HttpAgent) => {
   const direct = create();
   const proxyEnv = readProxyEnv(env);
   const remote = proxyEnv ? create(proxyEnv) : direct;
-  return ({ protocol, hostname }) => {
-    const agents = isLoopback(hostname) ? direct : remote;
-    return protocol === 'https:' ? agents.https : agents.http;
+  return (url) => {
+    if (lacksProxySupport(url, env)) {
+      throw Object.assign(new Error(proxyUnsupported.reason), { code: proxyUnsupported.code });
+    }
+    const agents = isLoopback(url.hostname) ? direct : remote;
+    return url.protocol === 'https:' ? agents.https : agents.http;
   };
 };
 
@@ -142,10 +155,10 @@ export const createSender = (env: Environment): Send => {
         const options = {
           method: body === undefined ? 'GET' : 'POST',
           headers: { 'accept-encoding': 'gzip', 'user-agent': 'Baton', ...headers },
-          agent: getAgent(url),
         };
         try {
-          call = (url.protocol === 'https:' ? requestByHttps : requestByHttp)(url, options);
+          const request = url.protocol === 'https:' ? requestByHttps : requestByHttp;
+          call = request(url, { ...options, agent: getAgent(url) });
         } catch (error) {
           fail(withReason(error));
           return;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readProxySetting } from './proxy.ts';
+import { lacksProxySupport, readProxySetting } from './proxy.ts';
 
 test.each([
   [{ https_proxy: 'http://proxy:3128' }, 'http://proxy:3128/'],
@@ -36,4 +36,21 @@ test.each([
   expect(setting.state).toBe('unusable');
   expect(JSON.stringify(setting)).toContain(reason);
   expect(JSON.stringify(setting)).not.toContain('secret');
+});
+
+test.each([
+  ['https://rpc.example.com', '', '20.19.0', true],
+  ['https://rpc.example.com', '', '22.20.0', true],
+  ['https://rpc.example.com', '', '22.21.0', false],
+  ['http://rpc.example.com', '', '20.19.0', false],
+  ['https://127.0.0.1:26657', '', '20.19.0', false],
+  ['https://rpc.example.com', '*', '20.19.0', false],
+  ['https://rpc.example.com', 'other.org, Example.com', '20.19.0', false],
+  ['https://rpc.example.com', '*.example.com', '20.19.0', false],
+  ['https://rpc.example.com:8443', 'rpc.example.com:8443', '20.19.0', false],
+  ['https://rpc.example.com', 'ample.com,', '20.19.0', true],
+  ['https://rpc.example.com.', '', '20.19.0', true],
+])('%s with no_proxy "%s" on Node %s lacks proxy support: %s', (url, noProxy, version, lacks) => {
+  const env = { HTTPS_PROXY: 'proxy:3128', no_proxy: noProxy };
+  expect(lacksProxySupport(new URL(url), env, version)).toBe(lacks);
 });

@@ -4,6 +4,7 @@ import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { requestLimits } from '../../adapters/aws/clients.ts';
 import type { AwsCredentials } from '../../adapters/aws/reach.ts';
 import { BatonError, type ErrorReason } from '../../core/errors.ts';
+import { lacksProxySupport, newerNodeForProxy } from '../../adapters/os/proxy.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { readDeployTarget, samconfigFile, type DeployTarget } from './samconfig.ts';
@@ -26,8 +27,9 @@ const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
       maxBytes: 1_000_000,
       fix: 'Give a file of NAME=value lines.',
     });
-    for (const [name, value] of Object.entries(parseEnv(text)))
-      if (isSetting(name)) env[name] = value;
+    // Line by line, because Node 20 loses the variable that follows a line of spaces.
+    const variables = text.split('\n').flatMap((line) => Object.entries(parseEnv(line.trim())));
+    for (const [name, value] of variables) if (isSetting(name)) env[name] = value;
   }
   // A shell keeps the line ends of a file from Windows, and `docker --env-file` keeps quotes.
   for (const name of Object.keys(env).filter(isSetting)) {
@@ -41,6 +43,22 @@ const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
     }
   }
   if (region !== undefined) env['AWS_REGION'] = region;
+};
+
+/** Otherwise the SDK would silently bypass the proxy. */
+const requireProxySupport = (region: string | undefined): void => {
+  const { env } = process;
+  const endpoint = env['AWS_ENDPOINT_URL_DYNAMODB'] ?? env['AWS_ENDPOINT_URL'];
+  const url = URL.parse(endpoint ?? `https://dynamodb.${region ?? 'us-east-1'}.amazonaws.com`);
+  if (url?.protocol !== 'https:' || !lacksProxySupport(url)) return;
+  throw new BatonError(
+    'InputInvalid',
+    `https_proxy is set, but Node ${process.versions.node} cannot use a proxy`,
+    {
+      field: 'https_proxy',
+      fix: `Install ${newerNodeForProxy}. To reach AWS directly instead, add amazonaws.com to no_proxy.`,
+    },
+  );
 };
 
 const newClient = (): CloudFormationClient => new CloudFormationClient(requestLimits(5_000));
@@ -204,6 +222,7 @@ export const loadSettings = async (
   const saved = await readDeployTarget();
   const region = (await findProfileRegion(options)) ?? saved.region;
   if (region) env['AWS_REGION'] = region;
+  requireProxySupport(region);
   const usesVariables =
     options.stack === undefined &&
     ['BATON_TABLE', ...requiredVariables].some((name) => env[name] !== undefined);

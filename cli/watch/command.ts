@@ -1,6 +1,9 @@
 import { setFlagsFromString } from 'node:v8';
 import { Option } from 'commander';
+import { lacksProxySupport, proxyUnsupported } from '../../adapters/os/proxy.ts';
 import { collect, type Program, type RunOffline } from '../program/action.ts';
+
+const anyRemoteUrl = new URL('https://alerts.invalid');
 
 const onceHelp = `
 Exit codes of --once:
@@ -50,6 +53,10 @@ export const registerWatch = (program: Program, runOffline: RunOffline): void =>
     .action(
       runOffline(async (output, file, options) => {
         limitHeapGrowth();
+        // Otherwise the first real alert would be the first request to fail.
+        if (options.alerts !== undefined && lacksProxySupport(anyRemoteUrl)) {
+          output.progress(`! Alerts may not be delivered: ${proxyUnsupported.reason}.`);
+        }
         const { watch } = await import('./watch.ts');
         return watch(output, file, { ...options, ...program.opts() });
       }),
