@@ -11,8 +11,11 @@ import {
 } from '@aws-sdk/client-dynamodb';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import dynalite from 'dynalite';
+import db, { type Store, type TableRecord } from 'dynalite/db/index.js';
+import deleteItem from 'dynalite/validations/deleteItem.js';
+import putItem from 'dynalite/validations/putItem.js';
+import updateItem from 'dynalite/validations/updateItem.js';
 import { Server, type IncomingMessage } from 'node:http';
-import { createRequire } from 'node:module';
 import { systemClock } from '../adapters/os/clock.ts';
 import { closeServer, listen } from './loopback.ts';
 
@@ -20,29 +23,6 @@ import { closeServer, listen } from './loopback.ts';
  * An in-process DynamoDB: dynalite, patched to return the old item for a refused write (ALL_OLD).
  */
 
-interface ConditionError extends Error {
-  body?: { Item?: unknown };
-}
-type CheckConditional = (
-  data: Record<string, unknown>,
-  existing: unknown,
-) => ConditionError | null | undefined;
-interface Validation {
-  types: Record<string, unknown>;
-}
-type TableRecord = Record<string, unknown>;
-interface Store {
-  tableDb: {
-    get: (name: string, done: (error: Error | null, found: TableRecord) => void) => void;
-    put: (name: string, table: TableRecord, done: (error: Error | null) => void) => void;
-  };
-}
-interface Database {
-  checkConditional: CheckConditional;
-  create: (options: unknown) => Store;
-}
-
-const require = createRequire(import.meta.url);
 const field = 'ReturnValuesOnConditionCheckFailure';
 let isPatched = false;
 let latestStore: Store | undefined;
@@ -50,7 +30,6 @@ let latestStore: Store | undefined;
 const patchDynalite = (): void => {
   if (isPatched) return;
   isPatched = true;
-  const db = require('dynalite/db') as Database;
   const originalCheck = db.checkConditional;
   db.checkConditional = (data, existing) => {
     const error = originalCheck(data, existing);
@@ -59,8 +38,7 @@ const patchDynalite = (): void => {
   };
   const { create } = db;
   db.create = (options) => (latestStore = create(options));
-  for (const action of ['putItem', 'updateItem', 'deleteItem']) {
-    const { types } = require(`dynalite/validations/${action}`) as Validation;
+  for (const { types } of [putItem, updateItem, deleteItem]) {
     types[field] = { type: 'String', enum: ['ALL_OLD', 'NONE'] };
   }
 };

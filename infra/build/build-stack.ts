@@ -1,3 +1,4 @@
+import type { Plugin } from 'esbuild';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseDocument } from 'yaml';
@@ -11,7 +12,7 @@ import { bundleGuard } from './bundle-guard.ts';
  * Writes a folder that is ready for `sam deploy`. Its template points at prebuilt bundles, so it
  * needs no `sam build`.
  */
-export const buildStack = async (folder: string): Promise<void> => {
+export const buildStack = async (folder: string, plugins: Plugin[] = []): Promise<void> => {
   rmSync(folder, { recursive: true, force: true });
   const template = parseDocument(readFileSync(templateFile, 'utf8'), { logLevel: 'error' });
   const { functions } = loadDeployment(templateFile, {
@@ -23,6 +24,7 @@ export const buildStack = async (folder: string): Promise<void> => {
   await bundleFunctions(
     functions.map((deployed) => ({ ...deployed, build: { ...deployed.build, Sourcemap: false } })),
     join(folder, 'functions'),
+    plugins,
   );
   template.deleteIn(['Globals', 'Function', 'CodeUri']);
   for (const {
@@ -53,5 +55,5 @@ export const buildStack = async (folder: string): Promise<void> => {
   for (const path of ['documents', 'templates', 'build/node-sums.txt']) {
     cpSync(join(root, 'infra', path), join(folder, basename(path)), { recursive: true });
   }
-  await bundleGuard({ outdir: join(folder, 'guard') });
+  await bundleGuard({ outdir: join(folder, 'guard'), plugins });
 };

@@ -1,4 +1,4 @@
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stateFormat } from '../../guard/version.ts';
+import { polyfillsFile } from './built.ts';
 import { addNote } from './elf-note.ts';
 
 /**
@@ -30,6 +31,7 @@ export interface GuardBuild {
   readonly outdir: string;
   /** The Node binary to build a single executable from. Without it, no executable is built. */
   readonly node?: string | undefined;
+  readonly plugins?: Plugin[];
 }
 
 const git = (...args: readonly string[]): string | null => {
@@ -77,7 +79,12 @@ const requirePublished = (node: string): void => {
   );
 };
 
-const bundle = async (outfile: string, format: 'esm' | 'cjs', version: string): Promise<void> => {
+const bundle = async (
+  outfile: string,
+  format: 'esm' | 'cjs',
+  version: string,
+  plugins: Plugin[] = [],
+): Promise<void> => {
   await build({
     entryPoints: [join(root, 'guard', 'main.ts')],
     outfile,
@@ -86,6 +93,8 @@ const bundle = async (outfile: string, format: 'esm' | 'cjs', version: string): 
     platform: 'node',
     target: 'node22',
     format,
+    inject: [polyfillsFile],
+    plugins,
     define: { BATON_GUARD_VERSION: JSON.stringify(version) },
     ...(format === 'esm'
       ? {
@@ -158,12 +167,12 @@ const listFiles = (folder: string): string[] =>
     .sort();
 
 /** @returns the SHA-256 of SHA256SUMS, which identifies the whole build. */
-export const bundleGuard = async ({ outdir, node }: GuardBuild): Promise<string> => {
+export const bundleGuard = async ({ outdir, node, plugins }: GuardBuild): Promise<string> => {
   if (node !== undefined) requirePublished(node);
   rmSync(outdir, { recursive: true, force: true });
   mkdirSync(outdir, { recursive: true });
   const version = formatVersion();
-  await bundle(join(outdir, 'guard.mjs'), 'esm', version);
+  await bundle(join(outdir, 'guard.mjs'), 'esm', version, plugins);
   if (node !== undefined) await buildExecutable(join(outdir, 'baton-guard'), node, version);
   cpSync(findBlstBinary(), join(outdir, 'blst.node'));
   cpSync(join(root, 'guard', 'install.sh'), join(outdir, 'install.sh'));

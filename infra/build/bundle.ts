@@ -1,4 +1,4 @@
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { join } from 'node:path';
 import { root } from '../../adapters/os/installation.ts';
 import { loadDeployment, type Bundle, type DeployedFunction } from '../../local/deployment.ts';
@@ -23,6 +23,7 @@ const parseAssignment = (text: string): Record<string, string> => {
 export const bundleFunctions = async (
   functions: readonly DeployedFunction[],
   outdir = join(root, '.cache', 'bundles'),
+  plugins: Plugin[] = [],
 ): Promise<Bundle[]> => {
   const settings = getSharedBuildProperties(functions);
   const extension = getBundleExtension(settings);
@@ -42,6 +43,7 @@ export const bundleFunctions = async (
     minify: settings.Minify,
     mainFields: settings.MainFields.split(','),
     banner: parseAssignment(settings.Banner[0]),
+    plugins,
     logLevel: 'warning',
   });
   return findBundles(functions, outdir);

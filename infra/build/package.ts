@@ -1,36 +1,33 @@
-import { transform } from 'esbuild';
 import { compile } from 'json-schema-to-typescript';
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { root, version } from '../../adapters/os/installation.ts';
 import { buildStack } from './build-stack.ts';
+import { bundlePrograms } from './bundle-programs.ts';
+import { findLibraries, formatNotices, recordBundledFiles, requireShippable } from './libraries.ts';
 
-/**
- * Builds dist/package: every module that the command line imports, compiled to JavaScript in the
- * same folder layout, plus the files that those modules read.
- */
+/** Builds dist/package: the bundled programs, the files that they read, and the stack to eject. */
 
 const out = join(root, 'dist', 'package');
-const programs = [
-  'cli/baton.ts',
-  'guard/main.ts',
-  'local/node/supervisor.ts',
-  'local/ticker/tickd.ts',
-];
-/** These modules need esbuild. The package contains their output and never loads them. */
-const checkoutOnly = ['infra/build/bundle.ts', 'infra/build/build-stack.ts'];
-const assets = [
+const noticesFile = 'THIRD-PARTY-NOTICES.txt';
+
+const listAssets = (): string[] => [
   'template.yaml',
   'statemachines',
   'infra/documents',
   'docs/runbooks',
-  'functions/console/client.mjs',
-  'cli/cost/prices.json',
-  'cli/watch/baton-watch.service',
-  'local/lambda/bootstrap.mjs',
-  'local/node/systemctl.mjs',
-  'local/slack/page',
-  'local/ticker/tickctl.mjs',
+  ...globSync('{cli,functions,local}/**', {
+    cwd: root,
+    exclude: ['**/*.{ts,md}', '**/fixtures/**', 'cli/bin.js', 'local/**/*.mjs'],
+  }).filter((path) => statSync(join(root, path)).isFile()),
 ];
 
 const readJson = (path: string): Record<string, object> =>
@@ -39,31 +36,6 @@ const readJson = (path: string): Record<string, object> =>
 const write = (path: string, text: string): void => {
   mkdirSync(dirname(join(out, path)), { recursive: true });
   writeFileSync(join(out, path), text);
-};
-
-const compileModules = async (): Promise<void> => {
-  const dependencies = Object.keys(readJson('package.json')['dependencies'] ?? {});
-  const isInstalled = (name: string): boolean =>
-    name.startsWith('node:') ||
-    dependencies.some((dependency) => `${name}/`.startsWith(`${dependency}/`));
-  const reached = new Set(programs);
-  for (const file of reached) {
-    const { code } = await transform(readFileSync(join(root, file), 'utf8'), {
-      loader: 'ts',
-      target: 'node22',
-    });
-    const imports = /(?<=^(?:import .*|export .*|\}) from "|\bimport\(")[^"]+/gm;
-    const built = code.replaceAll(imports, (name) => {
-      if (isInstalled(name)) return name;
-      if (!name.startsWith('.')) {
-        throw new Error(`${file} imports ${name}, which is no dependency of the package`);
-      }
-      const target = join(dirname(file), name);
-      if (!checkoutOnly.includes(target)) reached.add(target);
-      return name.replace(/\.ts$/, '.js');
-    });
-    write(file.replace(/\.ts$/, '.js'), built);
-  }
 };
 
 /** Programs rely on every validator of a `ValidatorsFile` having `nodes`. `AnyValidatorsFile` need not. */
@@ -94,7 +66,38 @@ const compileTypes = async (): Promise<void> => {
   write('types.d.ts', types.join('\n'));
 };
 
+const writeNotices = (bundledFiles: Iterable<string>): void => {
+  // The guard carries this package's native library.
+  const blst = join(root, 'node_modules', '@chainsafe', 'blst', 'index.js');
+  const libraries = findLibraries([...bundledFiles, blst]);
+  libraries.forEach(requireShippable);
+  const notices = formatNotices(libraries);
+  write(noticesFile, notices);
+  write(join('stack', noticesFile), notices);
+};
+
+const report = (line: string): void => {
+  process.stdout.write(`baton: ${line}\n`);
+};
+
+const bundledFiles = new Set<string>();
+const plugins = [recordBundledFiles(bundledFiles)];
+
+report('building the package');
 rmSync(out, { recursive: true, force: true });
 write('package.json', `${JSON.stringify({ type: 'module', version: version() })}\n`);
-for (const path of assets) cpSync(join(root, path), join(out, path), { recursive: true });
-await Promise.all([compileModules(), compileTypes(), buildStack(join(out, 'stack'))]);
+for (const path of listAssets()) cpSync(join(root, path), join(out, path), { recursive: true });
+const steps = Object.entries({
+  'the command line': bundlePrograms(out, plugins),
+  'the functions and the guard': buildStack(join(out, 'stack'), plugins),
+  'the types': compileTypes(),
+});
+let done = 0;
+await Promise.all(
+  steps.map(async ([name, step]) => {
+    await step;
+    done += 1;
+    report(`[${done}/${steps.length}] built ${name}`);
+  }),
+);
+writeNotices(bundledFiles);

@@ -1,0 +1,111 @@
+import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { root, toBundleName } from '../../adapters/os/installation.ts';
+import { polyfillsFile } from './built.ts';
+import { oldestNode } from './libraries.ts';
+
+/**
+ * Bundles the command line, and the programs that it starts, with their libraries. They share chunks,
+ * and each `import()` becomes a chunk of its own, so a command loads only what it uses.
+ */
+
+/** These modules need esbuild. The package contains their output and never loads them. */
+const checkoutOnly = /\/infra\/build\/(bundle|build-stack)\.ts$/;
+
+const commonOptions = {
+  absWorkingDir: root,
+  bundle: true,
+  platform: 'node',
+  target: `node${oldestNode}`,
+  format: 'esm',
+  // Only ES modules can be tree-shaken.
+  mainFields: ['module', 'main'],
+  // Names stay, so that stack traces remain readable.
+  minifySyntax: true,
+  minifyWhitespace: true,
+  lineLimit: 200,
+  logLevel: 'warning',
+  // Otherwise it would fail only when it is reached on Node 20.
+  logOverride: { 'unsupported-regexp': 'error' },
+  // Node 20 has them. esbuild assumes not, because it lacks the latest Unicode scripts.
+  supported: { 'regexp-unicode-property-escapes': true },
+} as const satisfies BuildOptions;
+
+const listPrograms = (): string[] => {
+  const started = globSync('{cli,local}/**/*.ts', { cwd: root })
+    .filter((file) => !file.endsWith('.test.ts'))
+    .flatMap(
+      (file) => readFileSync(join(root, file), 'utf8').match(/(?<=programFile\(')[^']+/g) ?? [],
+    );
+  return [...new Set(['cli/baton.ts', ...started])];
+};
+
+/** A module finds its files beside itself, and the package keeps those in the checkout's layout. */
+const keepSourceFolders: Plugin = {
+  name: 'keep-source-folders',
+  setup: (bundler) => {
+    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      const folder = JSON.stringify(join('..', relative(root, dirname(path))));
+      const contents = source.replaceAll(
+        'import.meta.dirname',
+        `require('node:path').join(import.meta.dirname, ${folder})`,
+      );
+      return { contents, loader: 'ts' };
+    });
+    bundler.onResolve({ filter: /\/(bundle|build-stack)\.ts$/ }, ({ path, resolveDir }) =>
+      checkoutOnly.test(join(resolveDir, path)) ? { path, external: true } : undefined,
+    );
+  },
+};
+
+const bundleDynalite: Plugin = {
+  name: 'bundle-dynalite',
+  setup: (bundler) => {
+    // Its native store for disks. Baton keeps the table in memory.
+    bundler.onResolve({ filter: /^level$/ }, ({ path }) => ({ path, namespace: 'unused' }));
+    bundler.onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: '' }));
+    // esbuild resolves a computed `require` only if it has the file's extension.
+    bundler.onLoad({ filter: /[\\/]dynalite[\\/]index\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replaceAll("/' + action)", "/' + action + '.js')"),
+    }));
+  },
+};
+
+/** @param lib the path from the bundle to the folder `lib`. */
+const createBanner = (lib: string): { js: string } => ({
+  js: [
+    `import '${lib}/polyfills.js';`,
+    "import { createRequire as __createRequire } from 'node:module';",
+    'const require = __createRequire(import.meta.url);',
+  ].join('\n'),
+});
+
+/** @param out the package's root. */
+export const bundlePrograms = async (out: string, plugins: Plugin[]): Promise<void> => {
+  const outdir = join(out, 'lib');
+  await Promise.all([
+    build({ ...commonOptions, entryPoints: [polyfillsFile], outdir }),
+    build({
+      ...commonOptions,
+      entryPoints: listPrograms().map((file) => ({ in: file, out: toBundleName(file) })),
+      outdir,
+      splitting: true,
+      banner: createBanner('.'),
+      // cli/bin.js calls `main` itself.
+      define: { 'import.meta.main': 'false' },
+      plugins: [keepSourceFolders, bundleDynalite, ...plugins],
+    }),
+    // The simulation starts these by their path, so they keep it.
+    ...globSync('local/**/*.mjs', { cwd: root }).map((file) =>
+      build({
+        ...commonOptions,
+        entryPoints: [file],
+        outfile: join(out, file),
+        banner: createBanner(relative(dirname(file), 'lib')),
+        plugins,
+      }),
+    ),
+  ]);
+};
