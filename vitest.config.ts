@@ -85,6 +85,8 @@ export default defineConfig({
         test: {
           name: 'package',
           include: ['test/infra/package/*.package.test.ts'],
+          // Each file builds the package in the checkout.
+          fileParallelism: false,
           testTimeout: 900_000,
           hookTimeout: 600_000,
         },

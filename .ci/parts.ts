@@ -125,9 +125,9 @@ export const defaultParts: readonly CiPart[] = [
   },
   {
     name: 'types',
-    description: 'the types of the source',
+    description: 'the types of the source, for Node 24 and Node 20',
     needs: [],
-    jobs: [lowPriority(npm('types'))],
+    jobs: [lowPriority(npm('types')), lowPriority(npm('types:node20'))],
   },
   {
     name: 'deploy',
@@ -142,6 +142,13 @@ export const defaultParts: readonly CiPart[] = [
     jobs: [{ command: npm('rig', "--only 'validator dies'"), output: /"controlsFired":1,/ }],
   },
   { name: 'drill', description: "the README's drill", needs: [], jobs: [drill('')] },
+  {
+    name: 'tarball',
+    description: 'the tarball on the oldest Node: drill, watch and local, outside the checkout',
+    needs: [],
+    // Alone, because `npm pack` edits package.json for a moment.
+    jobs: [{ ...alone(npm('test:package', 'oldest-node')), vitest: true }],
+  },
 ];
 
 export const fullParts: readonly CiPart[] = [
@@ -171,9 +178,9 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'package',
-    description: 'the package, installed from a tarball and a git URL',
+    description: 'the package from a tarball and a git URL, on Node 20, 22 and 24',
     needs: ['zsh', 'fish'],
-    jobs: [{ command: npm('test:package'), vitest: true }],
+    jobs: [{ ...alone(npm('test:package')), vitest: true }],
   },
   {
     name: 'rig-scenarios',

@@ -1,47 +1,28 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { cliJson } from '../../../cli/json/index.ts';
 import { loadDeployment } from '../../../local/deployment.ts';
 import { root, version } from '../../../adapters/os/installation.ts';
-import { systemClock } from '../../../adapters/os/clock.ts';
-import { closeServer, listen } from '../../../local/loopback.ts';
-import { PlainCometbft } from '../../support/plain-cometbft.ts';
-import { home, installNode, createShell, type Shell } from './installed.ts';
+import { oldestNode } from '../../../infra/build/libraries.ts';
+import { home, installNode, createShell, pack, type Shell } from './installed.ts';
+import { drillSucceeded, longPoll, startLocal, testMainCommands } from './main-commands.ts';
 
 /**
  * Installs Baton as a new user would. The git URL gives the committed code, and the tarball gives
- * the working tree.
+ * the working tree. oldest-node.package.test.ts has the tarball on Node 20.
  */
 
-const tarball = join(home, `baton-failover-${version()}.tgz`);
-const drillSucceeded = /fenced \(relinquished\).*Nobody signed twice.*It ended as it must/s;
-const longPoll = { timeout: 120_000, interval: 2_000 };
+const gitUrl = `'git+file://${root}'`;
+let tarball: string;
 let user: Shell;
 
 beforeAll(async () => {
-  await createShell('packer').runOrThrow(`cd '${root}' && npm pack --pack-destination '${home}'`);
-  user = createShell('user', await installNode(22));
+  tarball = await pack();
+  user = createShell('user', await installNode('22'));
   await user.runOrThrow(`npm install -g '${tarball}'`);
 });
 afterAll(() => rmSync(home, { recursive: true, force: true }));
-
-/** Starts a `baton local` line in a terminal of its own, and waits until it is up. */
-const startLocal = async ({ cwd, env }: Shell, line: string): Promise<string> => {
-  const child = spawn('bash', ['--norc', '-c', `exec ${line} 2>&1`], { cwd, env });
-  const ended = once(child, 'exit');
-  onTestFinished(async () => {
-    child.kill('SIGINT');
-    await ended;
-  });
-  let output = '';
-  child.stdout.on('data', (piece) => (output += String(piece)));
-  await vi.waitFor(() => expect(output).toContain('Ctrl-C ends everything'), longPoll);
-  return output;
-};
 
 describe('from the tarball, globally, on Node 22', () => {
   test('it contains no tests, and no TypeScript except its types', async () => {
@@ -50,29 +31,23 @@ describe('from the tarball, globally, on Node 22', () => {
       'package/dist/package/types.d.ts',
     ]);
   });
-  test('the drill runs', async () => {
-    expect(await user.runOrThrow('baton drill')).toMatch(drillSucceeded);
-  });
-  test('watch finds a validator, and its unit is where docs/watch.md says', async () => {
-    const chain = new PlainCometbft(systemClock);
-    const server = createServer(chain.handle);
-    onTestFinished(() => closeServer(server));
-    const target = `--rpc ${await listen(server)} --validator ${chain.members[0]?.address}`;
-    expect(await user.runOrThrow(`baton watch ${target} --once`)).toMatch(/ ok +healthy +active /);
+  testMainCommands(() => user);
+  test('the unit of baton watch is where docs/watch.md says', async () => {
     const manual = readFileSync(join(root, 'docs', 'watch.md'), 'utf8');
     const [unit] = /"\$\(npm root -g\)\S+"/.exec(manual) ?? [];
     expect(await user.runOrThrow(`cat ${unit}`)).toContain('baton watch /etc/baton-watch/');
   });
-  test('--help loads no library but commander', async () => {
-    const loaded = await user.runOrThrow(
-      `NODE_DEBUG=esm baton --help 2>&1 | grep -o 'failover/node_modules/[^/]*/' | sort -u`,
+  test('--help loads less than 300 kB of code', async () => {
+    const bytes = await user.runOrThrow(
+      `NODE_DEBUG=esm baton --help 2>&1 | grep -oP '(?<=file://)/\\S+/lib/[\\w-]+\\.js' | sort -u | xargs cat | wc -c`,
     );
-    expect(loaded).toBe('failover/node_modules/commander/\n');
+    expect(Number(bytes)).toBeGreaterThan(0);
+    expect(Number(bytes)).toBeLessThan(300_000);
     expect(await user.runOrThrow('baton --version')).toBe(`${version()}\n`);
   });
-  test('an older Node gets a clear error message', async () => {
-    const { code, output } = await user.run(`'${await installNode(18)}' bin/baton status`);
-    expect(output).toContain('Baton needs Node 22 or later');
+  test.each(['18', '20.18.3', '21'])('Node %s gets a clear error message', async (range) => {
+    const { code, output } = await user.run(`'${await installNode(range)}' bin/baton status`);
+    expect(output).toContain('Baton needs Node 20.19, or 22 or later');
     expect(code).toBe(2);
   });
   test.each([
@@ -166,37 +141,46 @@ describe('from the tarball, globally, on Node 22', () => {
   });
 });
 
-test('from a git URL, by npx, on this Node: the drill runs, and a fenced machine comes back', async () => {
-  const shell = createShell('git');
-  await shell.runOrThrow(`npm install 'git+file://${root}'`);
-  expect(await shell.runOrThrow('npx --no baton drill')).toMatch(drillSucceeded);
-
-  await startLocal(shell, 'node_modules/.bin/baton local');
-  const baton = (words: string): Promise<string> =>
-    shell.runOrThrow(`PATH=node_modules/.bin:$PATH; eval "$(baton local env)"; baton ${words}`);
-  const shows = (words: string, text: string): Promise<void> =>
-    vi.waitFor(async () => expect(await baton(words)).toContain(text), longPoll);
-  await baton('local break amber --how freeze');
-  await shows('approve hub-1 --profile alex', 'Approved');
-  await shows('history hub-1', 'SUCCEEDED');
-  await baton('local mend amber');
-  await baton('readmit hub-1 amber');
-  await shows('status hub-1', 'amber (i-00000001): gate closed');
-  const status = cliJson.local.options[0].parse(JSON.parse(await baton('local status --json')));
-  expect(status.validators.map(({ doubleSigned }) => doubleSigned)).toEqual([0, 0]);
-  expect(await (await fetch(status.page)).text()).toContain('hub-2');
-  expect((await fetch(status.slack)).status).toBe(200);
-  await baton('local stop');
-  expect(existsSync(status.folder)).toBe(false);
+describe('from the tarball, globally, on Node 24', () => {
+  let shell: Shell;
+  test('it installs without a warning', async () => {
+    shell = createShell('tarball-24');
+    expect(await shell.runOrThrow(`npm install -g '${tarball}'`)).not.toMatch(/warn/i);
+  });
+  testMainCommands(() => shell);
 });
 
-test('from a git URL, globally: the command in docs/install.md works, even after the shorter one failed', async () => {
-  const shell = createShell('global-git');
-  const url = `'git+file://${root}'`;
-  expect((await shell.run(`npm install -g ${url}`)).code).not.toBe(0);
+describe(`from a git URL, in a project, on Node ${oldestNode}`, () => {
+  let shell: Shell;
+  test('it installs, and shows the progress of one build on the terminal', async () => {
+    shell = createShell('git-20', await installNode(oldestNode));
+    const screen = await shell.runOrThrow(`script -qec "npm install ${gitUrl}" /dev/null`);
+    expect(screen.match(/baton: \[3\/3\] built/g)).toHaveLength(1);
+    expect(screen).not.toContain('EBADENGINE');
+    expect(await shell.runOrThrow('npx --no -- baton --version')).toBe(`${version()}\n`);
+  });
+  testMainCommands(() => shell);
+});
 
-  await shell.runOrThrow(`npm install -g "./$(npm pack --silent ${url})"`);
-  expect(
-    await shell.runOrThrow('baton eject out && baton cost out/validators.example.yaml'),
-  ).toContain('Together $');
+describe('from a git URL, globally, on Node 24', () => {
+  let shell: Shell;
+  test('the command in docs/install.md works and shows progress, even after the shorter one failed', async () => {
+    shell = createShell('git-24');
+    const refused = await shell.run(`npm install -g ${gitUrl}`);
+    expect(refused.output).toContain('next: npm install -g "./$(npm pack --silent GIT-URL)"');
+    expect(refused.code).not.toBe(0);
+
+    const output = await shell.runOrThrow(`npm install -g "./$(npm pack --silent ${gitUrl})"`);
+    expect(output).toContain('baton: [3/3] built');
+    expect(output).not.toMatch(/warn/i);
+  });
+  testMainCommands(() => shell);
+});
+
+test(`a fresh clone on Node ${oldestNode}: npm ci prints no warning, and the drill runs`, async () => {
+  const shell = createShell('clone', await installNode(oldestNode));
+  const output = await shell.runOrThrow(`git clone -q '${root}' baton && cd baton && npm ci`);
+  expect(output).toContain('baton: [3/3] built');
+  expect(output).not.toMatch(/warn/i);
+  expect(await shell.runOrThrow('cd baton && npm run drill')).toMatch(drillSucceeded);
 });

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { root } from '../../../adapters/os/installation.ts';
+import { root, version } from '../../../adapters/os/installation.ts';
 
 /**
  * A user's shell outside the checkout: one Node version, no AWS settings, and none of the test
@@ -38,7 +38,7 @@ export const createShell = (name: string, node = process.execPath): Shell => {
     .filter((folder) => !folder.startsWith(root));
   const env = {
     ...Object.fromEntries(Object.entries(process.env).filter(([variable]) => !isForeign(variable))),
-    PATH: [join(cwd, 'bin'), ...path].join(delimiter),
+    PATH: [join(cwd, 'bin'), join(cwd, 'node_modules', '.bin'), ...path].join(delimiter),
     npm_config_prefix: cwd,
     BATON_LOCAL_DIR: join(cwd, 'local'),
     AWS_EC2_METADATA_DISABLED: 'true',
@@ -62,10 +62,19 @@ export const createShell = (name: string, node = process.execPath): Shell => {
   return { cwd, env, run: type, runOrThrow: must };
 };
 
-/** Installs a Node of this major version from the registry. */
-export const installNode = async (major: number): Promise<string> => {
-  const { cwd, runOrThrow: must } = createShell(`node-${major}`);
+/** Installs Node from the registry. @param range such as `22` or `20.19.0`. */
+export const installNode = async (range: string): Promise<string> => {
   const name = `node-${process.platform}-${process.arch}`;
-  await must(`npm install ${name}@${major}`);
-  return join(cwd, 'node_modules', name, 'bin', 'node');
+  const node = join(home, `node-${range}`, 'node_modules', name, 'bin', 'node');
+  if (!existsSync(node)) {
+    const install = `npm install --prefer-offline --no-bin-links ${name}@${range}`;
+    await createShell(`node-${range}`).runOrThrow(install);
+  }
+  return node;
+};
+
+/** Packs the working tree, and returns the tarball's path. */
+export const pack = async (): Promise<string> => {
+  await createShell('packer').runOrThrow(`cd '${root}' && npm pack --pack-destination '${home}'`);
+  return join(home, `baton-failover-${version()}.tgz`);
 };

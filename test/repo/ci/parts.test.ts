@@ -32,7 +32,7 @@ const ci = (args: string[], failing = 'nothing') => {
 describe('.ci/run', () => {
   test('starts with the quick tests and the searches', () => {
     expect(defaultParts.map(({ name }) => name).join(' ')).toBe(
-      'test integration explore sim fuzz slow lint types deploy rig drill',
+      'test integration explore sim fuzz slow lint types deploy rig drill tarball',
     );
   });
 
@@ -49,8 +49,12 @@ describe('.ci/run', () => {
 
   test('runs only the named parts', () => {
     const { status, stdout, calls } = ci(['types', 'fuzz']);
-    expect(calls.map((call) => call.split(' ')[2]).sort()).toEqual(['fuzz', 'types']);
-    expect([status, stdout.endsWith('\n2 passed, 0 failed\n')]).toEqual([0, true]);
+    expect(calls.map((call) => call.split(' ')[2]).sort()).toEqual([
+      'fuzz',
+      'types',
+      'types:node20',
+    ]);
+    expect([status, stdout.endsWith('\n3 passed, 0 failed\n')]).toEqual([0, true]);
   });
 
   test.each([
@@ -78,12 +82,7 @@ describe('.ci/run', () => {
     const commands = allParts
       .flatMap(({ jobs }) => jobs.filter(({ vitest }) => vitest))
       .map(({ command }) => scripts[/\btest[:\w]*/.exec(command)?.[0] ?? ''] ?? command);
-    expect(
-      commands
-        .join(' ')
-        .match(/(?<=--project )\w+/g)
-        ?.sort(),
-    ).toEqual(
+    expect([...new Set(commands.join(' ').match(/(?<=--project )\w+/g))].sort()).toEqual(
       read('vitest.config.ts')
         .match(/(?<=name: ')\w+/g)
         ?.sort(),

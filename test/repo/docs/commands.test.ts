@@ -79,6 +79,7 @@ describe('scripts that the documents name', () => {
     template: 'infra/stack/template.test.ts',
     // `npm run lint` calls it.
     'lint:imports': '.dependency-cruiser.js',
+    lock: 'infra/build/lock.test.ts',
     schema: 'test/repo/docs/schema.test.ts',
     cost: 'test/repo/docs/cost.test.ts',
     // CI runs this script's two projects as separate parts.
