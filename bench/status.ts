@@ -2,17 +2,22 @@ import { execFile } from 'node:child_process';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { promisify } from 'node:util';
+import { parseArgs, promisify } from 'node:util';
 import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { systemClock as clock } from '../adapters/os/clock.ts';
 import { root } from '../adapters/os/installation.ts';
 import { makeLargeFleet } from '../test/support/large-fleet.ts';
+import { getRange } from './figures.ts';
 
-/** Times the built `baton status` from start to exit, against a table that takes 20 ms per call. */
+/**
+ * Times the built `baton status` against a table that takes 20 ms per call. `--node FILE` runs it on
+ * another Node.
+ */
 
 const callMs = durationMs(20);
-const runs = 5;
+const runs = 9;
+const { node = process.execPath } = parseArgs({ options: { node: { type: 'string' } } }).values;
 
 interface DynamoRequest {
   readonly Key?: { readonly pk: { readonly S: string } };
@@ -51,28 +56,52 @@ const env = {
   BATON_STATE_MACHINE: 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
 };
 
-const medianMs = async (count: number): Promise<number> => {
-  const times: number[] = [];
-  for (let run = 0; run < runs; run += 1) {
-    items = makeLargeFleet(count, clock.epochMs());
-    Object.assign(counts, { calls: 0, keys: 0 });
-    const startedMs = clock.monotonicMs();
-    const { stdout } = await promisify(execFile)(
-      process.execPath,
-      [join(root, 'cli', 'bin.js'), 'status'],
-      { env },
-    );
-    times.push(clock.monotonicMs() - startedMs);
-    if (!stdout.startsWith(count === 1 ? 'hub-1 is down' : `12 of ${count}`)) {
-      throw new Error(stdout);
-    }
-  }
-  return Math.round(times.sort((a, b) => a - b)[(runs - 1) / 2] ?? 0);
+interface Timing {
+  readonly wallMs: number;
+  /** User and system time of all threads. Other load on the machine changes it little. */
+  readonly cpuMs: number;
+}
+
+const timeNode = async (args: readonly string[], expected: string): Promise<Timing> => {
+  const { stdout, stderr } = await promisify(execFile)(
+    '/bin/bash',
+    ['--norc', '-c', 'TIMEFORMAT="%3R %3U %3S"; time "$@"', 'bash', node, ...args],
+    { env },
+  );
+  const times = /^(\S+) (\S+) (\S+)\n$/.exec(stderr)?.slice(1);
+  if (!times || !stdout.startsWith(expected)) throw new Error(stdout + stderr);
+  const [wallMs = 0, userMs = 0, systemMs = 0] = times.map((seconds) => Number(seconds) * 1_000);
+  return { wallMs, cpuMs: userMs + systemMs };
 };
 
-const singleMs = await medianMs(1);
-const fleetMs = await medianMs(500);
-process.stdout.write(
-  `1 validator: ${singleMs} ms. 500 validators: ${fleetMs} ms, ${(fleetMs / singleMs).toFixed(1)} times as long; ${counts.keys} keys in ${counts.calls} calls.\n`,
-);
+const timeStatus = (count: number): Promise<Timing> => {
+  items = makeLargeFleet(count, clock.epochMs());
+  Object.assign(counts, { calls: 0, keys: 0 });
+  const expected = count === 1 ? 'hub-1 is down' : `12 of ${count}`;
+  return timeNode([join(root, 'cli', 'bin.js'), 'status'], expected);
+};
+
+const median = (timings: readonly Timing[], field: keyof Timing): number =>
+  Math.round(getRange(timings.map((timing) => timing[field]))?.median ?? 0);
+
+const bare: Timing[] = [];
+const single: Timing[] = [];
+const fleet: Timing[] = [];
+for (let run = 0; run < runs; run += 1) {
+  bare.push(await timeNode(['--eval', ''], ''));
+  single.push(await timeStatus(1));
+  fleet.push(await timeStatus(500));
+}
+for (const [name, timings] of Object.entries({
+  'Node alone': bare,
+  '1 validator': single,
+  '500 validators': fleet,
+})) {
+  const cpuMs = median(timings, 'cpuMs');
+  const ratio = (cpuMs / median(bare, 'cpuMs')).toFixed(1);
+  process.stdout.write(
+    `${name}: ${cpuMs} ms of CPU, ${ratio} times Node alone; ${median(timings, 'wallMs')} ms from start to exit.\n`,
+  );
+}
+process.stdout.write(`500 validators read ${counts.keys} keys in ${counts.calls} calls.\n`);
 await closeServer(server);
