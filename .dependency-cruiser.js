@@ -9,7 +9,7 @@ const layers = {
   guard: ['core', 'adapters', 'chains'],
   local: ['core', 'adapters', 'chains', 'functions'],
   infra: ['core', 'adapters', 'guard', 'local'],
-  cli: ['core', 'adapters', 'chains', 'functions', 'local', 'infra'],
+  cli: ['core', 'adapters', 'chains', 'functions', 'guard', 'local', 'infra'],
 };
 
 /** Subfolders from the bottom up. Each imports only those before it. '' is the folder's own files. */
@@ -110,6 +110,11 @@ export default {
       'real-commands-avoid-the-simulation',
       { path: '^cli/', pathNot: [tests, '^cli/(local|cost|eject)/', '^cli/drill/(?!real[.]ts)'] },
       { path: '^(local|infra)/' },
+    ),
+    forbid(
+      'commands-share-only-the-file-of-the-guard',
+      { path: '^cli/' },
+      { path: '^guard/', pathNot: '^guard/config[.]ts$' },
     ),
     // The IAM simulator is under the AGPL, so nothing that ships may depend on it.
     forbid(

@@ -1,8 +1,10 @@
 import * as z from 'zod';
 import { getChain } from '../../chains/registry.ts';
+import { formatPosition } from '../../core/config/field-error.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseFields } from '../../core/config/parse-fields.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
+import { validateGuardConfig } from '../../guard/config.ts';
 import { unit } from '../init/answers.ts';
 import { guardFilePath, listPlaceholders } from '../init/next-steps.ts';
 import { readYaml } from '../shared/yaml.ts';
@@ -10,9 +12,12 @@ import type { NodeEntry } from './entries.ts';
 
 export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: string };
 
+/** `baton node add` replaces these fields, so their values in the file do not matter. */
+const stackSettings = { region: 'us-east-1', table: 'table', keyId: 'key', build: 'build' };
+
 /**
- * Reads the guard configuration that `baton init` wrote. The guard validates the rest on its node.
- * @throws BatonError ConfigInvalid if it is missing, or still contains a placeholder.
+ * Reads the guard configuration that `baton init` wrote, and validates it as its guard will.
+ * @throws BatonError ConfigInvalid if it is missing, invalid, or still contains a placeholder.
  */
 export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntry): GuardFile => {
   const file = guardFilePath(validatorsFile, config.id, node.name);
@@ -24,8 +29,10 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
   });
   return readYaml(text, file, (value) => {
     const unfilled = listPlaceholders(config, node, value);
-    if (unfilled.length > 0) {
-      throw new BatonError('ConfigInvalid', `${file} still holds ${unfilled.join(', ')}`, {
+    const [first] = unfilled;
+    if (first !== undefined) {
+      const position = formatPosition(file, text, Math.max(0, text.indexOf(first)));
+      throw new BatonError('ConfigInvalid', `${position}: it still holds ${unfilled.join(', ')}`, {
         field: 'guards',
         fix: 'Replace each word in CAPITALS, then run it again.',
       });
@@ -35,6 +42,7 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
       value,
       { what: file, code: 'ConfigInvalid' },
     );
+    validateGuardConfig({ ...(value as GuardFile), ...stackSettings, node: node.id }, file);
     return value as GuardFile;
   });
 };
