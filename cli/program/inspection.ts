@@ -131,7 +131,7 @@ export const registerInspection = (program: Program, run: Run, runOffline: RunOf
   program
     .command('explain <execution> [validator]')
     .description(
-      'show what an execution did and why; `explain policy` and `explain gates` show how Baton would assess a failover now',
+      'show what an execution, or a validator’s last one, did and why; `explain policy` and `explain gates` show how Baton would assess a failover now',
     )
     .action(
       run(async (context, name, validator) => {

@@ -12,6 +12,7 @@ import {
   useCli,
   expectError,
 } from '../../support/cli-harness.ts';
+import { run } from '../../support/core.ts';
 
 useCli();
 
@@ -127,5 +128,36 @@ describe('history', () => {
         fix: 'Give a whole number from 1 to 50.',
       });
     }
+  });
+});
+
+describe('explain with a validator', () => {
+  const failed = { found: { status: 'FAILED', error: 'Denied', startedMs: 1 }, events: [] };
+
+  test('explains its last attempt, also if that moved nothing', async () => {
+    await enrolled();
+    await records().addHistory(hub, { execution: 'hub-1.t1.a', atMs });
+    executions.set('hub-1.t1.a', failed).set('hub-1.t2.b', failed);
+    expect(await baton('explain', 'hub-1')).toBe(0);
+    expect(printedJson).toMatchObject({ execution: 'hub-1.t1.a' });
+    await records().journal.recordAttempt(hub, {
+      execution: run('hub-1.t2.b'),
+      startedMs: atMs + 1,
+      askedBy: 'Watch',
+      reason: 'failing',
+    });
+    expect(await baton('explain', 'hub-1')).toBe(0);
+    expect(printedJson).toMatchObject({ execution: 'hub-1.t2.b', error: 'Denied' });
+  });
+  test('says so if there was none, or if the validator is unknown', async () => {
+    await enrolled();
+    expect(await baton('explain', 'hub-1')).toBe(2);
+    expectError({ message: 'no failover of hub-1 has been tried yet' });
+    expect(await baton('explain', 'hub-9')).toBe(2);
+    expectError({ code: 'ValidatorUnknown' });
+  });
+  test('an execution with such a name comes first', async () => {
+    executions.set('by-hand', failed);
+    expect(await baton('explain', 'by-hand')).toBe(0);
   });
 });
