@@ -43,7 +43,10 @@ export interface Chain extends ChainRules {
    * configuration does not determine it. Accepts `chain` from either configuration file.
    */
   readonly getPublicKey: (chain: ChainConfig) => string | null;
-  /** What `baton init` writes. Upper-case words are placeholders for values that it cannot know. */
+  /**
+   * What `baton init` writes. Upper-case words are placeholders, which the answers to
+   * cli/init/guard-prompts.ts replace.
+   */
   readonly setup: {
     readonly node: (
       chain: ChainConfig,

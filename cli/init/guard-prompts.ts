@@ -8,7 +8,8 @@ import { node as solana } from '../../chains/solana/config.ts';
 import { node as systemd } from '../../chains/systemd/config.ts';
 import { isRecord } from '../../core/config/chain-rules.ts';
 import type { ChainConfig, Vantage } from '../../core/config/config.ts';
-import { toBaseUrl } from '../../core/config/vantage.ts';
+import { listVantageWarnings, toBaseUrl } from '../../core/config/vantage.ts';
+import { durationMs } from '../../core/safety/time.ts';
 import { feeRecipients, socket, unitAnswer, type InstallAnswers } from './answers.ts';
 import { proposeSocket, proposeUnit, type GuardSettings } from './guard-settings.ts';
 import type { LookupDeps } from './lookup.ts';
@@ -170,11 +171,11 @@ const askSolana = async (session: Session): Promise<ChainAnswers> => {
 const nearValidators = z.object({
   current_validators: z.array(z.object({ account_id: z.string(), public_key: z.string() })),
 });
-const requestMs = 10_000;
+const requestMs = durationMs(10_000);
 
 /** @returns undefined if the pool has no seat, or no endpoint responds. */
 const findNearKey = async ({ deps, chain, vantages }: Session): Promise<string | undefined> => {
-  const signal = AbortSignal.timeout(requestMs);
+  const signal = deps.clock.timeout(requestMs);
   const query = async (vantage: Vantage): Promise<z.infer<typeof nearValidators>> =>
     nearValidators.parse(
       await createRpc(deps.connect(vantage))(
@@ -226,6 +227,9 @@ const askSessionKeys = async (terminal: Terminal, owner: string): Promise<GuardS
   return { sessionKeys, babeKey };
 };
 
+const needsNoSecret = (vantage: Vantage): boolean =>
+  vantage.auth === undefined && listVantageWarnings({ vantages: [vantage] }).length === 0;
+
 const askPolkadot = async (session: Session): Promise<ChainAnswers> => {
   const { terminal, chain, vantages, ask } = session;
   if (chain['mode'] === 'insert-key') {
@@ -236,7 +240,7 @@ const askPolkadot = async (session: Session): Promise<ChainAnswers> => {
     help: 'While a node is stopped, its guard reads the chain from another endpoint, to learn when the node may start.',
     text: 'That endpoint',
     schema: polkadot.shape.witness.unwrap(),
-    fallback: vantages.find(({ url, auth }) => auth === undefined && toBaseUrl(url) === url)?.url,
+    fallback: vantages.find(needsNoSecret)?.url,
   });
   const guards = await askEachNode(session, (name) => askSessionKeys(terminal, name));
   return { guard: { witness }, guards };

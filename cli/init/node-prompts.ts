@@ -43,7 +43,7 @@ const promptSite = async (
 const powerHelp = [
   'If a machine stops responding, only cutting its power proves that it cannot sign.',
   'ec2: EC2 stops the instance. redfish: its management controller (iDRAC, iLO). webhook: a service of yours.',
-  'none: when this machine is lost while it signs, the validator stays down until a person steps in.',
+  'none: when this machine is lost while it signs, Baton alerts, but by default moves nothing until it is back.',
 ].join('\n');
 
 const promptRedfishSystem = async (
@@ -86,7 +86,9 @@ const promptPower = async (
   });
   const allowPrivate = await isPrivateHost(deps, new URL(url).hostname);
   if (allowPrivate) {
-    terminal.print('  ! That address is private, so the stack needs a way to it (docs/fences.md).');
+    terminal.print(
+      '  ! That address is private, so the stack needs PowerSubnetIds and PowerSecurityGroupIds (docs/fences.md).',
+    );
   }
   const target = isRedfish
     ? ({ kind, url, ...(await promptRedfishSystem(terminal, name)) } as const)

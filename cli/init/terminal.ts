@@ -98,6 +98,9 @@ const tooManyTries = (field: string): BatonError =>
     fix: 'Nothing was written. See docs/validators.md, and run the command again.',
   });
 
+const describeChoices: z.core.$ZodErrorMap = (issue) =>
+  issue.code === 'invalid_value' ? `expected one of ${issue.values.join(', ')}` : undefined;
+
 /**
  * Prompts until the schema accepts the answer, and prints the problem with each rejected one.
  * @throws BatonError InputInvalid after `maxTries`.
@@ -113,7 +116,7 @@ export const prompt = async <S extends z.ZodType>(
       await terminal.ask(`${text}${fallback === undefined ? '' : ` [${fallback}]`}: `)
     ).trim();
     const value = read(line === '' && fallback !== undefined ? fallback : line);
-    const parsed = schema.safeParse(value);
+    const parsed = schema.safeParse(value, { error: describeChoices });
     if (parsed.success) return value as z.input<S>;
     terminal.print(`  ${field}: ${firstIssue(parsed.error).message}`);
   }

@@ -59,6 +59,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   deny: ['baton deny hub-1 --plan 0123456789ab', 'baton deny hub-1 --attestation'],
   attest: ['baton attest hub-1'],
   explain: [
+    'baton explain hub-1',
     'baton explain hub-1.t7.by-hand-0a1b2c3d',
     'baton explain policy hub-1',
     'baton explain gates hub-1',
@@ -83,7 +84,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton gate remove hub-1 cedar',
     'baton gate close hub-1',
   ],
-  eject: ['baton eject baton-stack', 'baton eject . --region eu-west-1 --email ops@example.com'],
+  eject: ['baton eject baton-stack', 'baton eject . --email ops@example.com'],
   local: [
     'baton local',
     'baton local --file validators.yaml',

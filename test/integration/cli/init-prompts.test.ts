@@ -125,7 +125,7 @@ describe('with an endpoint', () => {
   test.each<[string, Answers, object]>([
     ['ethereum', { 'Fee recipients': recipient }, { mode: 'signer', feeRecipients: [recipient] }],
     ['solana', { 'Public key of that identity': [base58, base58] }, { spareIdentity: base58 }],
-    ['near', {}, { publicKey: expect.stringMatching(/^ed25519:\w{43,44}$/) }],
+    ['near', {}, { publicKey: expect.stringMatching(/^ed25519:\w{43,44}$/) as string }],
     [
       'polkadot',
       { 'Public session keys': [sessionKeys('11'), sessionKeys('22')] },
@@ -164,12 +164,12 @@ describe('offline', () => {
     [
       'Mainnet',
       { 'BLS public keys': blsKey, 'Fee recipients': recipient },
-      { kind: 'ethereum', genesisValidatorsRoot: expect.stringMatching(/^0x4b363db9/) },
+      { kind: 'ethereum', genesisValidatorsRoot: expect.stringMatching(/^0x4b363db9/) as string },
     ],
     [
       'ethereum',
       { 'BLS public keys': blsKey, genesis_validators_root: 'gnosis', 'Fee recipients': recipient },
-      { genesisValidatorsRoot: expect.stringMatching(/^0xf5dcb556/), slotsPerEpoch: 16 },
+      { genesisValidatorsRoot: expect.stringMatching(/^0xf5dcb556/) as string, slotsPerEpoch: 16 },
     ],
     [
       'systemd',
