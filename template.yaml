@@ -377,6 +377,9 @@ Conditions:
   HasPipeline: !And [ !Condition Home, !Not [ !Equals [ !Ref PipelineRoleArn, '' ] ] ]
   HasDeployer: !Or [ !Condition HumanRoles, !Condition HasPipeline ]
   HumanRoles: !And [ !Condition Home, !Equals [ !Ref CreateHumanRoles, 'true' ] ]
+  TwoPeople: !Equals [ !Ref SingleOperator, 'false' ]
+  OnePerson: !Not [ !Condition TwoPeople ]
+  HasOperatorRole: !And [ !Condition HumanRoles, !Condition OnePerson ]
 
 Globals:
   Function:
@@ -2119,6 +2122,14 @@ Resources:
                 aws:PrincipalArn:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-operator
+                    - !Ref AWS::NoValue
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-operator_*
+                    - !Ref AWS::NoValue
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
               'Null': { kms:EncryptionContext:validator: 'false' }
               StringNotLike: { kms:EncryptionContext:validator: baton-self-test-* }
@@ -2134,6 +2145,14 @@ Resources:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-operator
+                    - !Ref AWS::NoValue
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-operator_*
+                    - !Ref AWS::NoValue
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
               'Null': { kms:EncryptionContext:validator: 'false' }
               Bool: { kms:ReEncryptOnSameKey: 'true' }
@@ -2149,6 +2168,14 @@ Resources:
                   aws:PrincipalArn:
                     - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
                     - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                    - !If
+                      - OnePerson
+                      - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-operator
+                      - !Ref AWS::NoValue
+                    - !If
+                      - OnePerson
+                      - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-operator_*
+                      - !Ref AWS::NoValue
                 ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
                 'Null': { kms:EncryptionContext:validator: 'false' }
             - !Ref AWS::NoValue
@@ -2176,6 +2203,14 @@ Resources:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-operator
+                    - !Ref AWS::NoValue
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-operator_*
+                    - !Ref AWS::NoValue
               ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
               'Null':
                 kms:EncryptionContext:validator: 'false'
@@ -2194,6 +2229,14 @@ Resources:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-operator
+                    - !Ref AWS::NoValue
+                  - !If
+                    - OnePerson
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-operator_*
+                    - !Ref AWS::NoValue
               StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
               StringLike:
                 kms:GranteePrincipal:
@@ -5254,10 +5297,13 @@ Resources:
             Effect: Allow
             Action: lambda:InvokeFunction
             Resource: !GetAtt FenceTestFunction.Arn
-          - Sid: NeverApprove
-            Effect: Deny
-            Action: execute-api:Invoke
-            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/answers*
+          - !If
+            - TwoPeople
+            - Sid: NeverApprove
+              Effect: Deny
+              Action: execute-api:Invoke
+              Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/answers*
+            - !Ref AWS::NoValue
           - Sid: NeverStart
             Effect: Deny
             Action: !If [ HasLegacyRights, [ states:RedriveExecution ], [ states:StartExecution, states:RedriveExecution ] ]
@@ -5404,10 +5450,13 @@ Resources:
             Effect: Deny
             Action: [ states:StartExecution, states:RedriveExecution ]
             Resource: '*'
-          - Sid: NeverRequest
-            Effect: Deny
-            Action: execute-api:Invoke
-            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/requests*
+          - !If
+            - TwoPeople
+            - Sid: NeverRequest
+              Effect: Deny
+              Action: execute-api:Invoke
+              Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/requests*
+            - !Ref AWS::NoValue
           - Sid: NeverWake
             Effect: Deny
             Action: [ states:SendTaskSuccess, states:SendTaskFailure, states:SendTaskHeartbeat ]
@@ -5668,7 +5717,7 @@ Resources:
             Effect: Deny
             Action: [ execute-api:Invoke, kms:Decrypt, lambda:InvokeFunction, lambda:InvokeAsync ]
             Resource:
-              - !Sub arn:${AWS::Partition}:execute-api:*:*:${ApprovalsApi}/*
+              - !If [ TwoPeople, !Sub 'arn:${AWS::Partition}:execute-api:*:*:${ApprovalsApi}/*', !Ref AWS::NoValue ]
               - !GetAtt CustodyKey.Arn
               - !Sub ${AnswerFunction.Arn}*
               - !Sub ${TakeRequestFunction.Arn}*
@@ -5715,6 +5764,101 @@ Resources:
             Condition: { Bool: { aws:MultiFactorAuthPresent: 'true' }, StringEquals: { sts:RoleSessionName: '${aws:username}' } }
       PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       ManagedPolicyArns:
+        - !Ref CustodianPolicy
+        - !Ref DoctorPolicy
+        - !If [ CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue ]
+
+  RequesterGroup:
+    Type: AWS::IAM::Group
+    Condition: HumanRoles
+    Properties:
+      GroupName: !Sub ${AWS::StackName}-assume-requester
+      Policies:
+        - PolicyName: assume
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: Assume
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-requester
+
+  ApproverGroup:
+    Type: AWS::IAM::Group
+    Condition: HumanRoles
+    Properties:
+      GroupName: !Sub ${AWS::StackName}-assume-approver
+      Policies:
+        - PolicyName: assume
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: Assume
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-approver
+
+  CustodianGroup:
+    Type: AWS::IAM::Group
+    Condition: HumanRoles
+    Properties:
+      GroupName: !Sub ${AWS::StackName}-assume-custodian
+      Policies:
+        - PolicyName: assume
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: Assume
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+
+  DeployerGroup:
+    Type: AWS::IAM::Group
+    Condition: HumanRoles
+    Properties:
+      GroupName: !Sub ${AWS::StackName}-assume-deployer
+      Policies:
+        - PolicyName: assume
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: Assume
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-deployer
+
+  OperatorGroup:
+    Type: AWS::IAM::Group
+    Condition: HasOperatorRole
+    Properties:
+      GroupName: !Sub ${AWS::StackName}-assume-operator
+      Policies:
+        - PolicyName: assume
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: Assume
+                Effect: Allow
+                Action: sts:AssumeRole
+                Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-operator
+
+  OperatorRole:
+    Type: AWS::IAM::Role
+    Condition: HasOperatorRole
+    Properties:
+      RoleName: !Sub ${AWS::StackName}-operator
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: sts:AssumeRole
+            Condition: { Bool: { aws:MultiFactorAuthPresent: 'true' }, StringEquals: { sts:RoleSessionName: '${aws:username}' } }
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      ManagedPolicyArns:
+        - !Ref RequesterPolicy
+        - !Ref ApproverPolicy
         - !Ref CustodianPolicy
         - !Ref DoctorPolicy
         - !If [ CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue ]

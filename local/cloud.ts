@@ -45,9 +45,11 @@ export const operatorArns = {
 export const nodePrincipal = (node: string): string => toSessionArn(`baton-node-${node}`, node);
 
 const keyMoveActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
+const custodianActions = ['GenerateDataKey', ...keyMoveActions];
 
-const buildKeyPolicy = ({ functions }: Deployment): Record<string, readonly string[]> => ({
-  [operatorArns.custodian]: ['GenerateDataKey', ...keyMoveActions],
+const buildKeyPolicy = ({ functions, resolved }: Deployment): Record<string, readonly string[]> => ({
+  [toSessionArn(`${stack}-custodian`, '*')]: custodianActions,
+  ...(resolved.conditions['OnePerson'] && { [toSessionArn(`${stack}-operator`, '*')]: custodianActions }),
   [toSessionArn(`${stack}-self-test`, `${stack}-self-test`)]: ['GenerateDataKey', 'ListGrants'],
   ...Object.fromEntries(
     functions

@@ -9,10 +9,15 @@ import { findBundles, templateFile } from './built.ts';
  * see an alert test among its notifications. Everything else keeps the template's default unless an
  * option changes it.
  */
-const toStackParameters = (options: { readonly slack?: boolean; readonly unasked?: boolean }) => ({
+const toStackParameters = (options: {
+  readonly slack?: boolean;
+  readonly unasked?: boolean;
+  readonly singleOperator?: boolean;
+}) => ({
   DryRun: 'false',
   AlertTestEvery: 'never',
   ...(options.slack === true ? { SlackEnabled: 'true' } : {}),
+  ...(options.singleOperator === true ? { SingleOperator: 'true' } : {}),
   ...(options.unasked === true ? { ApprovalRequired: 'false' } : {}),
 });
 
@@ -25,7 +30,7 @@ export const loadLocalDeployment = (): Deployment =>
  * `baton eject` writes.
  */
 export const buildArtifacts = async (
-  options: { readonly slack?: boolean } = {},
+  options: { readonly slack?: boolean; readonly singleOperator?: boolean } = {},
 ): Promise<Artifacts> => {
   if (isPackage) return loadSamBuild(join(root, 'stack', 'template.yaml'), options);
   const { bundleFunctions } = await import('./bundle.ts');
@@ -46,7 +51,7 @@ export const loadBuiltArtifacts = (options: { readonly unasked?: boolean } = {})
 /** @param file The template that `sam build` wrote. The bundles are next to it. */
 export const loadSamBuild = (
   file: string,
-  options: { readonly slack?: boolean } = {},
+  options: { readonly slack?: boolean; readonly singleOperator?: boolean } = {},
 ): Artifacts => {
   const deployment = loadDeployment(resolve(file), toStackParameters(options));
   const bundles = deployment.functions.map(({ name, codeUri, handler: [stem] }) => {

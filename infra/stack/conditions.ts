@@ -41,6 +41,9 @@ export const conditions = {
   HasPipeline: atHome(isSet('PipelineRoleArn')),
   HasDeployer: or({ Condition: 'HumanRoles' }, { Condition: 'HasPipeline' }),
   HumanRoles: atHome(is('CreateHumanRoles', 'true')),
+  TwoPeople: is('SingleOperator', 'false'),
+  OnePerson: not({ Condition: 'TwoPeople' }),
+  HasOperatorRole: and({ Condition: 'HumanRoles' }, { Condition: 'OnePerson' }),
 };
 
 export type ConditionName = keyof typeof conditions;

@@ -16,6 +16,7 @@ import { fencing } from './resources/fencing.ts';
 import { keyRelease } from './resources/key-release.ts';
 import { nodes } from './resources/nodes.ts';
 import { operators } from './resources/operators.ts';
+import { people } from './resources/people.ts';
 import { schedulerRoles } from './resources/scheduler-roles.ts';
 import { secrets } from './resources/secrets.ts';
 import { selfTest } from './resources/self-test.ts';
@@ -58,6 +59,7 @@ const resources = mergeResources(
   nodes,
   operators,
   custodian,
+  people,
   deployer,
   stackAlarms,
   dashboard,

@@ -24,7 +24,10 @@ interface Grant {
 export interface LocalKmsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly keyId: string;
-  /** The key policy: the actions of each caller. Any other caller needs a grant. */
+  /**
+   * The key policy: the actions of each caller, where the session name `*` stands for any. Any
+   * other caller needs a grant.
+   */
   readonly policy: Readonly<Record<string, readonly string[]>>;
   /** How long a grant takes to apply without its token, in milliseconds. */
   readonly grantDelayMs: number;
@@ -153,7 +156,9 @@ export class LocalKms implements Service {
     context: EncryptionContext,
     tokens: unknown = [],
   ): void {
-    if (caller.arn === rootArn || this.#options.policy[caller.arn]?.includes(action)) return;
+    const { policy } = this.#options;
+    const actions = policy[caller.arn] ?? policy[caller.arn.replace(/[^/]+$/, '*')];
+    if (caller.arn === rootArn || actions?.includes(action)) return;
     if (this.#hasGrant(caller, action, context, Array.isArray(tokens) ? tokens : [])) return;
     throw new ServiceError(
       'AccessDeniedException',

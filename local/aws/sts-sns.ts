@@ -1,6 +1,13 @@
 import type { Clock } from '../../core/safety/time.ts';
 import type { Resolved } from '../template/index.ts';
-import { escapeXml, ServiceError, getText, type Service, type AwsServer } from './server.ts';
+import {
+  escapeXml,
+  ServiceError,
+  getText,
+  type Caller,
+  type Service,
+  type AwsServer,
+} from './server.ts';
 import { findResourcesByType, getCallSite } from './sites.ts';
 
 /** Fakes of the STS and SNS calls that Baton makes. */
@@ -13,8 +20,19 @@ interface Sessions {
 
 const sessionMs = 3_600_000;
 
-/** The role must exist. Its trust policy is left to the `onCall` authorizer. */
-const assumeRole = ({ clock, stacks, open }: Sessions, input: Record<string, unknown>): string => {
+/** The role must exist. Policies and MFA are left to the `onCall` authorizer. */
+const assumeRole = (
+  { clock, stacks, open }: Sessions,
+  input: Record<string, unknown>,
+  caller: Caller,
+): string => {
+  const session = getText(input, 'RoleSessionName');
+  if (!/^[\w+=,.@-]{2,64}$/.test(session)) {
+    throw new ServiceError(
+      'ValidationError',
+      `Value '${session}' at 'roleSessionName' failed to satisfy constraint`,
+    );
+  }
   const [, account, role = ''] = /:(\d{12}):role\/(.+)/.exec(getText(input, 'RoleArn')) ?? [];
   if (
     !findResourcesByType(
@@ -22,10 +40,13 @@ const assumeRole = ({ clock, stacks, open }: Sessions, input: Record<string, unk
       'AWS::IAM::Role',
     ).has(role)
   ) {
-    throw new ServiceError('AccessDenied', 'not authorized to perform: sts:AssumeRole');
+    throw new ServiceError(
+      'AccessDenied',
+      `User: ${caller.arn} is not authorized to perform: sts:AssumeRole on resource: ${getText(input, 'RoleArn')}`,
+    );
   }
   const { accessKeyId, secretAccessKey } = open(
-    `arn:aws:sts::${account}:assumed-role/${role}/${getText(input, 'RoleSessionName')}`,
+    `arn:aws:sts::${account}:assumed-role/${role}/${session}`,
   );
   const keys = `<AccessKeyId>${accessKeyId}</AccessKeyId><SecretAccessKey>${secretAccessKey}</SecretAccessKey><SessionToken>local</SessionToken>`;
   return `<Credentials>${keys}<Expiration>${new Date(clock.epochMs() + sessionMs).toISOString()}</Expiration></Credentials>`;
@@ -34,7 +55,7 @@ const assumeRole = ({ clock, stacks, open }: Sessions, input: Record<string, unk
 export const localSts = (sessions?: Sessions): Service => ({
   target: '2011-06-15',
   handle: async (action, input, caller) => {
-    if (action === 'AssumeRole' && sessions) return assumeRole(sessions, input);
+    if (action === 'AssumeRole' && sessions) return assumeRole(sessions, input, caller);
     if (action !== 'GetCallerIdentity') {
       throw new ServiceError('InvalidAction', `sts:${action} is not served here`);
     }

@@ -93,6 +93,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   'AWS::DynamoDB::GlobalTable': table,
   'AWS::DynamoDB::Table': table,
   'AWS::Events::Rule': named('Name', 'events', 'rule'),
+  'AWS::IAM::Group': { naming: 'GroupName', ref: name, attributes: {} },
   'AWS::IAM::InstanceProfile': { naming: 'InstanceProfileName', ref: name, attributes: {} },
   'AWS::IAM::ManagedPolicy': {
     naming: 'ManagedPolicyName',

@@ -122,7 +122,11 @@ export const custodian = {
       deny(
         'NeverAnswerOrDecrypt',
         ['execute-api:Invoke', 'kms:Decrypt', 'lambda:InvokeFunction', 'lambda:InvokeAsync'],
-        [partitionArn('execute-api:*:*:${ApprovalsApi}/*'), custodyKey, ...apiFunctionArns],
+        [
+          when('TwoPeople', partitionArn('execute-api:*:*:${ApprovalsApi}/*')),
+          custodyKey,
+          ...apiFunctionArns,
+        ],
       ),
       denySecrets(parameterArnInAnyRegion),
     ],

@@ -19,12 +19,17 @@ import {
 import { lambda } from '../helpers/lambda.ts';
 import { describeTable, logVotes, putItems, readItems, writeLease } from '../helpers/statements.ts';
 import { keepWarm } from '../helpers/triggers.ts';
+import type { Intrinsic } from '../helpers/values.ts';
 
 // The key policy matches roles by name instead of by reference, so that a recreated role still
 // works.
+const roleAndPermissionSet = (name: string): Intrinsic[] => [
+  iamArn(`role/${stack}-${name}`),
+  iamArn(`role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${stack}-${name}_*`),
+];
 const custodianArns = [
-  iamArn(`role/${stack}-custodian`),
-  iamArn(`role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${stack}-custodian_*`),
+  ...roleAndPermissionSet('custodian'),
+  ...roleAndPermissionSet('operator').map((arn) => when('OnePerson', arn)),
 ];
 const releaserArns = [iamArn(`role/${stack}-release-key`), iamArn(`role/${stack}-reinstate`)];
 const byCustodian = { ArnLike: { 'aws:PrincipalArn': custodianArns } };

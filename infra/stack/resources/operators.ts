@@ -137,7 +137,7 @@ export const operators = {
       allow('TestFences', 'lambda:InvokeFunction', getArn('FenceTestFunction')),
       // An explicit denial, so that a user who is given both policies can neither request nor
       // approve.
-      deny('NeverApprove', 'execute-api:Invoke', apiArn('*/answers*')),
+      when('TwoPeople', deny('NeverApprove', 'execute-api:Invoke', apiArn('*/answers*'))),
       deny('NeverStart', when('HasLegacyRights', ['states:RedriveExecution'], startActions), '*'),
       ...denyBypasses,
     ],
@@ -159,7 +159,7 @@ export const operators = {
       // The operator on call is often an approver.
       acknowledgeAlertTest(acknowledgement),
       deny('NeverStart', startActions, '*'),
-      deny('NeverRequest', 'execute-api:Invoke', apiArn('*/requests*')),
+      when('TwoPeople', deny('NeverRequest', 'execute-api:Invoke', apiArn('*/requests*'))),
       ...denyBypasses,
     ],
   }),

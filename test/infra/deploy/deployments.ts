@@ -33,6 +33,7 @@ export const deployments: readonly Deployment[] = [
     name: 'home over three Regions',
     region: 'us-east-1',
     parameters: {
+      SingleOperator: 'true',
       ReplicaRegion1: 'us-east-2',
       ReplicaKeyArn1: key('us-east-2'),
       ReplicaRegion2: 'us-west-2',

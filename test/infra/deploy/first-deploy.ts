@@ -64,7 +64,12 @@ const maxStackName = 47;
 /** The longest Region of each partition. */
 const longRegions = ['ap-southeast-1', 'cn-northwest-1', 'us-gov-west-1'];
 
-const checkLengths = (template: Template, region: string, keys: number): Finding[] => {
+const checkLengths = (
+  template: Template,
+  region: string,
+  keys: number,
+  isAlone = false,
+): Finding[] => {
   const site = { region, account: '123456789012' };
   const { partition } = resolveTemplate(template, { ...site, stack: 'b', parameters: {} });
   const key = `arn:${partition}:kms:${region}:${site.account}:key/00000000-0000-4000-8000-000000000000`;
@@ -73,6 +78,7 @@ const checkLengths = (template: Template, region: string, keys: number): Finding
     RelayEnabled: 'true',
     DrillsEnabled: 'true',
     LegacyRequesterRights: 'true',
+    SingleOperator: String(isAlone),
     CarryToKeyArn: key,
     NodeRolePrefix: 'n'.repeat(40),
     PermissionsBoundaryArn: `arn:${partition}:iam::${site.account}:policy/${'b'.repeat(128)}`,
@@ -93,6 +99,7 @@ const checkLengths = (template: Template, region: string, keys: number): Finding
 /** Uses the longest names, and varies the number of signing keys. */
 export const lengthFindings = (template: Template): Finding[] => [
   ...longRegions.flatMap((region) => checkLengths(template, region, 8)),
+  ...longRegions.flatMap((region) => checkLengths(template, region, 8, true)),
   ...[0, 9, 11, 48].flatMap((keys) => checkLengths(template, 'ap-southeast-1', keys)),
 ];
 

@@ -27,8 +27,8 @@ export type Identity =
       readonly policies: readonly Policy[];
       readonly context: Context;
     }
-  /** An IAM user whose own policy allows everything. */
-  | { readonly user: string }
+  /** An IAM user. Without `policies`, their own policy allows everything. */
+  | { readonly user: string; readonly policies?: readonly Policy[] }
   /** A principal whose own policy allows everything. */
   | { readonly admin: string };
 
@@ -92,7 +92,7 @@ const resolveCaller = (stack: Stack, identity: Identity): Caller => {
     const arn = `arn:${partition}:iam::${account}:user/${identity.user}`;
     return {
       principal: arn,
-      policies: [everything],
+      policies: identity.policies ?? [everything],
       context: {
         'aws:PrincipalArn': arn,
         'aws:PrincipalAccount': account,

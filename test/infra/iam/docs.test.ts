@@ -12,6 +12,7 @@ const { resources } = resolveStack({
   SlackEnabled: 'true',
   RelayEnabled: 'true',
   DrillsEnabled: 'true',
+  SingleOperator: 'true',
   CarryToKeyArn: signingKeys[0] ?? '',
   SigningKeyArns: signingKeys.join(','),
 }).resolved;
@@ -21,7 +22,7 @@ const documentedIds = Object.entries(resources).flatMap(([id, { Type }]) =>
 );
 
 test('every role, policy and key of the template is named', () => {
-  expect(documentedIds.length).toBe(43);
+  expect(documentedIds.length).toBe(44);
   expect(documentedIds.filter((id) => !new RegExp(`\\b${id}\\b`).test(text))).toEqual([]);
 });
 

@@ -8,11 +8,13 @@ import { account, loadDeployment, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { runSchedules } from '../../../local/schedules.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { People } from '../../infra/iam/people.ts';
 import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { collectPolicies } from '../../infra/iam/stack.ts';
 import { CloudFormation, samBucket } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';
 import { findLogGroupFailure } from './log-groups.ts';
+import { setUpProfiles } from './profiles.ts';
 import { startS3 } from './s3.ts';
 
 /**
@@ -53,9 +55,10 @@ export const startEmptyAccount = async (
   dir: string,
   ejected: string,
   getMachine: (id: string) => LocalMachine | undefined,
+  options: { readonly singleOperator?: boolean } = {},
 ) => {
   const template = join(ejected, 'template.yaml');
-  const artifacts = loadSamBuild(template);
+  const artifacts = loadSamBuild(template, options);
   let schedules = new AbortController();
   const cloudFormation: CloudFormation = new CloudFormation({
     uploaded: (url, parameters) => {
@@ -97,6 +100,7 @@ export const startEmptyAccount = async (
       attached: (role) => inventory.attached.get(role) ?? [],
     },
   );
+  const people = new People(collectPolicies(artifacts.deployment.resolved));
   const aliases = new Set<string>();
   const cloud: Cloud = await startCloud({
     dir,
@@ -104,7 +108,7 @@ export const startEmptyAccount = async (
     artifacts,
     stacks,
     machines: { get: (id) => getRecord(id) && getMachine(id), getRecord },
-    onCall: (call) => court.authorize(call),
+    onCall: (call) => (people.handles(call) ? people : court).authorize(call),
     extend: (own) => [
       ...own,
       ...inventory.services(own),
@@ -112,13 +116,10 @@ export const startEmptyAccount = async (
       createAliasService(() => cloud, aliases),
     ],
   });
+  const administrators = { default: administrator(account), other: administrator(otherAccount) };
   writeFileSync(
     join(dir, 'credentials'),
-    credentialsFile(cloud, {
-      ...operatorArns,
-      default: administrator(account),
-      other: administrator(otherAccount),
-    }),
+    credentialsFile(cloud, { ...operatorArns, ...administrators }),
   );
   const endpoints = {
     ...cloud.endpoints,
@@ -132,6 +133,14 @@ export const startEmptyAccount = async (
     inventory,
     s3,
     court,
+    people,
+    /** Creates the users and profiles of docs/people.md, for two people or for one alone. */
+    setUpProfiles: () =>
+      setUpProfiles(people, options.singleOperator ? 'alone' : 'two', {
+        dir,
+        issueKey: (arn) => cloud.credentials(arn),
+        administrator: credentialsFile(cloud, administrators),
+      }),
     aliases,
     endpoints,
     env: {

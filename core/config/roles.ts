@@ -1,0 +1,12 @@
+/** The roles for people. The stack names each `STACK-role`, as IAM role or as permission set. */
+
+/** `operator` exists only with SingleOperator, and has the rights of the first three. */
+export const stackRoles = ['requester', 'approver', 'custodian', 'deployer', 'operator'] as const;
+export type StackRole = (typeof stackRoles)[number];
+
+export const findStackRole = (name: string | undefined, stack: string): StackRole | undefined =>
+  stackRoles.find((role) => name === `${stack}-${role}`);
+
+/** The name of a session's role. For IAM Identity Center, the name of its permission set. */
+export const parseSessionRole = (arn: string): string | undefined =>
+  /:assumed-role\/(?:AWSReservedSSO_)?([^/]+?)(?:_[0-9a-f]{16})?\/[^/]+$/.exec(arn)?.[1];
