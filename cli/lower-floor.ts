@@ -11,6 +11,7 @@ import {
   type Context,
 } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
+import { mayActAlone } from './shared/single-operator.ts';
 import { toMoveResult, followExecution } from './failover/failover.ts';
 
 export interface LowerFloorOptions {
@@ -21,8 +22,8 @@ export interface LowerFloorOptions {
 
 /**
  * `baton lower-floor`: requests a lower starting watermark for the holder's term, when a halted
- * chain needs a vote that the watermark forbids. Assess verifies that, and a second operator must
- * approve.
+ * chain needs a vote that the watermark forbids. Assess verifies that, and an approver must
+ * agree.
  */
 export const lowerFloor = async (
   context: Context,
@@ -39,11 +40,12 @@ export const lowerFloor = async (
     });
   }
   const floor = lease.watermark ? formatDuty(lease.watermark) : 'none';
+  const isAlone = !options.yes && (await mayActAlone(context, config));
   const question = [
     `${nodeLabel(config, lease.holder)} signs nothing up to its floor: ${floor}.`,
     'The previous holder may have signed one more vote that nobody has seen.',
     'If it did, and this vote still gets out, the validator has signed twice, and the stake is at risk.',
-    'Be sure that this node is off for good, or that its disk is gone. Another person must approve.',
+    `Be sure that this node is off for good, or that its disk is gone. ${isAlone ? 'You may approve this yourself, so nobody else checks it.' : 'Another person must approve.'}`,
     `Type ${config.id} to ask for it:`,
   ].join('\n');
   if (!options.yes && !(await context.confirm(question, config.id))) {

@@ -133,8 +133,8 @@ describe('a request', () => {
     const cause = Object.assign(new Error('no credentials'), { name: 'CredentialsProviderError' });
     await expect(submit({ credentials: () => Promise.reject(cause) })).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: 'AWS does not know who you are: CredentialsProviderError',
-      fix: 'Log in (for example: aws sso login) and run it again.',
+      message: 'AWS does not know who you are: CredentialsProviderError: no credentials',
+      fix: expect.stringContaining('aws sts get-caller-identity') as string,
       cause,
     });
     expect(sent).toEqual([]);

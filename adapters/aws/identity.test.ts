@@ -13,19 +13,20 @@ test("the caller's identity comes from STS", async () => {
   expect(await whoAmIWith(identity(`<Arn>${alex}</Arn>`))).toBe(alex);
 });
 
-test.each<[string, FakeResponse, string, object]>([
-  ['a refusal', new Refusal('ExpiredToken'), 'ExpiredToken', { name: 'ExpiredToken' }],
+test.each<[string, FakeResponse, string, string]>([
+  ['an expired session', new Refusal('ExpiredToken'), 'ExpiredToken', 'The session has expired'],
+  ['a deleted key', new Refusal('InvalidClientTokenId'), 'InvalidClientTokenId', 'aws configure'],
   [
     'an answer that names nobody',
     identity('<UserId>U</UserId>'),
-    'Error',
-    { message: 'the answer holds no ARN' },
+    'Error: the answer holds no ARN',
+    'aws sts get-caller-identity',
   ],
-])('%s is reported with advice on logging in', async (_, answer, name, cause) => {
+])('%s is reported with its cause and the next step', async (_, answer, cause, fix) => {
   await expect(whoAmIWith(answer)).rejects.toMatchObject({
     code: 'InputInvalid',
-    message: `AWS does not know who you are: ${name}`,
-    fix: 'Log in (for example: aws sso login) and run it again.',
-    cause,
+    message: expect.stringContaining(`AWS does not know who you are: ${cause}`) as string,
+    fix: expect.stringContaining(fix) as string,
+    cause: expect.any(Error) as Error,
   });
 });

@@ -156,6 +156,20 @@ describe('approvers', () => {
     const diagnosis = checkApprovers(makeConfig(policy({ approvers, quorum })), { value: robin });
     expect(diagnosis).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });
   });
+  test.each<[string[], number, string, string | null]>([
+    [['baton-operator/robin'], 1, 'ok', null],
+    [['role/baton-operator'], 1, 'ok', null],
+    [['role/baton-approver'], 1, 'fail', 'Add role/baton-operator to policy.approvers'],
+    [['role/baton-operator'], 2, 'warn', 'set policy.quorum to 1'],
+  ])('%j for a quorum of %i, with SingleOperator: %s', (approvers, quorum, state, next) => {
+    const operator = { value: 'arn:aws:sts::123456789012:assumed-role/baton-operator/robin' };
+    expect(checkApprovers(makeConfig(policy({ approvers, quorum })), operator, true)).toMatchObject(
+      {
+        state,
+        next: next && (expect.stringContaining(next) as string),
+      },
+    );
+  });
   test('that are too few are only a warning in auto mode', () => {
     expect(checkApprovers(makeConfig(policy({ mode: 'auto' })), { value: robin }).state).toBe(
       'warn',

@@ -2,11 +2,20 @@ import type { ChainTable } from '../../core/config/chain-rules.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { parseSessionRole } from '../../core/config/roles.ts';
 import { getEndpointId } from '../../core/config/vantage.ts';
 import type { BatonError } from '../../core/errors.ts';
-import { getPrincipalName } from '../../core/safety/approval.ts';
+import { getPrincipalName, isApprover, maySelfApprove } from '../../core/safety/approval.ts';
 import { pluralize } from '../../core/view/format.ts';
-import { fail, diagnose, ok, checkObserved, type Observed, type Diagnosis } from './finding.ts';
+import {
+  fail,
+  diagnose,
+  ok,
+  checkObserved,
+  type Observed,
+  type Diagnosis,
+  type HealthState,
+} from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
 
 /** Checks a validator's stored configuration against the rules of this version. */
@@ -75,9 +84,28 @@ export const checkVantages = ({ nodes, vantages, policy }: ValidatorConfig): Dia
     : ok(`Independent vantages: ${hosts}.`);
 };
 
+/** The operator's role is the only one that its holder needs, so it must be able to approve. */
+const checkSingleApprover = (
+  approvers: readonly string[],
+  caller: string,
+  state: HealthState,
+): Diagnosis => {
+  const role = parseSessionRole(caller);
+  if (!role?.endsWith('-operator') || isApprover(approvers, caller)) {
+    return ok('1 approval needed, which may be the requester’s own.');
+  }
+  const kind = caller.includes('/AWSReservedSSO_') ? 'permission-set' : 'role';
+  return diagnose(
+    state,
+    `You are not among the approvers (${approvers.join(', ')}), so you cannot approve a move.`,
+    `Add ${kind}/${role} to policy.approvers, then: baton apply validators.yaml`,
+  );
+};
+
 export const checkApprovers = (
   { policy: { mode, approvers, quorum } }: ValidatorConfig,
   caller: Observed<string>,
+  singleOperator = false,
 ): Diagnosis => {
   const next = 'Add approvers to validators.yaml, then: baton apply validators.yaml';
   const individuals = new Set(
@@ -88,12 +116,20 @@ export const checkApprovers = (
   const state = mode === 'auto' ? 'warn' : 'fail';
   if (groups === 0 && individuals.size < quorum) return diagnose(state, `${summary}.`, next);
   return checkObserved(caller, 'Log in (for example: aws sso login) and run it again.', (arn) => {
+    if (maySelfApprove(singleOperator, quorum)) return checkSingleApprover(approvers, arn, state);
     individuals.delete(getPrincipalName(arn));
-    return groups === 0 && individuals.size < quorum
+    if (groups === 0 && individuals.size < quorum) {
+      return diagnose(
+        state,
+        `${summary}. Requesters cannot approve, so too few are left if you ask.`,
+        next,
+      );
+    }
+    return singleOperator
       ? diagnose(
-          state,
-          `${summary}. Requesters cannot approve, so too few are left if you ask.`,
-          next,
+          'warn',
+          `${summary}. SingleOperator does not lower a quorum, so your own approval does not count.`,
+          'To work alone, set policy.quorum to 1, then: baton apply validators.yaml',
         )
       : ok(`${summary}.`);
   });

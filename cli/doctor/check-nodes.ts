@@ -1,13 +1,14 @@
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { registry } from '../../chains/registry.ts';
 import type { Context } from '../shared/context.ts';
+import { readSingleOperator } from '../shared/single-operator.ts';
 import { checkClients } from './check-client.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
 import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
 import { observedValue, type Finding, type Observed } from './finding.ts';
 import { readValidator, watchReports, type Subject } from './read-validator.ts';
-import { readClients, readMachines } from './read.ts';
+import { observe, readClients, readMachines } from './read.ts';
 
 /** Validators read concurrently. */
 const maxConcurrency = 20;
@@ -37,9 +38,11 @@ export const checkValidators = async (
       ...checkClients(loaded, clients),
     ];
   });
+  const singleOperator =
+    subjects.length > 0 && observedValue(await observe(readSingleOperator(context))) === true;
   const nowMs = context.clock.epochMs();
   const findings = readings.flatMap((reading, index) => [
-    ...checkValidatorReading(reading, { nowMs, chains: registry }),
+    ...checkValidatorReading({ ...reading, singleOperator }, { nowMs, chains: registry }),
     ...(machines[index] ?? []),
   ]);
   return { findings, readings };

@@ -54,6 +54,8 @@ export interface ValidatorReading {
   readonly validator: ValidatorId;
   /** It is not enrolled, so it needs no lease, key or drill yet. */
   readonly isPrepared?: boolean;
+  /** The stack has SingleOperator=true. */
+  readonly singleOperator?: boolean;
   readonly caller: Observed<string>;
   readonly config: Observed<ValidatorConfig | undefined>;
   readonly lease: Observed<Lease | undefined>;
@@ -395,7 +397,7 @@ const runValidatorChecks = (
     ['pause', null, checkPause(reading)],
     ['principals', null, checkPrincipals(config)],
     ['vantages', null, checkVantages(config)],
-    ['approvers', null, checkApprovers(config, reading.caller)],
+    ['approvers', null, checkApprovers(config, reading.caller, reading.singleOperator)],
     ['timing', null, checkTiming(config)],
     ['key', null, checkSealedKey(reading, config)],
     ['drill', null, checkDrill(reading, config, nowMs)],

@@ -13,6 +13,7 @@ import {
 } from './finding.ts';
 import { checkDryRun } from './check-dry-run.ts';
 import { checkValidators } from './check-nodes.ts';
+import { checkPeople } from './check-people.ts';
 import { formatStages } from './format-stages.ts';
 import { readStages, type Examination } from './read-stages.ts';
 import type { Subject } from './read-validator.ts';
@@ -138,8 +139,10 @@ export const doctor = async (
   options: DoctorOptions,
 ): Promise<CommandResult<'doctor'>> => {
   const only = name === undefined ? undefined : parseValidator(name);
+  // First, because it may prompt.
+  const people = await checkPeople(context);
   const examination = await examine(context, only, options);
-  const { findings } = examination;
+  const findings = [...people.findings, ...examination.findings];
   const stages = await readStages(context, examination, { only, file: options.file });
   const counts = countByState(findings);
   const summary = formatCounts(counts);
@@ -147,6 +150,7 @@ export const doctor = async (
   const shown = order.flatMap((state) => findings.filter((finding) => finding.state === state));
   return {
     lines: [
+      ...(options.all ? [] : people.lines),
       ...shown.flatMap(formatFinding),
       options.all ? summary : `${summary} Add --all to list what is ok.`,
       ...(examination.isFleetKnown ? ['', ...formatStages(stages)] : []),

@@ -53,8 +53,10 @@ export interface OutlookInput {
   readonly holder: HolderFacts;
   /** The new machine. */
   readonly to: NodeId;
-  /** The ARN of the requester, who may not attest. */
+  /** The ARN of the requester. */
   readonly caller: string;
+  /** The requester may also attest: see `maySelfApprove`. */
+  readonly isAlone?: boolean;
   /** The stack's name. It may stop only machines whose tag `baton` has this value. */
   readonly stack: string;
   /** The guard is the signer, so a lapsed lease could be a proof: see ChainRules. */
@@ -189,8 +191,18 @@ export const hasQuorumWithout = (
   return approvers.some(isGroup) || others.size >= quorum;
 };
 
-const predictAttested = ({ config: { id, policy }, caller }: OutlookInput): ExplainedOutlook => {
+const predictAttested = ({
+  config: { id, policy },
+  caller,
+  isAlone,
+}: OutlookInput): ExplainedOutlook => {
   const approvers = policy.approvers.join(', ');
+  if (isAlone && policy.approvers.length > 0) {
+    return [
+      'people',
+      `One of ${approvers}, who may be the requester, must state how they stopped it: baton attest ${id}`,
+    ];
+  }
   if (!hasQuorumWithout(policy, caller)) {
     return [
       'never',
@@ -243,7 +255,7 @@ export const suggestPolicyChanges = (input: OutlookInput): string[] => {
       ? predictLapsed(input)
       : null;
   const needsAttestation =
-    !acceptsEvidence(policy, 'attested') || !hasQuorumWithout(policy, input.caller);
+    !acceptsEvidence(policy, 'attested') || predictAttested(input)[0] === 'never';
   return [
     ...(power?.[0] === 'expected'
       ? [`power: true for ${node.name}, and powered-off in policy.evidence. ${power[1]}`]
@@ -255,7 +267,7 @@ export const suggestPolicyChanges = (input: OutlookInput): string[] => {
       : []),
     ...(needsAttestation
       ? [
-          'attested in policy.evidence, with policy.assumptions.attested and approvers other than the requester: a second person attests.',
+          `attested in policy.evidence, with policy.assumptions.attested and ${input.isAlone ? 'yourself among the approvers: you attest' : 'approvers other than the requester: a second person attests'}.`,
         ]
       : []),
   ];

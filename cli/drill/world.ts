@@ -42,6 +42,8 @@ export interface WorldOptions {
   readonly keep: boolean;
   readonly built: string | null;
   readonly withSlack: boolean;
+  /** Deploy the stack with SingleOperator=true. */
+  readonly singleOperator?: boolean;
   readonly onCall?: OnCall;
   /** The guard's entry file, to run a different build of it. */
   readonly guardMain?: string;
@@ -170,14 +172,18 @@ export const startWorld = async (options: WorldOptions): Promise<World> => {
     const slack = options.withSlack ? await startDrillSlack(clock) : null;
     if (slack) cleanups.push(() => slack.server.close());
     const sandboxes = new Map<string, NodeSandbox>();
+    const parameters = {
+      slack: options.withSlack,
+      singleOperator: options.singleOperator === true,
+    };
     const cloud = await startCloud({
       dir,
       clock,
       machines: { get: (id) => sandboxes.get(id) },
       artifacts:
         options.built === null
-          ? await buildArtifacts({ slack: options.withSlack })
-          : loadSamBuild(options.built, { slack: options.withSlack }),
+          ? await buildArtifacts(parameters)
+          : loadSamBuild(options.built, parameters),
       ...(slack ? { slack: { url: slack.server.url, parameter: slack.parameter } } : {}),
       ...(options.onCall ? { onCall: options.onCall } : {}),
     });

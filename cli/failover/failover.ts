@@ -13,9 +13,10 @@ import {
   type ValidatorId,
   validatorId,
 } from '../../core/safety/ids.ts';
+import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
-import { describePendingRequest, type PendingRequest } from '../../core/view/pending-request.ts';
+import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { formatEnding, findEnding } from '../../core/view/signing-status.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
@@ -29,6 +30,7 @@ import { exitCodes } from '../shared/exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from './move-window.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { formatStep } from '../explain/explain.ts';
+import { offerAnswer } from './offer-answer.ts';
 import { planMove, resolveTarget } from './planned-move.ts';
 
 export interface FailoverOptions {
@@ -65,14 +67,11 @@ const reportAfterFailures = 5;
 const findOpenQuestion = async (
   { approvals, clock }: Context,
   execution: ExecutionName,
-): Promise<PendingRequest | null> => {
+): Promise<WaitingRecord | null> => {
   const open = await approvals
     .waiting(validatorId.parse(parseValidatorFromExecution(execution)))
     .catch(logAndReturn('Reading the pending approval', undefined));
-  const nowMs = clock.epochMs();
-  return open?.execution === execution && isPending(open, nowMs)
-    ? describePendingRequest({ config: undefined }, open, nowMs)
-    : null;
+  return open?.execution === execution && isPending(open, clock.epochMs()) ? open : null;
 };
 
 /** The running execution that is already waiting for approval of the same move, if any. */
@@ -162,12 +161,14 @@ export const followExecution = async (
       const ending = findEnding(described, events);
       return { ...described, ...(wasWithdrawn(events) && { error: 'Withdrawn' }), ending };
     }
-    const question = await findOpenQuestion(context, execution);
-    if (question && question.expiresAtMs !== promptedExpiryMs) {
-      promptedExpiryMs = question.expiresAtMs;
+    const open = await findOpenQuestion(context, execution);
+    if (open && open.expiresAtMs !== promptedExpiryMs) {
+      promptedExpiryMs = open.expiresAtMs;
+      const question = describePendingRequest({ config: undefined }, open, context.clock.epochMs());
       context.output.progress(
         `${question.sentence} ${question.deadline}\n  an approver types: ${question.command}`,
       );
+      await offerAnswer(context, open, signal);
     }
     await context.clock.sleep(pollMs, signal);
   }

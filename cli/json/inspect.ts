@@ -25,6 +25,8 @@ const remarks = z.array(
 export const statusJson = z.object({
   /** Why the whole fleet is frozen; null if it is not. */
   frozen: text.nullable(),
+  /** Set if the stack lets one person approve their own requests. */
+  singleOperator: z.literal(true).optional(),
   validators: z.array(
     z.object({
       validator,

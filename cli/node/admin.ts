@@ -11,7 +11,7 @@ import { type DeployedStack, Stacks } from '../../adapters/aws/stacks.ts';
 import { type NamedSite, type Site, resolveSite, siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../shared/context.ts';
-import { profileCredentials } from '../shared/settings.ts';
+import { openProfile } from '../shared/credentials.ts';
 import { Ejected } from './ejected.ts';
 import { runStep } from './step.ts';
 
@@ -61,15 +61,21 @@ const loadCallers = async (
 ): Promise<Map<string, ClientOptions>> => {
   const callers = new Map<string, ClientOptions>();
   for (const profile of profiles) {
-    const caller = { credentials: profileCredentials(profile) };
-    const arn = await getCallerArn(sts(caller)).catch((cause: unknown) => {
-      throw new BatonError('InputInvalid', `profile ${profile} gives no valid credentials`, {
-        cause,
-        field: '--profiles',
-        fix: `aws sso login --profile ${profile}`,
-      });
-    });
-    callers.set(parseAccount(arn), caller);
+    try {
+      const caller = { credentials: await openProfile(profile) };
+      callers.set(parseAccount(await getCallerArn(sts(caller))), caller);
+    } catch (cause) {
+      if (!(cause instanceof BatonError)) throw cause;
+      throw new BatonError(
+        'InputInvalid',
+        `profile ${profile} gives no valid credentials: ${cause.message}`,
+        {
+          cause: cause.cause,
+          field: '--profiles',
+          fix: cause.fix,
+        },
+      );
+    }
   }
   return callers.set(parseAccount(await context.whoAmI()), {});
 };

@@ -1,3 +1,4 @@
+import { findStackRole, parseSessionRole, type StackRole } from '../../core/config/roles.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -21,19 +22,16 @@ import { canProve, hasQuorumWithout, type Prospect } from '../doctor/proof-outlo
  * The caller's role, judging by its name. `other` may have any permission, so each step is
  * attempted.
  */
-export type CallerRole = 'requester' | 'approver' | 'custodian' | 'deployer' | 'other';
-const stackRoles = ['requester', 'approver', 'custodian', 'deployer'] as const;
+export type CallerRole = StackRole | 'other';
 
 /** @param arn the caller's ARN, from STS. */
-export const parseCallerRole = (arn: string, stack: string): CallerRole => {
-  const roleName = /:assumed-role\/(?:AWSReservedSSO_)?([^/]+?)(?:_[0-9a-f]{16})?\/[^/]+$/.exec(
-    arn,
-  )?.[1];
-  return stackRoles.find((role) => roleName === `${stack}-${role}`) ?? 'other';
-};
+export const parseCallerRole = (arn: string, stack: string): CallerRole =>
+  findStackRole(parseSessionRole(arn), stack) ?? 'other';
 
-export const mayApply = (role: CallerRole): boolean => role === 'custodian' || role === 'other';
-export const mayStart = (role: CallerRole): boolean => role === 'requester' || role === 'other';
+export const mayApply = (role: CallerRole): boolean =>
+  ['custodian', 'operator', 'other'].includes(role);
+export const mayStart = (role: CallerRole): boolean =>
+  ['requester', 'operator', 'other'].includes(role);
 
 /** Whether the only change is the addition of this node. */
 export const onlyAddsNode = (
@@ -131,9 +129,12 @@ export const decideNextStep = (state: RecoveryState): NextStep => {
 export const describeApproval = (
   { id, policy }: Pick<ValidatorConfig, 'id' | 'policy'>,
   caller: string,
+  isAlone = false,
 ): string | null => {
   const { mode, quorum, approvers } = policy;
   if (mode === 'auto') return null;
+  if (isAlone)
+    return `One of ${approvers.join(', ')} must approve it, and that may be you: baton approve ${id}`;
   const requirement = `${quorum} of ${approvers.join(', ')} must approve it, and the requester cannot`;
   return hasQuorumWithout(policy, caller)
     ? `${requirement}: baton approve ${id}`

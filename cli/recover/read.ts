@@ -86,9 +86,9 @@ const requireHolderNode = (config: ValidatorConfig, { holder }: Lease): NodeConf
 export const readRecoveryState = async (
   context: Context,
   validator: ValidatorId,
-  options: { to: NodeConfig; caller: string },
+  options: { to: NodeConfig; caller: string; isAlone: boolean },
 ): Promise<RecoveryReading> => {
-  const { to, caller } = options;
+  const { to, caller, isAlone } = options;
   const { state } = await loadAssessState(context, validator);
   const { config, reports, silent, quarantined, paused } = state;
   const lease = state.lease ?? (await requireLease(context, validator));
@@ -110,6 +110,7 @@ export const readRecoveryState = async (
     holder,
     to: to.id,
     caller,
+    isAlone,
     stack: context.stackReader.stack,
     guardSigns: chain.guardSigns(config.chain),
   };

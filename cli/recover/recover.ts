@@ -19,6 +19,7 @@ import {
 import { configureNode, type NewNodeOptions } from './configure-node.ts';
 import { readRecoveryState, requireLease, type RecoveryReading } from './read.ts';
 import { requireLost } from '../shared/admission/silence.ts';
+import { mayActAlone } from '../shared/single-operator.ts';
 import { toMoveResult, failover, followExecution } from '../failover/failover.ts';
 
 /**
@@ -62,12 +63,12 @@ const formatProspect = ({ kind, outlook, sentence }: Prospect): string =>
 
 const printFindings = (
   context: Context,
-  { config, caller }: { config: ValidatorConfig; caller: string },
+  { config, caller, isAlone }: { config: ValidatorConfig; caller: string; isAlone: boolean },
   { state, floor, from }: RecoveryReading,
 ): void => {
   const { to, lease, prospects, notReady } = state;
   const label = nodeLabel(config, to.id);
-  const approval = describeApproval(config, caller);
+  const approval = describeApproval(config, caller, isAlone);
   for (const line of [
     `${label} is ${notReady === null ? 'ready to take over' : `not ready: ${notReady}`}.`,
     `What could prove that ${nodeLabel(config, lease.holder)} cannot sign, as ${state.validator}'s policy accepts it:`,
@@ -85,12 +86,13 @@ const waitForNextStep = async (
   config: ValidatorConfig,
   options: { node: NodeConfig; caller: string; wait: boolean },
 ): Promise<{ reading: RecoveryReading; next: Exclude<NextStep, { step: 'wait' }> }> => {
-  const read = () =>
-    readRecoveryState(context, config.id, { to: options.node, caller: options.caller });
+  const { caller } = options;
+  const isAlone = await mayActAlone(context, config);
+  const read = () => readRecoveryState(context, config.id, { to: options.node, caller, isAlone });
   for (let count = 1; ; count += 1) {
     const reading = await (count === 1 ? read() : withRetries(context, read));
     const next = decideNextStep(reading.state);
-    if (count === 1) printFindings(context, { config, caller: options.caller }, reading);
+    if (count === 1) printFindings(context, { config, caller, isAlone }, reading);
     if (next.step !== 'wait') return { reading, next };
     if (!options.wait || count >= maxPolls) {
       throw new BatonError(

@@ -39,6 +39,7 @@ import { systemClock, randomHex } from '../../adapters/os/clock.ts';
 import { cloudformation, cloudwatch, lambda, scheduler } from '../doctor/clients.ts';
 import type { StackReader } from '../doctor/stack-reader.ts';
 import { createStackReader } from '../doctor/stack-reader-aws.ts';
+import { localProfiles, type ProfileAccess } from './credentials.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { Output } from './output.ts';
 import { loadSettings, readStackVariables } from './settings.ts';
@@ -80,6 +81,10 @@ export interface Context {
   readonly output: Output;
   /** The caller's ARN, from STS. */
   readonly whoAmI: () => Promise<string>;
+  /** Absent where the credentials come from no profile files, as in a drill. */
+  readonly profiles?: ProfileAccess;
+  /** SingleOperator as it was when the stack was found. For display only: a variable can set it. */
+  readonly showsSingleOperator?: boolean;
   /** Prompts for a yes, or for exactly the expected text. Returns false if there is no terminal. */
   readonly confirm: (question: string, expected?: string) => Promise<boolean>;
   /** Prompts for a line and trims it. Returns null if there is no terminal. */
@@ -250,6 +255,8 @@ export const contextFromEnvironment = (output: Output): Context => {
     clock: systemClock,
     output,
     whoAmI: () => getCallerArn(identity),
+    profiles: localProfiles,
+    showsSingleOperator: process.env['BATON_SINGLE_OPERATOR'] === 'true',
     confirm: confirmAtTerminal,
     ask: promptAtTerminal,
     interrupted: abortOnInterrupt,

@@ -15,6 +15,7 @@ import {
 } from '../../core/safety/lease.ts';
 import {
   acceptsEvidence,
+  markSelfAttested,
   proveLapsed,
   proveRelinquished,
   type Proof,
@@ -27,6 +28,7 @@ import { logVotes } from '../../functions/queries/recorded-votes.ts';
 import { requireSameTable } from '../../functions/queries/table-identity.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { Context } from './context.ts';
+import { mayActAlone } from './single-operator.ts';
 
 /**
  * Ends the lease of a retired validator: takes a term, as a failover does, and records a proof that
@@ -41,7 +43,7 @@ const stopMs = 30_000;
 export interface EndOptions {
   /** Runs the fence command on the holder, which only an administrator may do. */
   readonly stop?: (lease: Lease) => Promise<Proof>;
-  /** What a second operator did to the machine. */
+  /** What an operator did to the machine. */
   readonly statement?: string | undefined;
 }
 
@@ -120,9 +122,15 @@ const seekEvidence = async (
   return { reasons, liveReport: report?.sequence === first?.sequence ? undefined : report };
 };
 
-const requireSecondOperator = async (context: Context, retired: Retirement): Promise<string> => {
-  const caller = await context.whoAmI();
-  if (getPrincipalName(caller) !== getPrincipalName(retired.by)) return caller;
+/** Returns who attests, and how. That is a second operator, unless the stack has SingleOperator. */
+const requireAttester = async (
+  context: Context,
+  retired: Retirement,
+  statement: string,
+): Promise<{ readonly by: string; readonly how: string }> => {
+  const by = await context.whoAmI();
+  if (getPrincipalName(by) !== getPrincipalName(retired.by)) return { by, how: statement };
+  if (await mayActAlone(context, retired.config)) return { by, how: markSelfAttested(statement) };
   throw new BatonError(
     'ApproverNotAllowed',
     `you retired ${retired.config.id}, so the statement must come from a second person`,
@@ -157,7 +165,8 @@ export const endLease = async (
   }
   if (isEnded(found)) return found;
   const { statement } = options;
-  const attester = statement === undefined ? null : await requireSecondOperator(context, retired);
+  const attestation =
+    statement === undefined ? null : await requireAttester(context, retired, statement);
   const holder = nodeLabel(config, found.holder);
   context.output.progress(
     `Ending the lease of ${id}: waiting for proof that ${holder} has stopped.`,
@@ -168,10 +177,10 @@ export const endLease = async (
   const result = await seekEvidence(context, config, lease, options);
   let { evidence } = result;
   // A guard that still reports contradicts the statement that its machine is gone.
-  if (!evidence && attester !== null && statement !== undefined && !result.liveReport) {
+  if (!evidence && attestation && !result.liveReport) {
     const { holder: node, term } = lease;
     const atMs = context.clock.epochMs();
-    evidence = { kind: 'attested', node, term, by: attester, atMs, how: statement };
+    evidence = { kind: 'attested', node, term, atMs, ...attestation };
   }
   if (evidence) {
     return context.lease.mustWrite(recordProof(lease, { evidence, attempt: newAttempt() }));
@@ -179,11 +188,12 @@ export const endLease = async (
 
   const reasons =
     result.reasons.join('; ') || 'policy.evidence accepts no proof that this command can get';
+  const attester = (await mayActAlone(context, config)) ? 'run' : 'a second custodian runs';
   throw new BatonError(
     result.liveReport?.signing === true ? 'HolderSigns' : 'HolderNotFenced',
     `there is no proof that ${holder} has stopped signing for ${id} (${reasons}). Its guard will not open again.`,
     {
-      fix: `Start its guard, and run this again. For a lost machine, a second custodian runs: baton retire ${id} --stop --attest STATEMENT`,
+      fix: `Start its guard, and run this again. For a lost machine, ${attester}: baton retire ${id} --stop --attest STATEMENT`,
     },
   );
 };

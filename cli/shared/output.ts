@@ -1,3 +1,4 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { utcTimestampPattern, stripDurations } from '../../core/approvals/timestamps.ts';
 import { toPrintable, toPrintableJson } from '../../core/safety/text.ts';
@@ -101,8 +102,11 @@ export const createOutput = (
     const { exitCode, ...details } = describeError(error);
     if (options.json) streams.out(`${toPrintableJson({ error: details })}\n`);
     else streams.err(toPrintable(`${details.code}: ${details.message}\n  next: ${details.fix}\n`));
-    if (options.verbose && error instanceof Error)
+    if (options.verbose && error instanceof Error) {
       streams.err(toPrintable(`${error.stack ?? ''}\n`));
+      // The failure log redacts it.
+      if (error.cause !== undefined) logFailure('The call behind this error', error.cause);
+    }
     streams.setExitCode(exitCode);
   },
   progress: (line) => streams.err(`${toPrintable(line)}\n`),

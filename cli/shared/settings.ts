@@ -1,14 +1,13 @@
 import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { parseEnv } from 'node:util';
-import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { requestLimits } from '../../adapters/aws/clients.ts';
-import type { AwsCredentials } from '../../adapters/aws/reach.ts';
+import { adviseOnRefusal } from '../../adapters/aws/identity.ts';
 import { BatonError, type ErrorReason } from '../../core/errors.ts';
 import { lacksProxySupport, newerNodeForProxy } from '../../adapters/os/proxy.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
+import { loadCredentials } from './credentials.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { readDeployTarget, samconfigFile, type DeployTarget } from './samconfig.ts';
-import { promptAtTerminal } from './terminal.ts';
 
 /**
  * Determines which stack a command uses, and stores the result in the environment, where the SDK
@@ -81,39 +80,13 @@ export const findProfileRegion = (options: GlobalOptions): Promise<string | unde
   return findRegion();
 };
 
-/** If the profile requires MFA, the operator is prompted for the code. */
-export const profileCredentials = (profile: string): (() => Promise<AwsCredentials>) =>
-  defaultProvider({
-    profile,
-    mfaCodeProvider: async (serial) => (await promptAtTerminal(`Code of ${serial}:`)) ?? '',
-  });
-
-/** An MFA code works only once, so all clients share the session that it opens. */
-const loadCredentials = async (): Promise<void> => {
-  const { env } = process;
-  try {
-    await newClient().config.credentials();
-  } catch (error) {
-    if (!(error as Error).message.includes('multi-factor') || !process.stdin.isTTY) throw error;
-    const session = await profileCredentials(env['AWS_PROFILE'] ?? 'default')();
-    delete env['AWS_PROFILE'];
-    env['AWS_ACCESS_KEY_ID'] = session.accessKeyId;
-    env['AWS_SECRET_ACCESS_KEY'] = session.secretAccessKey;
-    env['AWS_SESSION_TOKEN'] = session.sessionToken;
-  }
-};
-
-const findCredentialsProblem = async (): Promise<string | null> => {
+const findCredentialsProblem = async (): Promise<BatonError | null> => {
   try {
     await loadCredentials();
     return null;
   } catch (error) {
-    const { AWS_PROFILE: profile } = process.env;
-    if (/multi-?factor/i.test((error as Error).message)) {
-      return `profile ${profile ?? 'default'} needs a new MFA code, typed at a terminal`;
-    }
-    const state = /expired/i.test((error as Error).message) ? 'have expired' : 'are missing';
-    return `AWS credentials${profile === undefined ? '' : ` of profile ${profile}`} ${state}`;
+    if (error instanceof BatonError) return error;
+    throw error;
   }
 };
 
@@ -135,8 +108,12 @@ const describeStackError = (stack: string, cause: unknown): BatonError => {
       'AccessDenied',
     );
   }
-  if (/Token|Signature|UnrecognizedClient/.test(name)) {
-    return invalid(`AWS refuses your credentials (${name})`, 'aws sso login', 'CredentialsInvalid');
+  if (/Token|Signature|UnrecognizedClient|RequestExpired/.test(name)) {
+    return invalid(
+      `AWS refuses your credentials (${String(cause)})`,
+      adviseOnRefusal(cause as Error),
+      'CredentialsInvalid',
+    );
   }
   const fallbackFix =
     'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
@@ -176,6 +153,9 @@ export const readStackVariables = async (
     BATON_STATE_MACHINE: output('StateMachineArn'),
     BATON_TOPIC: output('TopicArn'),
     BATON_APPROVALS_URL: output('ApprovalsUrl'),
+    BATON_SINGLE_OPERATOR:
+      described?.Parameters?.find(({ ParameterKey }) => ParameterKey === 'SingleOperator')
+        ?.ParameterValue ?? 'false',
   };
 };
 
@@ -241,19 +221,21 @@ export const loadSettings = async (
   if (credentialsProblem !== null) {
     missing.push({
       field: '--profile',
-      cause: credentialsProblem,
-      fix: 'aws sso login (or add --profile NAME)',
+      cause: credentialsProblem.message,
+      fix: credentialsProblem.fix,
     });
   }
   if (!region) {
     missing.push({ field: '--region', cause: 'no AWS Region is set', fix: 'add --region NAME' });
   }
   if (missing.length > 0) {
+    const isNewcomer = env['AWS_PROFILE'] === undefined && env['BATON_LOCAL'] === undefined;
     const fixes = [...new Set(missing.map(({ fix }) => fix))];
     throw new BatonError('InputInvalid', missing.map(({ cause }) => cause).join('; '), {
       reason: credentialsProblem === null ? undefined : 'CredentialsInvalid',
+      cause: credentialsProblem?.cause,
       field: missing[0]?.field,
-      fix: `${fixes.join('; ')}. To try Baton without AWS: baton local`,
+      fix: fixes.join('; ') + (isNewcomer ? '. To try Baton without AWS: baton local' : ''),
     });
   }
   if (!usesVariables) {

@@ -22,6 +22,7 @@ import { type Context, parseValidator } from '../shared/context.ts';
 import { toExitCode } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../shared/output.ts';
+import { singleOperatorNotice } from '../shared/single-operator.ts';
 import { formatFrozen } from '../breaker/breaker.ts';
 import { describeHeldBack } from '../breaker/hourly-limit.ts';
 import { type StatusEntry, formatStatus } from './format.ts';
@@ -189,6 +190,7 @@ export const status = async (
     ...formatFrozen(frozen),
     ...held,
     ...formatStatus([...entries, ...monitored], all),
+    ...(context.showsSingleOperator ? [singleOperatorNotice] : []),
   ];
 
   // The text shows everything that could be read. JSON gets only the error, never a partial result.
@@ -210,7 +212,11 @@ export const status = async (
         duty,
       };
     });
-    const json = { frozen: frozen?.sentence ?? null, validators: configured };
+    const json = {
+      frozen: frozen?.sentence ?? null,
+      ...(context.showsSingleOperator && { singleOperator: true as const }),
+      validators: configured,
+    };
     return { lines, json: { ...json, ...(monitored.length > 0 && { monitored: monitoredJson }) } };
   }
   return {

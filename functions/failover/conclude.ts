@@ -7,7 +7,7 @@ import {
   upsertAttempt,
 } from '../../core/failover/attempts.ts';
 import { parseCommand } from '../../core/compat/legacy-text.ts';
-import { getPrincipalName } from '../../core/safety/approval.ts';
+import { getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { toOneLine } from '../../core/safety/text.ts';
@@ -58,6 +58,16 @@ const completeWithdrawal = async (
     .catch(logAndReturn('Releasing the slot in the hourly limit', undefined));
 };
 
+/** A denial is always an execution's last answer, so only that one needs its record. */
+const wasSelfApproved = (
+  { open }: ValidatorSnapshot,
+  { execution, answeredBy }: { readonly execution: string; readonly answeredBy: readonly string[] },
+): boolean =>
+  open?.execution === execution &&
+  [...answeredBy.slice(0, -1).map((by) => ({ by, answer: 'approve' })), ...open.decisions].some(
+    (decision) => isSelfApproval(decision, open.requester),
+  );
+
 /** Records how an execution ended, and reports who may sign and which command to run next. */
 export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 'limits'> = async (
   input,
@@ -83,6 +93,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
     what: truncateText(summary, 600),
     next: replaceIdsWithNames(snapshot, input.next),
     answeredBy: input.answeredBy.map(getPrincipalName),
+    ...(wasSelfApproved(snapshot, input) && { selfApproved: true }),
     downMs: getDowntimeMs(snapshot, execution),
   };
   const attempt = { ...createAttempt(input, snapshot.atMs), end };

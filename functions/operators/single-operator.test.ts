@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { DecisionRequest } from '../../core/approvals/decision.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import { formatAttempt } from '../../core/view/attempt.ts';
 import {
   alex,
   amber,
@@ -9,6 +10,7 @@ import {
   makeApproval,
   makeConfig,
   robin,
+  run,
   t,
   v,
 } from '../../test/support/core.ts';
@@ -16,6 +18,7 @@ import { FakeWorld, never, verdictRequest } from '../../test/support/deps.ts';
 import { call, failingWorld, fenceInput } from '../../test/support/failover.ts';
 import { stopSigning } from '../../test/support/stop-signing.ts';
 import { assess } from '../failover/assess.ts';
+import { conclude } from '../failover/conclude.ts';
 import { fence } from '../failover/fence.ts';
 import { takeTerm } from '../failover/take-term.ts';
 import { recordDecision } from './record-decision.ts';
@@ -151,4 +154,27 @@ describe('the requester’s own attestation', () => {
     await call(world, fence, { ...fenceInput, approvalId: id });
     expect(world.lease.evidence?.how).toBe(isOn ? `Self-attested: ${statement}` : undefined);
   });
+});
+
+test.each([
+  ['approve', 'Answered by robin (self-approved).'],
+  ['deny', 'Answered by robin.'],
+] as const)('the history shows the requester’s answer %s as “%s”', async (given, line) => {
+  const world = withRequest(true);
+  await answer(world, { answer: given });
+  const end = {
+    end: 'Reinstated',
+    what: 'amber signs again.',
+    thrown: null,
+    next: 'baton status hub-1',
+  };
+  await call(world, conclude, {
+    ...end,
+    validator: v,
+    execution: run('one'),
+    cause,
+    answeredBy: [robinAsApprover],
+  });
+  const attempts = await world.deps().records.journal.readAttempts(v);
+  expect(attempts.flatMap(formatAttempt)).toContain(line);
 });

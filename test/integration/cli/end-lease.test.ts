@@ -159,6 +159,15 @@ describe('a statement', () => {
     expect((await readLease())?.evidence).toMatchObject({ kind: 'attested', by: alex });
   });
 
+  test('counts from the same operator if the stack has SingleOperator, and is marked', async () => {
+    await enrolKey('hub-1');
+    set({ stack: { parameters: () => Promise.reject(new Error('no answer')) } });
+    expect(await stop(...destroyed)).toBe('ApproverNotAllowed');
+    set({ stack: { parameters: async () => ({ SingleOperator: 'true' }) } });
+    expect(await stop(...destroyed)).toBe('ok');
+    expect((await readLease())?.evidence?.how).toBe(`Self-attested: ${destroyed[1]}`);
+  });
+
   test('is refused while the guard reports', async () => {
     await enrolKey('hub-1');
     await retirement();

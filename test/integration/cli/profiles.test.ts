@@ -1,0 +1,317 @@
+import { createHash } from 'node:crypto';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import {
+  afterAll,
+  afterEach,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { checkProfiles } from '../../../cli/doctor/check-profiles.ts';
+import { loadCredentials, localProfiles, openProfile } from '../../../cli/shared/credentials.ts';
+import type { BatonError } from '../../../core/errors.ts';
+import { ServiceError, startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
+import { localSts } from '../../../local/aws/sts-sns.ts';
+import { closeServer, listen } from '../../../local/loopback.ts';
+import { People, readBlocks } from '../../infra/iam/people.ts';
+import { resolveStack } from '../../infra/iam/stack.ts';
+import { createHealthyStack } from '../../support/healthy-stack.ts';
+import { tempDirForTest } from '../../support/temp-dir.ts';
+import { setUpProfiles } from '../accounts/profiles.ts';
+
+/** The profiles of docs/people.md, through the real SDK, against an STS that enforces the policies. */
+
+const stack = resolveStack();
+const device = 'arn:aws:iam::123456789012:mfa/robin';
+const administrator = 'arn:aws:sts::123456789012:assumed-role/administrator/dana';
+let people: People;
+let refusal: ServiceError | undefined;
+const aws: AwsServer = await startAwsServer(
+  [
+    localSts({
+      clock: systemClock,
+      stacks: () => [stack.resolved],
+      open: (arn) => aws.principal(arn),
+    }),
+  ],
+  (call) => (refusal ? Promise.reject(refusal) : people.authorize(call)),
+);
+const before = { ...process.env };
+let home: string;
+let config: string;
+
+const setEnvironment = (variables: NodeJS.ProcessEnv): void => {
+  for (const name of Object.keys(process.env))
+    if (/^(AWS|BATON)_/.test(name)) delete process.env[name];
+  Object.assign(process.env, variables);
+};
+
+beforeEach(() => {
+  home = tempDirForTest('profiles-');
+  people = new People(stack);
+  refusal = undefined;
+  const files = setUpProfiles(people, 'two', {
+    dir: home,
+    issueKey: (arn) => aws.principal(arn),
+    administrator: `[default]\naws_access_key_id=${aws.principal(administrator).accessKeyId}\naws_secret_access_key=local\n`,
+  }).env('robin');
+  config = files['AWS_CONFIG_FILE'] ?? '';
+  vi.stubEnv('HOME', home);
+  setEnvironment({
+    ...files,
+    AWS_ENDPOINT_URL: aws.endpoint,
+    AWS_REGION: 'us-east-1',
+    AWS_EC2_METADATA_DISABLED: 'true',
+  });
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  setEnvironment(before);
+});
+afterAll(() => aws.close());
+
+const edit = (from: string | RegExp, to: string): void =>
+  writeFileSync(config, readFileSync(config, 'utf8').replaceAll(from, to));
+const withoutMfa = (): void => edit(/^mfa_serial.*$/gm, '');
+
+const printFailure = (attempt: Promise<unknown>): Promise<string> =>
+  attempt.then(
+    () => 'no failure',
+    ({ reason, message, fix }: BatonError) => `${reason}: ${message}\nnext: ${fix}`,
+  );
+
+describe('a profile for an IAM user', { timeout: 60_000 }, () => {
+  test('gives a session in the user’s name, once for each code', async () => {
+    const code = people.nextCode(device);
+    expect(await localProfiles.identify('custodian', code)).toBe(
+      'arn:aws:sts::123456789012:assumed-role/baton-custodian/robin',
+    );
+    expect(await printFailure(openProfile('approver', code))).toMatch(
+      /invalid MFA one time pass code.*\nnext: Run it again with the next code/,
+    );
+  });
+
+  const denied =
+    'AccessDenied: User: arn:aws:iam::123456789012:user/robin is not authorized to perform: sts:AssumeRole';
+  test.each<[string, () => unknown, string, string]>([
+    [
+      'is missing',
+      () => edit('custodian]', 'keys]'),
+      'no AWS profile custodian (profiles: requester, approver, keys',
+      'add [profile custodian]',
+    ],
+    [
+      'has a missing source',
+      () => edit('source_profile = robin', 'source_profile = me'),
+      'source_profile = me, which does not exist',
+      'aws configure --profile me',
+    ],
+    [
+      'has no source',
+      () => edit('source_profile = robin', ''),
+      'has a role_arn, but no source_profile',
+      'set source_profile',
+    ],
+    [
+      'has no session name',
+      () => edit('role_session_name = robin', ''),
+      denied,
+      'Set role_session_name = robin in [profile custodian]',
+    ],
+    [
+      'has the wrong capitals',
+      () => edit('name = robin', 'name = Robin'),
+      denied,
+      'Set role_session_name = robin',
+    ],
+    ['has no MFA device', withoutMfa, denied, 'baton-custodian requires MFA. Set mfa_serial'],
+    [
+      'names another’s device',
+      () => edit('mfa/robin', 'mfa/alex'),
+      'unable to validate MFA code',
+      'check that arn:aws:iam::123456789012:mfa/alex is your device',
+    ],
+    [
+      'names another account',
+      () => edit('123456789012:role', '111111111111:role'),
+      denied,
+      'Check role_arn',
+    ],
+    [
+      'belongs to no group',
+      () => people.users.get('robin')?.groups.clear(),
+      denied,
+      'aws iam add-user-to-group --user-name robin --group-name baton-assume-custodian',
+    ],
+    [
+      'starts from an administrator’s role',
+      () => [withoutMfa(), edit('source_profile = robin', 'source_profile = default')],
+      `${administrator} is not authorized`,
+      'baton-custodian trusts only IAM users',
+    ],
+    [
+      'has a deleted key',
+      () =>
+        (refusal = new ServiceError(
+          'InvalidClientTokenId',
+          'The security token included in the request is invalid.',
+        )),
+      'The security token included in the request is invalid',
+      'aws configure --profile robin',
+    ],
+    [
+      'is used with a wrong clock',
+      () =>
+        (refusal = new ServiceError(
+          'SignatureDoesNotMatch',
+          'Signature expired: 20260101T000000Z is now earlier',
+        )),
+      'Signature expired',
+      'This machine’s clock is wrong',
+    ],
+  ])('that %s is reported with the cause and the next step', async (_, change, cause, next) => {
+    change();
+    const [message, fix] = (
+      await printFailure(openProfile('custodian', people.nextCode(device)))
+    ).split('\n');
+    expect([message, fix]).toEqual([expect.stringContaining(cause), expect.stringContaining(next)]);
+    expect(message).toMatch(/^CredentialsInvalid: /);
+    expect(fix).not.toContain('sso login');
+  });
+
+  test('is not tried with a code of five digits', async () => {
+    expect(await printFailure(openProfile('custodian', '12345'))).toContain(
+      'next code of six digits',
+    );
+  });
+
+  test('never waits for a code in a script', async () => {
+    process.env['AWS_PROFILE'] = 'custodian';
+    expect(await printFailure(loadCredentials())).toMatch(
+      /needs a new MFA code, typed at a terminal\nnext: .*export-credentials --profile custodian/,
+    );
+  });
+});
+
+describe('a profile for Identity Center', () => {
+  const signIn = (expiresAt: string): void => {
+    const cache = join(home, '.aws', 'sso', 'cache');
+    mkdirSync(cache, { recursive: true });
+    const file = `${createHash('sha1').update('baton').digest('hex')}.json`;
+    writeFileSync(
+      join(cache, file),
+      JSON.stringify({
+        accessToken: 'secret-token',
+        expiresAt,
+        clientId: 'id',
+        clientSecret: 'secret',
+        refreshToken: 'spent',
+      }),
+    );
+  };
+  const startPortal = async (status: number, body: object, headers = {}): Promise<void> => {
+    const server = createServer((_, response) =>
+      response.writeHead(status, headers).end(JSON.stringify(body)),
+    );
+    onTestFinished(() => closeServer(server));
+    process.env['AWS_ENDPOINT_URL_SSO'] = await listen(server);
+  };
+  beforeEach(() => {
+    const blocks = ['Prepare Identity Center', 'Two people with Identity Center'].flatMap(
+      (heading) => readBlocks(heading, 'ini'),
+    );
+    writeFileSync(config, blocks.join('\n'));
+  });
+
+  test('whose session has expired is told to sign in', async () => {
+    signIn('2020-01-01T00:00:00Z');
+    expect(await printFailure(openProfile('custodian'))).toMatch(
+      /Token is expired.*\nnext: aws sso login --profile custodian$/,
+    );
+  });
+
+  test('whose permission set is not assigned is told to ask for it', async () => {
+    signIn('2999-01-01T00:00:00Z');
+    await startPortal(403, { message: 'No access' }, { 'x-amzn-errortype': 'ForbiddenException' });
+    const printed = await printFailure(openProfile('custodian'));
+    expect(printed).toMatch(/No access.*\nnext: .*assign you the permission set baton-custodian/);
+    expect(printed).not.toContain('secret-token');
+  });
+
+  test('is found by doctor, under the user’s email address', async () => {
+    signIn('2999-01-01T00:00:00Z');
+    const arn =
+      'arn:aws:sts::123456789012:assumed-role/AWSReservedSSO_baton-custodian_0123456789abcdef/robin@example.com';
+    await startPortal(200, {
+      roleCredentials: { ...aws.principal(arn), sessionToken: 'local', expiration: 32e12 },
+    });
+    expect(await check(async () => null, ['custodian'])).toEqual([
+      'ok: Profile custodian has the role custodian, as robin@example.com.',
+    ]);
+  });
+});
+
+const check = async (
+  ask: () => Promise<string | null>,
+  only?: Parameters<typeof checkProfiles>[1],
+): Promise<string[]> => {
+  const context = {
+    ask,
+    whoAmI: async () => administrator,
+    stackReader: createHealthyStack(),
+    profiles: localProfiles,
+  };
+  return (await checkProfiles(context, only)).map(({ state, sentence }) => `${state}: ${sentence}`);
+};
+
+describe('doctor’s check of the profiles', { timeout: 60_000 }, () => {
+  test('tries each at a terminal, and skips those of other stacks and accounts', async () => {
+    appendFileSync(
+      config,
+      '[profile prod]\nrole_arn = arn:aws:iam::123456789012:role/baton-prod-approver\n',
+    );
+    appendFileSync(
+      config,
+      '[profile far]\nrole_arn = arn:aws:iam::111111111111:role/baton-approver\n',
+    );
+    people.users.get('robin')?.groups.delete('baton-assume-custodian');
+    expect(await check(async () => people.nextCode(device))).toEqual([
+      'ok: Profile requester has the role requester, as robin.',
+      'ok: Profile approver has the role approver, as robin.',
+      expect.stringMatching(/^fail: The role custodian is not available: .*not authorized/),
+    ]);
+  });
+
+  test.each([null, ''])('leaves a profile unchecked if the code is %j', async (typed) => {
+    expect(await check(async () => typed, ['approver'])).toEqual([
+      'unchecked: Profile approver needs an MFA code, so it was not tried.',
+    ]);
+  });
+
+  test('reports a mistake in the file without a code', async () => {
+    edit('source_profile = robin', 'source_profile = me');
+    expect(await check(async () => null, ['approver'])).toEqual([
+      expect.stringMatching(/^fail: .*does not exist/),
+    ]);
+  });
+});
+
+test('a terminal of a local cloud that has stopped is not sent to AWS', async () => {
+  Object.assign(process.env, {
+    BATON_LOCAL: home,
+    AWS_PROFILE: 'robin',
+    AWS_CONFIG_FILE: '/dev/null',
+    AWS_SHARED_CREDENTIALS_FILE: join(home, 'removed'),
+  });
+  const printed = await printFailure(loadCredentials());
+  expect(printed).toMatch(
+    /the local cloud of this terminal has stopped\nnext: Start it with baton local/,
+  );
+  expect(printed).not.toContain('sso');
+});
