@@ -26,6 +26,9 @@ const heldByFloor =
 const attesting =
   'only an approval is recorded here; functions/operators/slack-form.test.ts sends an attestation, for which Answer makes the same calls';
 
+const searchesFirst =
+  'the code of earlier releases, which runs under this role during an update, searches before every send';
+
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
@@ -61,7 +64,12 @@ export const unseen: Readonly<Record<string, string>> = {
   'CustodianPolicy ReadItems dynamodb:GetItem member#*': gate,
   'RequesterPolicy ReadItems dynamodb:GetItem member#*': gate,
   'RequesterPolicy ReadItems dynamodb:GetItem arbiter#*': gate,
-  'FailoverRole DeliverLog ': 'Step Functions checks and uses these when a state machine has a log',
+  'FailoverRole DeliverLog ':
+    'Step Functions uses these when an update removes or restores the log of an earlier release',
+  'FenceRole FollowCommands ssm:ListCommands':
+    'used after a send whose response was lost; see functions/failover/fence-command.test.ts',
+  'FenceTestRole FollowCommands ssm:ListCommands': searchesFirst,
+  'WatchRole FindPing ': searchesFirst,
   'AssessRole ReadItems dynamodb:GetItem planned#*':
     'read for a planned move, which the simulator never requests; see functions/failover/assess-planned.test.ts',
   'SlackRole ReadItems dynamodb:GetItem config#*': attesting,
