@@ -12,7 +12,7 @@ import {
   priceValidator,
 } from './model.ts';
 import { readPrices, type Line } from './prices.ts';
-import { resolveDefaultStack } from './table.ts';
+import { describeRotation, resolveDefaultStack } from './table.ts';
 import { parseDraftText } from '../shared/validators-text.ts';
 
 /** Estimates the monthly cost of some validators and of the stack that watches them. */
@@ -70,6 +70,7 @@ export const estimateCost = async (
         `  ${config.id}: ${formatUsd(sumUsd(lines))} (${describeCustody(config)})`,
         ...lines.map(formatLine),
       ]),
+      describeRotation(resolved, prices),
       `Together ${formatUsd(sum)}: ${formatUsd(sum / Math.max(1, configs.length))} for each of ${configs.length} validators.`,
       `A quorum of three t4g.small, the least of a tool that runs a quorum of its own, costs ${formatUsd(quorum)}, whatever it watches.`,
     ],

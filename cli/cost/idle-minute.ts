@@ -55,6 +55,10 @@ export interface Minute {
   readonly validators: ReadonlyMap<ValidatorId, ValidatorMinute>;
   readonly stackMetrics: number;
   readonly validatorMetrics: number;
+  /** Metrics that a process writes only in its first minutes. */
+  readonly startupMetrics: number;
+  /** Log lines that carry metrics. */
+  readonly metricLines: number;
   readonly surveySeconds: number;
   /** Read units for one load of the console's fleet page, apart from those of each validator. */
   readonly pageOwnReads: number;
@@ -180,10 +184,10 @@ const createCountingTable = (
   return { send: async (command: unknown) => respond(command) } as unknown as DynamoDBClient;
 };
 
-const createMetricCounter = (names: Set<string>): MetricsRecorder => ({
+const createMetricCounter = (names: Set<string>, onFlush: () => void): MetricsRecorder => ({
   add: (name) => names.add(name),
   split: (name, dimension) => names.add(`${name}/${dimension}`),
-  flush: () => undefined,
+  flush: onFlush,
 });
 
 const perValidatorKinds = [
@@ -246,6 +250,8 @@ export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<
   const withNodes = configs.filter(hasNodes);
   const counts: Counts = { reads: {}, writes: {} };
   const metrics = new Set<string>();
+  let firstMinuteMetrics = 0;
+  let metricLines = 0;
   let nowMs = 0;
   const clock: Clock = {
     epochMs: () => epochMs(1_764_000_000_000 + nowMs),
@@ -266,13 +272,16 @@ export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<
   const deps = {
     clock,
     randomHex: (bytes: number) => 'a'.repeat(2 * bytes),
-    metrics: suppressZeros(createMetricCounter(metrics)),
+    metrics: suppressZeros(createMetricCounter(metrics, () => (metricLines += 1))),
     lease: new LeaseStore(table),
     records: createRecords(table),
     approvals: new Approvals(table),
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
-    tableCheck: { safety: async () => ({ state: 'safe', sentence: 'One Region.' }) },
+    tableCheck: {
+      safety: async () => ({ state: 'safe', sentence: 'One Region.' }),
+      identity: async () => null,
+    },
     workflow: {
       start: async () => true,
       isRunning: async () => false,
@@ -298,12 +307,14 @@ export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<
     counts.reads = {};
     counts.writes = {};
     metrics.clear();
+    metricLines = 0;
     const startedMs = nowMs;
     await watch({}, deps, signal, () => startedMs + 60_000 + 2 * 5_000 - nowMs);
     const surveyedMs = nowMs;
     await survey({}, { ...deps, ...surveyStores }, signal, () => 50_000);
     surveySeconds = (nowMs - surveyedMs) / 1_000;
     await rejoinSweep({ sweep: true }, deps, signal, () => 100_000);
+    if (minute === 0) firstMinuteMetrics = metrics.size;
   }
   const before = { ...counts.reads };
   const shownMs = nowMs;
@@ -330,6 +341,8 @@ export const countMinute = async (configs: readonly MonitoredConfig[]): Promise<
     stackMetrics: metrics.size - validatorMetrics.length,
     validatorMetrics:
       validatorMetrics.length / Math.max(1, [...fleet.values()].filter(hasNodes).length),
+    startupMetrics: firstMinuteMetrics - metrics.size,
+    metricLines,
     surveySeconds,
     pageOwnReads: sumUnits(page) + countNoteShardUnits(withNodes, readUnitBytes),
     pageSeconds: (nowMs - shownMs) / 1_000,

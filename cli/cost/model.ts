@@ -2,6 +2,13 @@ import { getChainRules, type ChainTable } from '../../core/config/chain-rules.ts
 import { hasNodes, type MonitoredConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import type { Resolved } from '../../local/template/index.ts';
 import type { Minute, ValidatorMinute } from './idle-minute.ts';
+import {
+  countSchedules,
+  listResources,
+  minutesPerMonth,
+  priceNodeOverhead,
+  priceStackOverhead,
+} from './overhead.ts';
 import type { Prices, Line } from './prices.ts';
 import { priceWarmUp } from './warm.ts';
 
@@ -10,16 +17,7 @@ import { priceWarmUp } from './warm.ts';
  * and prices.json.
  */
 
-export const minutesPerMonth = 43_800;
 const hoursPerMonth = 730;
-
-const listResources = (
-  resolved: Resolved,
-  type: string,
-): readonly Readonly<Record<string, unknown>>[] =>
-  Object.values(resolved.resources)
-    .filter(({ Type }) => Type === type)
-    .map(({ Properties }) => Properties);
 
 /** An alarm on metric math is charged for each metric that it uses. */
 const countAlarmMetrics = (alarm: Readonly<Record<string, unknown>>): number => {
@@ -41,9 +39,7 @@ export const priceStack = (resolved: Resolved, minute: Minute, priceList: Prices
     (sum, alarm) => sum + countAlarmMetrics(alarm),
     0,
   );
-  const invocations = listResources(resolved, 'AWS::Scheduler::Schedule').filter(
-    (schedule) => schedule['ScheduleExpression'] === 'rate(1 minute)',
-  ).length;
+  const invocations = countSchedules(resolved, 'rate(1 minute)');
   return [
     {
       what: 'Lambda: the watch runs all the time, the survey once a minute',
@@ -76,6 +72,7 @@ export const priceStack = (resolved: Resolved, minute: Minute, priceList: Prices
         (perMonth(minute.stackWrites) / 1e6) * prices.dynamodbWriteMillion.usd,
     },
     priceWarmUp(resolved, priceList),
+    ...priceStackOverhead(resolved, minute, priceList),
   ];
 };
 
@@ -142,6 +139,7 @@ export const priceValidator = (
     { what: 'the guards report', usd: usd(guards.writes, write.usd) },
     { what: 'watch, survey and Rejoin read', usd: usd(watchReads, read.usd) },
     health,
+    ...priceNodeOverhead(config, prices),
     ...priceArbiter(config, prices, options),
   ];
 };

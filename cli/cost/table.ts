@@ -18,7 +18,8 @@ import {
   sumUsd,
   priceValidator,
 } from './model.ts';
-import { readPrices, type Line } from './prices.ts';
+import { billedRotations, priceHybridNode, priceRelay, priceRotation } from './overhead.ts';
+import { readPrices, type Line, type Prices } from './prices.ts';
 import { buildSampleConfig } from './samples.ts';
 
 /**
@@ -29,12 +30,18 @@ import { buildSampleConfig } from './samples.ts';
 const root = join(import.meta.dirname, '..', '..');
 const fleetSizes = [1, 10, 100, 1_000] as const;
 
-export const resolveDefaultStack = (): Resolved =>
+export const resolveDefaultStack = (parameters: Record<string, string> = {}): Resolved =>
   resolveTemplate(loadTemplate(join(root, 'template.yaml')), {
     region: 'us-east-1',
     account: '123456789012',
     stack: 'baton',
+    parameters,
   });
+
+export const describeRotation = (resolved: Resolved, prices: Prices): string => {
+  const usd = priceRotation(resolved, prices);
+  return `Key rotation adds ${formatUsd(usd)} a month in the second year, and ${formatUsd(billedRotations * usd)} from the third.`;
+};
 
 /** The sample validator as an active-active one with three nodes. */
 const activeActiveConfig = (): ValidatorConfig => {
@@ -80,9 +87,23 @@ export const formatCostTables = async (): Promise<string> => {
     sumUsd(stack) + count * sumUsd(validatorLines) + Math.min(count, measured) * metricsUsd;
   const formatFleetRow = (count: number): string =>
     `| ${count} | ${formatUsd(fleetUsd(count, validator))} | ${formatUsd(fleetUsd(count, validator) / count)} | ${formatUsd(fleetUsd(count, activeActive) / count)} |`;
+  const watchMinute = await countMinute([monitored]);
+  const watchUsd = sumUsd([...priceStack(resolved, watchMinute, prices), ...lines(monitored)]);
+  const formatStageRow = (what: string, usd: number): string => {
+    const years = [0, 1, billedRotations].map((count) => count * priceRotation(resolved, prices));
+    return `| ${what} | ${years.map((more) => formatUsd(usd + more)).join(' | ')} |`;
+  };
+  const relayUsd = priceRelay(resolveDefaultStack({ RelayEnabled: 'true' }), prices);
   const pageReads = minute.validators.get(plain.id)?.pageReads ?? 0;
   return [
     `Prices of ${prices.date}, ${prices.region}; default timing and parameters.`,
+    '',
+    '| one validator with its stack, a month | first year | second year | later |',
+    '|---|---|---|---|',
+    formatStageRow('Watch: no nodes', watchUsd),
+    formatStageRow('Protect: two nodes', fleetUsd(1, validator)),
+    '',
+    `${describeRotation(resolved, prices)} The tables below are for the first year.`,
     '',
     '| the stack, a month | |',
     '|---|---|',
@@ -100,6 +121,11 @@ export const formatCostTables = async (): Promise<string> => {
     '| each validator without nodes, a month | |',
     '|---|---|',
     ...formatRows(lines(monitored)),
+    '',
+    '| options, a month | |',
+    '|---|---|',
+    `| \`RelayEnabled=true\`: the heartbeat every five minutes | ${formatUsd(relayUsd)} |`,
+    `| each node outside EC2: Run Command for its daily fence test | ${formatUsd(priceHybridNode(prices))} |`,
     '',
     '| validators | all in `release`, a month | per validator | per validator, all in `gate` |',
     '|---|---|---|---|',

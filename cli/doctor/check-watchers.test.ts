@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
-import { minutesPerMonth } from '../cost/model.ts';
+import { minutesPerMonth } from '../cost/overhead.ts';
 import { readPrices } from '../cost/prices.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import { diagnoseWatchers, watcherUsd } from './check-watchers.ts';

@@ -8,7 +8,7 @@ import { Metrics, MetricUnit } from '@aws-lambda-powertools/metrics';
  * or one of the first validators of the fleet.
  *
  * `calm` marks a metric that is 0 while all is well. Its zeros are suppressed, because a metric is
- * billed only for the hours in which it is written.
+ * billed only for the hours in which it is written. `alarmed` marks those that have an alarm.
  */
 export const metricTable = {
   Done: { unit: MetricUnit.Count, by: 'Step' },
@@ -27,22 +27,22 @@ export const metricTable = {
   SurveyDone: { unit: MetricUnit.Count },
   Validators: { unit: MetricUnit.Count },
   ValidatorsPaused: { unit: MetricUnit.Count, calm: true },
-  FleetPaused: { unit: MetricUnit.Count, calm: true },
-  GuardsSilent: { unit: MetricUnit.Count, calm: true },
-  GuardsUnarmed: { unit: MetricUnit.Count, calm: true },
-  StandbysNotReady: { unit: MetricUnit.Count, calm: true },
-  TwoSigners: { unit: MetricUnit.Count, calm: true },
-  NeedsPerson: { unit: MetricUnit.Count, calm: true },
-  ApprovalWaitingSeconds: { unit: MetricUnit.Seconds, calm: true },
+  FleetPaused: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  GuardsSilent: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  GuardsUnarmed: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  StandbysNotReady: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  TwoSigners: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  NeedsPerson: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  ApprovalWaitingSeconds: { unit: MetricUnit.Seconds, calm: true, alarmed: true },
   DrillAgeDays: { unit: MetricUnit.Count },
   AlertTestAgeDays: { unit: MetricUnit.Count },
   AlertTestUnansweredHours: { unit: MetricUnit.Count },
   FencesFailed: { unit: MetricUnit.Count },
   FenceTestAgeHours: { unit: MetricUnit.Count },
-  TableUnsafe: { unit: MetricUnit.Count, calm: true },
-  DutyHealthCritical: { unit: MetricUnit.Count, calm: true },
+  TableUnsafe: { unit: MetricUnit.Count, calm: true, alarmed: true },
+  DutyHealthCritical: { unit: MetricUnit.Count, calm: true, alarmed: true },
   DutyHealthWarning: { unit: MetricUnit.Count, calm: true },
-  DutyHealthSilent: { unit: MetricUnit.Count, calm: true },
+  DutyHealthSilent: { unit: MetricUnit.Count, calm: true, alarmed: true },
   ValidatorsInactive: { unit: MetricUnit.Count, calm: true },
   LeaseTerm: { unit: MetricUnit.Count, by: 'Validator' },
   LeasePhase: { unit: MetricUnit.Count, by: 'Validator', calm: true },
@@ -56,6 +56,7 @@ export const metricTable = {
     unit: (typeof MetricUnit)[keyof typeof MetricUnit];
     by?: 'Step' | 'Evidence' | 'Validator' | 'Destination';
     calm?: true;
+    alarmed?: true;
   }
 >;
 
@@ -78,16 +79,17 @@ export interface MetricsRecorder {
 const maxConsecutiveZeros = 5;
 
 /**
- * Drops the zeros of `calm` metrics, except for the first few in a process and after a non-zero
- * value. Their alarms keep their state when data is missing, and WatchRounds and SurveyDone show
- * that monitoring still runs.
+ * Drops the zeros of `calm` metrics, except for the first few after a non-zero value. Their alarms
+ * keep their state when data is missing, and WatchRounds and SurveyDone show that monitoring still
+ * runs. A new process cannot know whether an alarm is firing, so it starts with zeros for those too.
  */
 export const suppressZeros = (metrics: MetricsRecorder): MetricsRecorder => {
   const zeros = new Map<string, number>();
   const shouldEmit = (name: MetricName, dimension: string, value: number): boolean => {
     if (!('calm' in metricTable[name])) return true;
     const key = `${name} ${dimension}`;
-    const count = value === 0 ? (zeros.get(key) ?? 0) + 1 : 0;
+    const initial = 'alarmed' in metricTable[name] ? 0 : maxConsecutiveZeros;
+    const count = value === 0 ? (zeros.get(key) ?? initial) + 1 : 0;
     zeros.set(key, count);
     return count <= maxConsecutiveZeros;
   };

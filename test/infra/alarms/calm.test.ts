@@ -55,14 +55,21 @@ test('zeros are omitted, except at the start and after a non-zero value', () => 
 test('zeros are tracked for each validator separately', () => {
   const measured = createFakeMetrics();
   const measure = suppressZeros(measured);
+  measure.split('Verdict', 'hub-1', 2);
   for (let minute = 0; minute < 7; minute += 1) measure.split('Verdict', 'hub-1', 0);
   measure.split('Verdict', 'hub-2', 0);
   measure.split('LeasePhase', 'hub-1', 0);
   expect(measured.figures).toEqual([
+    'Verdict/hub-1 2',
     ...Array.from({ length: 5 }, () => 'Verdict/hub-1 0'),
-    'Verdict/hub-2 0',
-    'LeasePhase/hub-1 0',
   ]);
+});
+
+test('a new process writes the zeros of a calm metric only if an alarm may need them', () => {
+  const written = Object.keys(metricTable)
+    .filter(isCalm)
+    .filter((name) => emittedValues(name, [0])[0] === 0);
+  expect(written.toSorted()).toEqual(alarms.map(([, name]) => name).toSorted());
 });
 
 describe('alarms on calm metrics', () => {

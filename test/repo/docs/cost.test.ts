@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { nodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { estimateCost } from '../../../cli/cost/estimate.ts';
 import { countMinute, countGuardUnits } from '../../../cli/cost/idle-minute.ts';
@@ -23,6 +24,8 @@ test('counts the calls in an idle minute of four validators with two nodes each'
     stackWrites: 17,
     stackMetrics: 12,
     validatorMetrics: 1,
+    startupMetrics: 10,
+    metricLines: 13,
     surveySeconds: expect.closeTo(0, 0) as number,
     pageOwnReads: 9,
     pageSeconds: expect.closeTo(0, 0) as number,
@@ -102,6 +105,22 @@ test('keeping seven functions warm takes 61,320 calls, each with a request, a tr
   expect(what).toBe('7 functions of a failover, kept warm each five minutes');
   // 61,320 × $6.325 ÷ 1,000,000, and 1,971 GB-seconds.
   expect(usd).toBeCloseTo(0.38785 + 0.02628, 4);
+});
+
+test('the estimate includes logs, KMS requests, reset metrics, key rotation and hybrid nodes', async () => {
+  const config = buildSampleConfig('hub-1');
+  const nodes = config.nodes.map((node) => ({ ...node, id: nodeId.parse(`m${node.id}0`) }));
+  const hybrid: ValidatorConfig = { ...config, nodes };
+  const { json, lines } = await estimateCost([hybrid], undefined);
+  const all = [...json.stack, ...(json.validators[0]?.lines ?? [])];
+  const getUsd = (pattern: RegExp) => all.find(({ what }) => pattern.test(what))?.usd;
+  expect(getUsd(/resets to zero/)).toBeCloseTo(10 * 0.5 * 0.3);
+  expect(getUsd(/^logs/)).toBeCloseTo(((4.4 * 900 + 13 * 600) * 43_800 * 0.5) / 2 ** 30);
+  expect(getUsd(/^KMS requests for the table/)).toBeCloseTo(20 * 8_760 * 0.000_003);
+  expect(getUsd(/^Run Command/)).toBeCloseTo(2 * 30.4 * 0.002);
+  expect(lines).toContain(
+    'Key rotation adds $3.00 a month in the second year, and $6.00 from the third.',
+  );
 });
 
 test('docs/costs.md contains the table from `npm run cost -- --write`', async () => {
