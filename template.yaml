@@ -2071,6 +2071,7 @@ Resources:
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: breaching
+      WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15, OnlyStartEvaluatingAfterWarmUpPeriodEnds: true }
 
   CustodyKey:
     Type: AWS::KMS::Key
@@ -2988,6 +2989,7 @@ Resources:
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
+      WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15, OnlyStartEvaluatingAfterWarmUpPeriodEnds: true }
       AlarmActions: [ !Ref Topic ]
       OKActions: [ !Ref Topic ]
 
@@ -3295,6 +3297,7 @@ Resources:
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
+      WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15, OnlyStartEvaluatingAfterWarmUpPeriodEnds: true }
       AlarmActions: [ !Ref Topic ]
       OKActions: [ !Ref Topic ]
 
@@ -4166,6 +4169,10 @@ Resources:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
                   ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, id, code, sentAtMs, by, unansweredSinceMs, relays ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
               - { Sid: SendTest, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: KeepFailedEvents
                 Effect: Allow

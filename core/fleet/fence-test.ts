@@ -216,7 +216,15 @@ export const listFailedFences = (
 export interface FenceState {
   readonly config: Pick<ValidatorConfig, 'nodes' | 'policy'>;
   readonly record: FenceTestRecord | undefined;
+  /** No test is overdue for longer than the validator has been enrolled. */
+  readonly enrolledMs?: number | undefined;
 }
+
+const getAgeHours = ({ config, record, enrolledMs }: FenceState, nowMs: number): number =>
+  Math.min(
+    untestedHours(listRequiredFences(config), record, nowMs),
+    enrolledMs === undefined ? neverHours : Math.floor((nowMs - enrolledMs) / hourMs),
+  );
 
 /**
  * For the whole fleet: how many fences failed their last test, and the longest time since a fence
@@ -230,11 +238,7 @@ export const fenceTotals = (
     (sum, { config, record }) => sum + listFailedFences(listRequiredFences(config), record).length,
     0,
   ),
-  ageHours: all.reduce(
-    (maxHours, { config, record }) =>
-      Math.max(maxHours, untestedHours(listRequiredFences(config), record, nowMs)),
-    0,
-  ),
+  ageHours: all.reduce((maxHours, state) => Math.max(maxHours, getAgeHours(state, nowMs)), 0),
 });
 
 /** Summarizes one validator's fences for operators. */

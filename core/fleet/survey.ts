@@ -196,10 +196,17 @@ const isUnarmed = ({ config, lease, polls }: SurveyedValidator): boolean => {
   return !report.armed || report.armedTerm !== lease.releasedTerm;
 };
 
+/** When the validator was enrolled. The lease shows that only until its first move. */
+export const getEnrolledMs = ({ term, evidence }: Lease): number | undefined =>
+  term === 1 ? evidence?.atMs : undefined;
+
 // A validator with one node cannot be moved, and one without duties could not show that it was.
-const drillAge = ({ config, history, verdict }: SurveyedValidator, nowMs: EpochMs): number => {
+const drillAge = (
+  { config, lease, history, verdict }: SurveyedValidator,
+  nowMs: EpochMs,
+): number => {
   if (config.nodes.length < 2 || verdict === 'inactive') return 0;
-  const [newest] = history.map(({ atMs }) => atMs).sort((a, b) => b - a);
+  const [newest = getEnrolledMs(lease)] = history.map(({ atMs }) => atMs).sort((a, b) => b - a);
   return newest === undefined ? neverDays : Math.min(neverDays, daysSince(newest, nowMs));
 };
 

@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
 import { fenceTotals, type FenceState } from '../../core/fleet/fence-test.ts';
-import { daysSince, neverDays } from '../../core/fleet/survey.ts';
+import { daysSince, getEnrolledMs, neverDays } from '../../core/fleet/survey.ts';
 import type { Reading } from '../queries/reading.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -15,17 +15,19 @@ export const emitFenceMetrics = async (
   readings: readonly Reading[],
   signal: AbortSignal,
 ): Promise<void> => {
-  const enrolled = readings.flatMap(({ config, lease }) => (config && lease ? [config] : []));
+  const enrolled = readings.flatMap(({ config, lease }) =>
+    config && lease ? [{ config, enrolledMs: getEnrolledMs(lease) }] : [],
+  );
   let readFailed = false;
   const records = await mapConcurrently(
     enrolled,
     maxConcurrentValidators,
-    async (config): Promise<FenceState> => {
+    async ({ config, enrolledMs }): Promise<FenceState> => {
       const record = await deps.fenceTests.read(config.id, signal).catch((error: unknown) => {
         readFailed ||= !(error instanceof BatonError && error.code === 'LeaseInvalid');
         return undefined;
       });
-      return { config, record };
+      return { config, record, enrolledMs };
     },
   );
   if (readFailed) return;
@@ -37,19 +39,22 @@ export const emitFenceMetrics = async (
 const hourMs = 3_600_000;
 const maxHours = 9_999;
 
-/** The age of the last acknowledged alert test. A malformed item counts as never acknowledged. */
+/**
+ * The age of the last acknowledged alert test or, if there is none, of the stack. A malformed item
+ * counts as never acknowledged.
+ */
 export const readAlertTestAge = async (
-  { alertTests, clock }: Pick<Deps, 'alertTests' | 'clock'>,
+  { alertTests, tableCheck, clock }: Pick<Deps, 'alertTests' | 'tableCheck' | 'clock'>,
   signal: AbortSignal,
 ) => {
   const record = await alertTests.read(signal).catch((error: unknown) => {
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   });
+  const testedMs = record?.acknowledged?.atMs ?? (await tableCheck.identity(signal))?.createdMs;
   const nowMs = clock.epochMs();
-  const ageDays = record?.acknowledged
-    ? Math.min(neverDays, daysSince(record.acknowledged.atMs, nowMs))
-    : neverDays;
+  const ageDays =
+    testedMs === undefined ? neverDays : Math.min(neverDays, daysSince(testedMs, nowMs));
   const sinceMs = record?.unansweredSinceMs;
   return {
     ageDays,

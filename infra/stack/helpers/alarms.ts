@@ -76,6 +76,15 @@ type AlarmOptions = (
   readonly notify?: Notify;
 };
 
+/**
+ * An alarm on missing data is created minutes before the function that writes its metric. It waits
+ * the whole period, because values from FILL might count as data and end it early.
+ */
+const warmUp = {
+  WarmUpPeriodDurationInMinutes: 15,
+  OnlyStartEvaluatingAfterWarmUpPeriodEnds: true,
+};
+
 /** Every alarm needs a runbook of the same name in docs/runbooks. */
 export const alarm = <Id extends string>(id: Id, options: AlarmOptions): Record<Id, Resource> =>
   define(id, {
@@ -92,6 +101,7 @@ export const alarm = <Id extends string>(id: Id, options: AlarmOptions): Record<
       Threshold: options.threshold ?? 1,
       ComparisonOperator: options.comparison ?? 'GreaterThanOrEqualToThreshold',
       TreatMissingData: options.missingData,
+      WarmUpConfiguration: options.missingData === 'breaching' ? warmUp : undefined,
       ...alarmActions(options.notify),
     },
   });

@@ -22,6 +22,7 @@ import {
 import { lambda, retryThenDeadLetter } from '../helpers/lambda.ts';
 import {
   beginAlertTest,
+  describeTable,
   putItems,
   readItems,
   readSecret,
@@ -127,7 +128,13 @@ export const alerts = {
     timeoutSeconds: 15,
     memoryMb: 256,
     onFailure: retryThenDeadLetter(3600),
-    statements: [beginAlertTest, allow('SendTest', 'sns:Publish', ref('Topic')), sendDeadLetters],
+    statements: [
+      beginAlertTest,
+      // The table's age shows whether the stack is new.
+      describeTable,
+      allow('SendTest', 'sns:Publish', ref('Topic')),
+      sendDeadLetters,
+    ],
   }),
   AlertTestSchedule: schedule({
     condition: 'HasAlertTest',

@@ -27,6 +27,8 @@ export interface MetricAlarm extends Actions {
   readonly kind: 'metric';
   readonly criteria: Criteria;
   readonly periodSeconds: number;
+  /** How long a new alarm is not evaluated. */
+  readonly warmUpMinutes: number;
   readonly metrics: readonly Metric[];
   readonly expressions: ReadonlyMap<string, string>;
   /** The id of the metric or expression that is compared with the threshold. */
@@ -221,11 +223,19 @@ const singleKeys = [
   'Period',
 ];
 
+const parseWarmUp = (warmUp: Properties | undefined): number => {
+  if (warmUp === undefined) return 0;
+  if (warmUp['OnlyStartEvaluatingAfterWarmUpPeriodEnds'] !== true) {
+    reject('a warm-up that may end early');
+  }
+  return requireNumber(warmUp['WarmUpPeriodDurationInMinutes'], 'WarmUpPeriodDurationInMinutes');
+};
+
 const parseMetricAlarm = (properties: Properties): MetricAlarm => {
   const byMath = properties['Metrics'] !== undefined;
   requireKnownKeys(
     properties,
-    [...actionKeys, ...criteriaKeys, ...(byMath ? ['Metrics'] : singleKeys)],
+    [...actionKeys, ...criteriaKeys, 'WarmUpConfiguration', ...(byMath ? ['Metrics'] : singleKeys)],
     'AWS::CloudWatch::Alarm',
   );
   const queries = byMath ? parseQueries(properties['Metrics']) : parseSingleMetric(properties);
@@ -234,6 +244,7 @@ const parseMetricAlarm = (properties: Properties): MetricAlarm => {
     kind: 'metric',
     ...parseActions(properties),
     ...queries,
+    warmUpMinutes: parseWarmUp(properties['WarmUpConfiguration'] as Properties | undefined),
     criteria: parseCriteria(properties, namespaces, queries.periodSeconds),
   };
 };

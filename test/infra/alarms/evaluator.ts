@@ -17,6 +17,8 @@ import { suppress, unsuppressed, type Suppression } from './suppression.ts';
 export interface Assumptions {
   readonly extraPoints: number;
   readonly emptyFill: EmptyFill;
+  /** The alarms are created at minute 0. By default, their warm-up periods are over by then. */
+  readonly isNewStack?: boolean;
 }
 
 export const documented: Assumptions = { extraPoints: 2, emptyFill: 'fills' };
@@ -72,6 +74,7 @@ const metricState = (
   before: State,
   open: Assumptions,
 ): State => {
+  if (open.isNewStack && minute < alarm.warmUpMinutes) return 'INSUFFICIENT_DATA';
   const metrics = alarm.metrics.map((metric) => ({
     id: metric.id,
     points: getEvaluationRange(metric, feed, alarm, minute, open),

@@ -4,6 +4,7 @@ import { Outbox } from '../../../adapters/aws/outbox.ts';
 import { SecretParameter } from '../../../adapters/aws/parameter.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
+import { TableCheck } from '../../../adapters/aws/table.ts';
 import { alertTest } from '../../../functions/drills/alert-test.ts';
 import { relay } from '../../../functions/operators/relay.ts';
 import { relaySettings } from '../../../adapters/alerts/index.ts';
@@ -62,6 +63,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
       randomHex,
       metrics: noMetrics,
       alertTests: new AlertTests(table),
+      tableCheck: new TableCheck(table),
       outbox: new Outbox(table),
       records: createRecords(table),
       watchShards: 2,
