@@ -41,19 +41,27 @@ const listPrograms = (): string[] => {
   return [...new Set(['cli/baton.ts', ...started])];
 };
 
-/** A module finds its files beside itself, and the package keeps those in the checkout's layout. */
-const keepSourceFolders: Plugin = {
-  name: 'keep-source-folders',
-  setup: (bundler) => {
-    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const source = readFileSync(path, 'utf8');
-      const folder = JSON.stringify(join('..', relative(root, dirname(path))));
-      const contents = source.replaceAll(
+const rewriteSource = (path: string): string => {
+  const folder = JSON.stringify(join('..', relative(root, dirname(path))));
+  return (
+    readFileSync(path, 'utf8')
+      // A module finds its files beside itself, and the package keeps those in the checkout's layout.
+      .replaceAll(
         'import.meta.dirname',
         `require('node:path').join(import.meta.dirname, ${folder})`,
-      );
-      return { contents, loader: 'ts' };
-    });
+      )
+      // The named import would keep all of zod, with its messages in every language.
+      .replace("import { z } from 'zod';", "import * as z from 'zod';")
+  );
+};
+
+const bundleSources: Plugin = {
+  name: 'bundle-sources',
+  setup: (bundler) => {
+    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => ({
+      contents: rewriteSource(path),
+      loader: 'ts',
+    }));
     bundler.onResolve({ filter: /\/(bundle|build-stack)\.ts$/ }, ({ path, resolveDir }) =>
       checkoutOnly.test(join(resolveDir, path)) ? { path, external: true } : undefined,
     );
@@ -70,6 +78,25 @@ const bundleDynalite: Plugin = {
     bundler.onLoad({ filter: /[\\/]dynalite[\\/]index\.js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replaceAll("/' + action)", "/' + action + '.js')"),
     }));
+  },
+};
+
+/**
+ * The SDK describes each type of an API in an array. esbuild keeps every array that has a computed
+ * key, unless it is marked as pure. For EC2 that would be 800 kB to parse in each command.
+ */
+const shakeSdkSchemas: Plugin = {
+  name: 'shake-sdk-schemas',
+  setup: (bundler) => {
+    bundler.onLoad(
+      { filter: /@aws-sdk.client-[\w-]+.dist-es.schemas.schemas_\d+\.js$/ },
+      ({ path }) => ({
+        contents: readFileSync(path, 'utf8').replaceAll(
+          /^((?:export )?var \S+ = )(\[[^;]*\{ \[[^;]*\]);$/gm,
+          '$1/* @__PURE__ */ (() => $2)();',
+        ),
+      }),
+    );
   },
 };
 
@@ -95,7 +122,7 @@ export const bundlePrograms = async (out: string, plugins: Plugin[]): Promise<vo
       banner: createBanner('.'),
       // cli/bin.js calls `main` itself.
       define: { 'import.meta.main': 'false' },
-      plugins: [keepSourceFolders, bundleDynalite, ...plugins],
+      plugins: [bundleSources, bundleDynalite, shakeSdkSchemas, ...plugins],
     }),
     // The simulation starts these by their path, so they keep it.
     ...globSync('local/**/*.mjs', { cwd: root }).map((file) =>

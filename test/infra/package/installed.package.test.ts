@@ -65,7 +65,7 @@ describe('from the tarball, globally, on Node 22', () => {
     expect(code).toBe(2);
   });
   test('Ctrl-C at a prompt exits quietly', async () => {
-    const typing = `(until grep -qs 'Id of' screen; do sleep 0.2; done; printf '\\003')`;
+    const typing = `(until grep -qs 'RPC endpoint:' screen; do sleep 0.2; done; printf '\\003')`;
     const { code, output } = await user.run(
       `${typing} | script -qfec 'baton init --out none.yaml' screen`,
     );
