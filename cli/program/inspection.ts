@@ -27,6 +27,10 @@ const registerDoctor = (program: Program, run: Run): void => {
     .description('check that a failover could succeed now, and show how to fix each problem')
     .option('--all', 'list passed checks too')
     .option('--vault', 'also check the sealed keys (custodians only)')
+    .option(
+      '--file <file>',
+      'the file that shows what is not stored yet; ./validators.yaml if it exists',
+    )
     .addOption(
       new Option(
         '--self-test',
