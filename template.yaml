@@ -2388,6 +2388,21 @@ Resources:
                     kms:EncryptionContext:validator: 'false'
                     kms:EncryptionContext:node: 'false'
                     kms:EncryptionContext:term: 'false'
+              - Sid: GrantToSelfTest
+                Effect: Allow
+                Action: kms:CreateGrant
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  StringEquals:
+                    kms:GrantConstraintType: EncryptionContextEquals
+                    kms:GranteePrincipal: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-self-test
+                  StringLike: { kms:EncryptionContext:validator: baton-self-test-* }
+                  ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null':
+                    kms:GrantOperations: 'false'
+                    kms:EncryptionContext:validator: 'false'
+                    kms:EncryptionContext:node: 'false'
+                    kms:EncryptionContext:term: 'false'
               - Sid: SeeTable
                 Effect: Allow
                 Action: dynamodb:DescribeTable
@@ -2558,6 +2573,21 @@ Resources:
                     kms:GranteePrincipal:
                       - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
                       - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
+                  ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null':
+                    kms:GrantOperations: 'false'
+                    kms:EncryptionContext:validator: 'false'
+                    kms:EncryptionContext:node: 'false'
+                    kms:EncryptionContext:term: 'false'
+              - Sid: GrantToSelfTest
+                Effect: Allow
+                Action: kms:CreateGrant
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  StringEquals:
+                    kms:GrantConstraintType: EncryptionContextEquals
+                    kms:GranteePrincipal: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-self-test
+                  StringLike: { kms:EncryptionContext:validator: baton-self-test-* }
                   ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
                   'Null':
                     kms:GrantOperations: 'false'
@@ -3658,6 +3688,59 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
+              - Sid: ThrowawayLease
+                Effect: Allow
+                Action: [ dynamodb:GetItem, dynamodb:UpdateItem, dynamodb:DeleteItem ]
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#baton-self-test-*, self-test ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ThrowawayEnrol
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#baton-self-test-*, vault#baton-self-test-*, node#baton-self-test-* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ThrowawayCleanUp
+                Effect: Allow
+                Action: dynamodb:DeleteItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      - config#baton-self-test-*
+                      - vault#baton-self-test-*
+                      - node#baton-self-test-*
+                      - signed#baton-self-test-*
+                      - history#baton-self-test-*
+                      - fence#baton-self-test-*
+                      - quarantine#baton-self-test-*
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              - Sid: ThrowawaySeal
+                Effect: Allow
+                Action: kms:GenerateDataKey
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  StringLike: { kms:EncryptionContext:validator: baton-self-test-* }
+                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null': { kms:EncryptionContext:validator: 'false' }
+              - Sid: ThrowawayGrants
+                Effect: Allow
+                Action: kms:ListGrants
+                Resource: !GetAtt CustodyKey.Arn
+              - Sid: StartFailover
+                Effect: Allow
+                Action: states:StartExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+              - Sid: ThrowawayFollow
+                Effect: Allow
+                Action: [ states:DescribeExecution, states:GetExecutionHistory ]
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:baton-self-test-*
               - Sid: SearchOwnLog
                 Effect: Allow
                 Action: logs:FilterLogEvents

@@ -1,6 +1,13 @@
 import * as z from 'zod';
 import { tryParseJson } from '../parse.ts';
-import { failed, passed, skipped, type CheckOutcome, type SelfTestCheck } from './check.ts';
+import {
+  failed,
+  passed,
+  skipped,
+  unknown,
+  type CheckOutcome,
+  type SelfTestCheck,
+} from './check.ts';
 import { fixPermission, fixUnknown } from './explain-error.ts';
 
 /** Turns the history of a throwaway validator's execution into one check for each step. */
@@ -63,12 +70,12 @@ const unexpectedResults: Readonly<Record<string, string>> = {
 
 /** Refusals that hold for every validator. They show nothing about the steps. */
 const stackWideRefusals: Readonly<Record<string, CheckOutcome>> = {
-  FleetFrozen: skipped(
+  FleetFrozen: unknown(
     'FleetFrozen',
     'The fleet is frozen, so Baton moves no validator, not even a throwaway one.',
     'baton breaker',
   ),
-  TableReplaced: skipped(
+  TableReplaced: unknown(
     'TableReplaced',
     'The table was restored. Baton then moves only validators that operators have adopted, which a throwaway one never is.',
     'Test a failover with baton switchover VALIDATOR instead.',

@@ -51,12 +51,23 @@ const withRetirableGrants = (keys: Deps['keys']): Deps['keys'] => ({
   releaseTo: (request, signal) => keys.releaseTo({ ...request, isRetirable: true }, signal),
 });
 
-const listExceptions = ({ records, settings, keys }: StepDeps): Partial<Deps> => ({
+/** A warm function remembers the table's identity, which would hide a missing permission. */
+const withUncachedCall = (tableCheck: Deps['tableCheck']): Deps['tableCheck'] => ({
+  safety: (signal) => tableCheck.safety(signal),
+  adoption: (signal) => tableCheck.adoption(signal),
+  identity: async (signal) => {
+    await tableCheck.safety(signal);
+    return tableCheck.identity(signal);
+  },
+});
+
+const listExceptions = ({ records, settings, keys, tableCheck }: StepDeps): Partial<Deps> => ({
   records: requireFixedConfig(records),
   // A new stack has both switched on.
   ...(settings && { settings: { ...settings, dryRun: false, approvalRequired: false } }),
   chains: createThrowawayChain({ records }),
   ...(keys && { keys: withRetirableGrants(keys) }),
+  ...(tableCheck && { tableCheck: withUncachedCall(tableCheck) }),
   // Its nodes are no machines, so they have no units to start.
   rejoinCommand: {
     sendOnce: async () => 'none',
@@ -99,7 +110,7 @@ export const withThrowawayExceptions =
     try {
       const output = await step(input, { ...deps, ...listExceptions(deps) }, ...rest);
       const denial = survived.errors.find(isAccessDenied);
-      if (denial) throw denial;
+      if (denial instanceof Error) throw denial;
       return output;
     } catch (error) {
       throw toStepError([error, ...survived.errors].find(isAccessDenied) ?? error);

@@ -15,8 +15,6 @@ import type { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import type { Command } from '../../adapters/aws/ssm-command.ts';
 import type { TableCheck } from '../../adapters/aws/table.ts';
 import type { DecisionSender, TaskCanceller } from '../../adapters/aws/task-tokens.ts';
-import type { ThrowawayItems } from '../../adapters/aws/throwaway-items.ts';
-import type { ThrowawayKeys } from '../../adapters/aws/throwaway-keys.ts';
 import type { Workflow } from '../../adapters/aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -68,11 +66,6 @@ export interface Deps {
   /** ARN of the failover state machine. */
   readonly stateMachine: string;
   readonly chains: Chains;
-  readonly throwawayKeys: Pick<
-    ThrowawayKeys,
-    'principal' | 'seal' | 'open' | 'canOpenTerm' | 'listGrants' | 'retire'
-  >;
-  readonly throwawayItems: Pick<ThrowawayItems, keyof ThrowawayItems>;
 
   /** The reports that Survey read in earlier invocations. */
   readonly lastReports: LastReports;

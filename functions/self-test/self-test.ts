@@ -5,14 +5,21 @@ import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { checkMonitoring } from './check-monitoring.ts';
 import { checkVantages, type VantageDeps } from './check-vantages.ts';
+import type { ExerciseNeed } from './failover/deps.ts';
+import { exerciseFailover } from './failover/exercise.ts';
 import { makeMonitoring } from './make-monitoring.ts';
 
-type Need = 'randomHex' | 'metrics' | keyof VantageDeps;
+type Need = ExerciseNeed | 'metrics' | keyof VantageDeps;
 
 /** A group of checks. It reports a failure as a failed check, and never throws. */
 type CheckGroup = (deps: Pick<Deps, Need>, signal: AbortSignal) => Promise<SelfTestCheck[]>;
 
 const groups: readonly CheckGroup[] = [
+  (deps, signal) =>
+    exerciseFailover(
+      { ...deps, throwawayKeys: make.throwawayKeys(), throwawayItems: make.throwawayItems() },
+      signal,
+    ),
   (deps, signal) => checkMonitoring({ ...deps, monitoring: makeMonitoring() }, signal),
   checkVantages,
 ];
@@ -29,5 +36,8 @@ export const handler = createHandler({ name: 'SelfTest', ...contract }, selfTest
   metrics: make.metrics,
   randomHex: make.randomHex,
   records: make.records,
+  lease: make.lease,
+  tableCheck: make.tableCheck,
+  workflow: make.workflow,
   chains: make.watchChains,
 });

@@ -386,9 +386,6 @@ export class FakeWorld {
       ...alertDeps(this, (service) => {
         this.#up(service);
       }),
-      // test/integration/self-test runs the self-test against the local services.
-      throwawayKeys: {} as Deps['throwawayKeys'],
-      throwawayItems: {} as Deps['throwawayItems'],
       alarmPrefix: 'baton-failover-',
       validatorsMeasured: 50,
       watchShards: 1,

@@ -1,13 +1,10 @@
+import type { ThrowawayItems } from '../../../adapters/aws/throwaway-items.ts';
+import type { ThrowawayKeys } from '../../../adapters/aws/throwaway-keys.ts';
 import type { Deps } from '../../middleware/deps.ts';
 
-export type ExerciseNeed =
-  | 'clock'
-  | 'randomHex'
-  | 'records'
-  | 'lease'
-  | 'tableCheck'
-  | 'workflow'
-  | 'throwawayKeys'
-  | 'throwawayItems';
+export type ExerciseNeed = 'clock' | 'randomHex' | 'records' | 'lease' | 'tableCheck' | 'workflow';
 
-export type ExerciseDeps = Pick<Deps, ExerciseNeed>;
+export interface ExerciseDeps extends Pick<Deps, ExerciseNeed> {
+  readonly throwawayKeys: ThrowawayKeys;
+  readonly throwawayItems: ThrowawayItems;
+}

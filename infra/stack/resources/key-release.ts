@@ -41,6 +41,7 @@ const releaseToNode = [
   allow('OpenVault', 'kms:ReEncryptFrom', getArn('CustodyKey'), vaultContext),
   allow('SealForNode', 'kms:ReEncryptTo', getArn('CustodyKey'), sealForNode),
   allow('GrantToNode', 'kms:CreateGrant', getArn('CustodyKey'), grantToNode),
+  allow('GrantToSelfTest', 'kms:CreateGrant', getArn('CustodyKey'), grantToSelfTest),
 ];
 
 export const keyRelease = {

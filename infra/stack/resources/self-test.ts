@@ -1,6 +1,7 @@
 /** The function behind `baton doctor --self-test`. */
 import type { Resources } from '../helpers/cloudformation.ts';
 import { lambda } from '../helpers/lambda.ts';
+import { exerciseFailover } from './self-test-failover.ts';
 import { checkMonitoring } from './self-test-monitoring.ts';
 
 export const selfTest = {
@@ -12,6 +13,6 @@ export const selfTest = {
     memoryMb: 512,
     namedRole: true,
     probes: true,
-    statements: [...checkMonitoring],
+    statements: [...exerciseFailover, ...checkMonitoring],
   }),
 } satisfies Resources;

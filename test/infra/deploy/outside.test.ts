@@ -253,8 +253,8 @@ describe('bundles', () => {
       'verify',
       'watch',
     ]);
-    // Only the two functions that release a key contain the KMS client.
+    // Only the two functions that release a key, and the self-test, contain the KMS client.
     const withKms = Object.entries(real).filter(([, { clients }]) => clients.includes('kms'));
-    expect(withKms.map(([name]) => name)).toEqual(['reinstate', 'release-key']);
+    expect(withKms.map(([name]) => name)).toEqual(['reinstate', 'release-key', 'self-test']);
   });
 });

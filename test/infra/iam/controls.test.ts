@@ -83,6 +83,14 @@ const controls: readonly (readonly [why: string, Removal])[] = [
   ['fence stops a machine without the tag', without('ec2:ResourceTag/baton')],
   ['a grant to a role that is not a node', without('kms:GranteePrincipal')],
   ['a grant into another account', without('kms:GranteePrincipal')],
+  ['the self-test takes the term of a real validator', without('dynamodb:LeadingKeys')],
+  ['the self-test seals a key for a real validator', without('kms:EncryptionContext:validator')],
+  ['release-key grants a real key to the self-test', without('kms:EncryptionContext:validator')],
+  ['a custodian seals a key under a reserved id', without('kms:EncryptionContext:validator')],
+  [
+    'the self-test stops a machine through an alarm',
+    withoutDenial('OnlyNotify', 'cloudwatch:AlarmActions'),
+  ],
   ['a grant for more than Decrypt', without('kms:GrantOperations')],
   ['a grant for more contexts than one', without('kms:GrantConstraintType')],
   ['a grant for every term', withoutNull('kms:EncryptionContext:term')],
@@ -184,5 +192,5 @@ test('every kind of condition in the template has a control', () => {
   // A missing tag already disables its statement, so the Null check only makes that explicit.
   const redundantNullChecks = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
   expect([...kinds].filter((key) => !held.has(key) && !redundantNullChecks.test(key))).toEqual([]);
-  expect(kinds.size).toBe(37);
+  expect(kinds.size).toBe(38);
 });

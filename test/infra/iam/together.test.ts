@@ -132,7 +132,7 @@ test('each power belongs to exactly these roles of the stack', { timeout: 60_000
   expect(holders).toEqual({
     request: ['Requester'],
     answer: ['Approver'],
-    'start in any name': ['Drill', 'StartOnAlarm', 'TakeRequest', 'Watch'],
+    'start in any name': ['Drill', 'SelfTest', 'StartOnAlarm', 'TakeRequest', 'Watch'],
     publish:
       'AlertTest Answer Conclude Failover RequestApproval Slack StartOnAlarm Survey TakeRequest Watch'.split(
         ' ',

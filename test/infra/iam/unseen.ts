@@ -45,6 +45,9 @@ export const unseen: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
     [
       'DoctorPolicy SeeConcurrency cloudwatch:',
+      'ReleaseKeyRole GrantToSelfTest ',
+      'ReinstateRole GrantToSelfTest ',
+      'SelfTestRole Throwaway',
       ...[
         'SearchOwnLog',
         'TestLogGroups',
@@ -52,6 +55,8 @@ export const unseen: Readonly<Record<string, string>> = {
         'UseTestAlarm',
         'TellPeople',
         'ReadVantages',
+        'SeeTable',
+        'StartFailover',
       ].map((sid) => `SelfTestRole ${sid} `),
     ].map((permission) => [
       permission,

@@ -298,6 +298,7 @@ test('no role can both start and approve', () => {
   ]);
   expect(roles.filter((id) => allowed(id, 'states:StartExecution')).sort()).toEqual([
     'DrillRole',
+    'SelfTestRole',
     'StartOnAlarmRole',
     'TakeRequestRole',
     'WatchRole',

@@ -194,9 +194,6 @@ export class Lambda {
       chains: chain.getProbes(caller),
       tableCheck: new TableCheck(table),
       alertTests: new AlertTests(table),
-      // The simulator does not run the self-test.
-      throwawayKeys: {} as Deps['throwawayKeys'],
-      throwawayItems: {} as Deps['throwawayItems'],
       // The simulator has no relay, like the template by default.
       relay: {
         stack: 'baton',

@@ -85,6 +85,11 @@ export const selfTest: readonly Denied[] = [
     'the self-test redrives a real failover': call('states:RedriveExecution', execution),
     'the self-test invokes ReleaseKey': call('lambda:InvokeFunction', functionArn('release-key')),
     'the self-test sends the fence document': call('ssm:SendCommand', document('baton-fence')),
+    'the self-test stops a machine through an alarm': call(
+      'cloudwatch:PutMetricAlarm',
+      `arn:aws:cloudwatch:us-east-1:${account}:alarm:baton-self-test-1`,
+      { 'cloudwatch:AlarmActions': ['arn:aws:automate:us-east-1:ec2:stop'] },
+    ),
     'the self-test stops a machine': call('ec2:StopInstances', instance, {
       'ec2:ResourceTag/baton': 'baton',
     }),

@@ -1,0 +1,99 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import type { Table } from '../../../adapters/aws/items.ts';
+import { systemClock } from '../../../adapters/os/clock.ts';
+import { selfTestResponse, type SelfTestCheck } from '../../../core/self-test/check.ts';
+import { templateFile } from '../../../infra/build/built.ts';
+import { bundleFunctions } from '../../../infra/build/bundle.ts';
+import type { Call, Service } from '../../../local/aws/server.ts';
+import { startCloud, type Cloud } from '../../../local/cloud.ts';
+import { account, loadDeployment, region } from '../../../local/deployment.ts';
+import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
+import { collectPolicies, type Policy } from '../../infra/iam/stack.ts';
+
+/** A new stack with the template's defaults and no validator, whose policies are enforced. */
+
+type Serve = Service['handle'];
+
+export interface Faults {
+  /** Edits every policy. */
+  readonly changePolicy?: (policy: Policy) => Policy;
+  /** Sees every authorized call before it is served. */
+  readonly onCall?: (call: Call) => void | Promise<void>;
+  /** Replaces KMS. */
+  readonly kms?: (real: Serve) => Serve;
+}
+
+export interface ExerciseCloud {
+  readonly cloud: Cloud;
+  /** With an administrator's rights. */
+  readonly table: Table;
+  /** The calls since the last `plant`. */
+  readonly calls: readonly Call[];
+  /** The calls that the policies denied since the last `plant`. */
+  denied(): string[];
+  /** Replaces all faults. */
+  plant(faults: Faults): void;
+  /** Invokes the function, and returns its checks by name. */
+  run(event?: unknown): Promise<Record<string, SelfTestCheck>>;
+  close(): Promise<void>;
+}
+
+export const startExerciseCloud = async (): Promise<ExerciseCloud> => {
+  const dir = mkdtempSync(join(tmpdir(), 'baton-exercise-'));
+  const deployment = loadDeployment(templateFile, {});
+  const bundles = await bundleFunctions(deployment.functions, join(dir, 'bundles'));
+  const calls: Call[] = [];
+  let faults: Faults = {};
+  const intact = new PolicyEnforcer(collectPolicies(deployment.resolved), deployment);
+  let enforcer = intact;
+  const withKmsFault = (service: Service): Service => {
+    if (service.target !== 'TrentService') return service;
+    const real: Serve = (...args) => service.handle(...args);
+    return { target: service.target, handle: (...args) => (faults.kms?.(real) ?? real)(...args) };
+  };
+  const cloud = await startCloud({
+    dir,
+    clock: systemClock,
+    machines: { get: () => undefined },
+    artifacts: { deployment, bundles },
+    extend: (services) => services.map(withKmsFault),
+    onCall: async (call) => {
+      calls.push(call);
+      await enforcer.authorize(call);
+      await faults.onCall?.(call);
+    },
+  });
+  const client = new DynamoDBClient({
+    region,
+    endpoint: cloud.endpoints['AWS_ENDPOINT_URL_DYNAMODB'] ?? '',
+    credentials: cloud.credentials(`arn:aws:sts::${account}:assumed-role/administrator/test`),
+  });
+  return {
+    cloud,
+    table: { client, table: deployment.table },
+    calls,
+    denied: () => [...enforcer.refused],
+    plant: (next) => {
+      faults = next;
+      calls.length = 0;
+      intact.refused.clear();
+      enforcer = next.changePolicy
+        ? new PolicyEnforcer(collectPolicies(deployment.resolved, next.changePolicy), deployment)
+        : intact;
+    },
+    run: async (event = {}) => {
+      const result = await cloud.lambda.invoke('baton-self-test', event);
+      if (!result.ok) throw new Error(`${result.errorType}: ${result.errorMessage}`);
+      const { checks } = selfTestResponse.parse(result.payload);
+      return Object.fromEntries(checks.map((check) => [check.name, check]));
+    },
+    close: async () => {
+      client.destroy();
+      await cloud.close();
+      rmSync(dir, { recursive: true, force: true });
+    },
+  };
+};
