@@ -34,6 +34,7 @@ import {
   setFailureLog,
   throttleFailures,
 } from '../adapters/os/failure-log.ts';
+import { setUpNetwork } from '../adapters/os/network.ts';
 import { Guard } from './guard.ts';
 import { runHandCommand } from './hand-over/command.ts';
 import { Observer } from './hand-over/observer.ts';
@@ -463,6 +464,7 @@ const main = async (): Promise<void> => {
   log('Stopped: holds nothing.');
 };
 
+setUpNetwork('guard');
 main().catch((error: unknown) => {
   log(
     error instanceof BatonError

@@ -21,6 +21,7 @@ const preload = `
 
 test.each([
   ['cli/baton.ts', ['--version'], 5_000],
+  ['guard/main.ts', [], 1_000],
   ['functions/failover/settle.ts', [], 1_000],
 ])('%s gives each address of a host a second', async (file, args, connectionMs) => {
   const { stdout } = await promisify(execFile)(process.execPath, [
