@@ -90,6 +90,7 @@ export const watchReports = async (
     const after = await observe(
       readReports(context, reading.validator, nodes, context.clock.timeout(readMs)),
     );
+    if ('unknown' in after && poll < maxPolls) continue;
     if (!('value' in after)) return { ...reading, reports: after };
     if (poll >= maxPolls || findSilentNodes(nodes, [before.value, after.value]).length === 0) {
       return { ...reading, reports: { value: { before: before.value, after: after.value } } };

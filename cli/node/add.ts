@@ -1,6 +1,7 @@
 import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
 import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
 import { reportsDistress } from '../../core/compat/legacy-text.ts';
+import { withRetries } from '../../adapters/aws/poll.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -22,7 +23,7 @@ import { type GuardFile, readGuardFile } from './guard-file.ts';
 import { buildGuardJob, uploadFile, runJob } from './installer.ts';
 import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from './node-role.ts';
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
-import { setupFailed, pollUntil, runStep, withRetries } from './step.ts';
+import { setupFailed, pollUntil, runStep } from './step.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../shared/output.ts';
 

@@ -8,8 +8,6 @@ import type { Context } from '../shared/context.ts';
  * kept between runs.
  */
 
-export { withRetries } from '../../adapters/aws/poll.ts';
-
 export const rerunHint = 'Then run the same command again: it continues from here.';
 
 export const setupFailed = (message: string, fix: string): BatonError =>

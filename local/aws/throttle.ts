@@ -36,14 +36,14 @@ export const stackPolls: PollAction = {
 export const throttlePolls = (
   service: Service,
   polls: PollAction,
-  isAffected: (caller: Caller) => boolean = () => true,
+  isAffected: (caller: Caller, input: Record<string, unknown>) => boolean = () => true,
 ): Service => {
   const refusalsLeft = new Map<string, number>();
   return {
     target: service.target,
     ...(service.actionAt && { actionAt: service.actionAt }),
     handle: async (action, input, caller) => {
-      if (action !== polls.action || !isAffected(caller)) {
+      if (action !== polls.action || !isAffected(caller, input)) {
         return service.handle(action, input, caller);
       }
       const key = JSON.stringify([caller, input]);

@@ -1,8 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadSamBuild } from '../../../infra/build/artifacts.ts';
-import { type Service, ServiceError, getText } from '../../../local/aws/server.ts';
+import { type Caller, type Service, ServiceError, getText } from '../../../local/aws/server.ts';
 import { findResourcesByType } from '../../../local/aws/sites.ts';
+import { executionPolls, stackPolls, throttlePolls } from '../../../local/aws/throttle.ts';
 import { type Cloud, operatorArns, startCloud } from '../../../local/cloud.ts';
 import { account, loadDeployment, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
@@ -102,6 +103,8 @@ export const startEmptyAccount = async (
   );
   const people = new People(collectPolicies(artifacts.deployment.resolved));
   const aliases = new Set<string>();
+  const isOperator = ({ arn }: Caller): boolean =>
+    !artifacts.deployment.functions.some(({ principal }) => principal === arn);
   const cloud: Cloud = await startCloud({
     dir,
     clock,
@@ -110,9 +113,10 @@ export const startEmptyAccount = async (
     machines: { get: (id) => getRecord(id) && getMachine(id), getRecord },
     onCall: (call) => (people.handles(call) ? people : court).authorize(call),
     extend: (own) => [
-      ...own,
+      ...own.map((service) => throttlePolls(service, executionPolls, isOperator)),
       ...inventory.services(own),
-      cloudFormation,
+      // The SAM CLI deploys the home stack, and its retries are not Baton's to test.
+      throttlePolls(cloudFormation, stackPolls, (_, { StackName }) => StackName !== 'baton'),
       createAliasService(() => cloud, aliases),
     ],
   });

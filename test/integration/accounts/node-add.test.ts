@@ -18,6 +18,7 @@ import { localEc2 } from '../../../local/aws/ec2.ts';
 import { type Call, rootArn, ServiceError, startAwsServer } from '../../../local/aws/server.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
 import { LocalSsm, readDocument } from '../../../local/aws/ssm.ts';
+import { stackPolls, throttlePolls } from '../../../local/aws/throttle.ts';
 import type { LocalMachine, Machines } from '../../../local/machines.ts';
 import { yaml } from '../../support/core.ts';
 import { SkippingClock } from '../../support/skipping-clock.ts';
@@ -59,9 +60,12 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
     localEc2({ machines, clock, settleMs: 0, lagMs: 0 }),
     new LocalSsm({ machines, clock, documents, visibleAfterMs: 3_000 }),
   ];
-  const aws = await startAwsServer([...inventory.services(own), cloudFormation], (call) => {
-    onCall(call, clock.monotonicMs());
-  });
+  const aws = await startAwsServer(
+    [...inventory.services(own), throttlePolls(cloudFormation, stackPolls)],
+    (call) => {
+      onCall(call, clock.monotonicMs());
+    },
+  );
   const dir = mkdtempSync(join(tmpdir(), 'baton-add-'));
   onTestFinished(async () => {
     await aws.close();
