@@ -28,7 +28,7 @@ export interface RetireOptions {
   readonly yes?: boolean;
   /** Also fence the holder and end the lease. */
   readonly stop?: boolean;
-  /** With `stop`: what a second operator did to a machine that gives no proof. */
+  /** With `stop`: what an operator did to a machine that gives no proof. */
   readonly attest?: string;
 }
 

@@ -9,6 +9,10 @@ const isClockSkew = ({ name, message }: Error): boolean =>
   ['RequestExpired', 'RequestTimeTooSkewed'].includes(name) ||
   /Signature (expired|not yet current)/.test(message);
 
+/** Only the first line, because after a wrong signature AWS quotes the request and its token. */
+export const formatRefusal = ({ name, message }: Error): string =>
+  `${name}: ${message.split('\n', 1).join('').slice(0, 600)}`;
+
 /** The next step after AWS, or the SDK, has refused the caller's credentials. */
 export const adviseOnRefusal = (error: Error, profile = process.env['AWS_PROFILE']): string => {
   const option = profile === undefined ? '' : ` --profile ${profile}`;
@@ -28,11 +32,15 @@ export const adviseOnRefusal = (error: Error, profile = process.env['AWS_PROFILE
 };
 
 export const noCredentials = (cause: unknown): BatonError =>
-  new BatonError('InputInvalid', `AWS does not know who you are: ${String(cause).slice(0, 600)}`, {
-    reason: 'CredentialsInvalid',
-    cause,
-    fix: adviseOnRefusal(cause as Error),
-  });
+  new BatonError(
+    'InputInvalid',
+    `AWS does not know who you are: ${formatRefusal(cause as Error)}`,
+    {
+      reason: 'CredentialsInvalid',
+      cause,
+      fix: adviseOnRefusal(cause as Error),
+    },
+  );
 
 /**
  * The caller's ARN, from STS.

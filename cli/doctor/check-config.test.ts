@@ -118,7 +118,7 @@ describe('vantages', () => {
 });
 
 describe('approvers', () => {
-  const login = 'Log in (for example: aws sso login) and run it again.';
+  const login = 'Test your credentials: aws sts get-caller-identity';
   const add = `Add approvers to validators.yaml, ${apply}`;
   const policy =
     (validatorDraft: ValidatorDraft) =>

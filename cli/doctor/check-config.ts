@@ -115,7 +115,7 @@ export const checkApprovers = (
   const summary = `${pluralize(quorum, 'approval')} needed, from ${pluralize(individuals.size, 'person', 'people')} or ${pluralize(groups, 'role')}`;
   const state = mode === 'auto' ? 'warn' : 'fail';
   if (groups === 0 && individuals.size < quorum) return diagnose(state, `${summary}.`, next);
-  return checkObserved(caller, 'Log in (for example: aws sso login) and run it again.', (arn) => {
+  return checkObserved(caller, 'Test your credentials: aws sts get-caller-identity', (arn) => {
     if (maySelfApprove(singleOperator, quorum)) return checkSingleApprover(approvers, arn, state);
     individuals.delete(getPrincipalName(arn));
     if (groups === 0 && individuals.size < quorum) {

@@ -89,7 +89,7 @@ const diagnosisFor = (
   check: string,
   node: string | null = null,
 ) => findDiagnosis(runValidatorChecks(options), check, node);
-const login = 'Log in (for example: aws sso login) and run it again.';
+const login = 'Test your credentials: aws sts get-caller-identity';
 const restart = 'On that machine: sudo systemctl restart baton-guard@hub-1.service';
 const fleetOk = (check: string, sentence: string) => ({
   check,

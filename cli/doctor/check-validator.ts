@@ -94,10 +94,8 @@ export const checkFleet = (reading: FleetReading, nowMs: EpochMs): Finding[] => 
     ],
     [
       'caller',
-      checkObserved(
-        reading.caller,
-        'Log in (for example: aws sso login) and run it again.',
-        (arn) => ok(`You are ${arn}.`),
+      checkObserved(reading.caller, 'Test your credentials: aws sts get-caller-identity', (arn) =>
+        ok(`You are ${arn}.`),
       ),
     ],
     [

@@ -101,7 +101,7 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .option('--stop', 'also fence its holder and end its lease, which frees the key for another id')
     .option(
       '--attest <statement>',
-      'with --stop, as a second person: state why a lost machine cannot sign',
+      'with --stop, as a second person or a single operator: state why a lost machine cannot sign',
     )
     .option(...yes)
     .action(

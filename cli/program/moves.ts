@@ -52,7 +52,7 @@ export const registerMoves = (program: Program, run: Run): void => {
   program
     .command('lower-floor <validator>')
     .description(
-      'lower the holder’s floor when a halted chain needs a vote below it; a second person must approve',
+      'lower the holder’s floor when a halted chain needs a vote below it; it always needs approval',
     )
     .option(
       '--reason <text>',

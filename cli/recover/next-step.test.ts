@@ -211,6 +211,11 @@ describe('the approval message', () => {
       '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });
+  test('lets a single operator be the only approver', () => {
+    expect(describeApproval(withPolicy({ approvers: ['user/robin'] }), robin, true)).toBe(
+      'One of user/robin must approve it, and that may be you: baton approve hub-1',
+    );
+  });
   test('is absent in auto mode', () => {
     expect(describeApproval(withPolicy({ mode: 'auto', approvers: ['user/robin'] }), robin)).toBe(
       null,

@@ -1,4 +1,4 @@
-import { adviseOnRefusal, localCloudAdvice } from '../../adapters/aws/identity.ts';
+import { adviseOnRefusal, formatRefusal, localCloudAdvice } from '../../adapters/aws/identity.ts';
 import { stackRoles } from '../../core/config/roles.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 
@@ -157,7 +157,7 @@ export const explainFailure = (failure: Failure): Problem => {
     };
   }
   return {
-    message: `profile ${name} gives no credentials (${error.name}: ${error.message.slice(0, 600)})`,
+    message: `profile ${name} gives no credentials (${formatRefusal(error)})`,
     fix: advise(failure),
   };
 };

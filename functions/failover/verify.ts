@@ -75,7 +75,10 @@ const explainWatermarkBlock = async (
   // The definitions of earlier releases take the command from the brackets, so keep them.
   if ('lower' in lowering) {
     const next = `baton lower-floor ${config.id}`;
-    return { message: `${explanation} Two people can lower that floor (${next}).`, next };
+    return {
+      message: `${explanation} With an approval, you can lower that floor (${next}).`,
+      next,
+    };
   }
   const advice = adviseFailBack(config, input);
   const next = advice?.command ?? `baton status ${config.id}`;

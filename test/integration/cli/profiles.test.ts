@@ -185,7 +185,15 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     expect(fix).not.toContain('sso login');
   });
 
-  test('is not tried with a code of five digits', async () => {
+  test('with a wrong secret does not print the request that AWS quotes', async () => {
+    const message = 'The request signature does not match.\n\nx-amz-security-token:secret-token';
+    refusal = new ServiceError('SignatureDoesNotMatch', message);
+    const printed = await printFailure(openProfile('custodian', people.nextCode(device)));
+    expect(printed).toMatch(/does not match.*\nnext: The access key is wrong/);
+    expect(printed).not.toContain('secret-token');
+  });
+
+  test('is refused with a code of five digits', async () => {
     expect(await printFailure(openProfile('custodian', '12345'))).toContain(
       'next code of six digits',
     );
