@@ -103,6 +103,7 @@ export class PolicyEnforcer {
   }
 
   #who(arn: string): Identity {
+    if (arn.includes('/administrator/')) return { admin: 'administrator' };
     if (!this.#sites) return toIdentity(this.#deployment, arn);
     const { stacks, getRecord, attached } = this.#sites;
     const [, role = '', session = ''] = arn.split('/');

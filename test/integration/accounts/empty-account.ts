@@ -20,8 +20,8 @@ import { startS3 } from './s3.ts';
 
 /**
  * The local cloud, plus every service that an administrator's commands call. CloudFormation has no
- * stack until `sam deploy` runs. The functions come from the ejected folder, with DryRun off. A
- * deployment updates the workflow and the schedules.
+ * stack until `sam deploy` runs. The functions come from the ejected folder. A deployment
+ * updates their setting DryRun, the workflow and the schedules.
  */
 
 export const otherAccount = '022222222222';
@@ -73,10 +73,13 @@ export const startEmptyAccount = async (
       };
     },
     findFailure: findLogGroupFailure,
-    onDeployed: ({ stack, parameters: { CanaryValidators } }) => {
+    onDeployed: ({ stack, parameters: { CanaryValidators, DryRun } }) => {
       if (stack !== 'baton') return;
       const next = loadDeployment(template, { CanaryValidators: String(CanaryValidators) });
       Object.assign(artifacts.deployment.definition, next.definition);
+      for (const { name } of artifacts.deployment.functions) {
+        cloud.lambda.setVariables(name, { BATON_DRY_RUN: String(DryRun) });
+      }
       schedules.abort();
       schedules = new AbortController();
       const watchers = next.schedules

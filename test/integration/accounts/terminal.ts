@@ -14,6 +14,21 @@ export interface Typing {
   readonly killWhen?: () => boolean;
 }
 
+/** What to type at the prompts that start with each key. */
+export type Answers = Readonly<Record<string, string>>;
+
+/** Other prompts are confirmed, or get their default. @param asked collects every prompt. */
+export const answerPrompt = (
+  line: string,
+  answers: Answers,
+  asked: string[] = [],
+): string | undefined => {
+  if (!/[:?\]] $/.test(line)) return undefined;
+  asked.push(line);
+  const known = Object.entries(answers).find(([start]) => line.trimStart().startsWith(start));
+  return known?.[1] ?? (line.includes('[y/N]') ? 'y' : '');
+};
+
 /** Runs one shell command as an operator would. */
 export const runInShell = async (
   shell: { cwd: string; env: NodeJS.ProcessEnv },

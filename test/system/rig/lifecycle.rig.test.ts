@@ -16,7 +16,7 @@ import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { until } from '../../../local/until.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { otherAccount } from '../../integration/accounts/empty-account.ts';
-import type { Typing } from '../../integration/accounts/terminal.ts';
+import { answerPrompt, type Typing } from '../../integration/accounts/terminal.ts';
 import { root } from '../../repo/docs/extract-commands.ts';
 import { releasedTree } from '../../released/tree.ts';
 import { Workstation } from './workstation.ts';
@@ -138,31 +138,31 @@ test('sam deploy --guided creates the stack, and no later deploy switches failov
   expect(aws.cloudFormation.live()).toHaveLength(1);
 });
 
-test('init asks for no role, and node add refuses unfilled fields', async () => {
+test('init asks for no role, and node add needs credentials and a confirmation', async () => {
   const { config, vantages } = chain.view;
-  const lines = [
-    ...['hub-1', ...(Object.values(config) as string[])],
-    ...['amber', ids.amber, '', '', '', 'n', '', 'y'],
-    ...['birch', '', otherAccount, 'eu-west-1', '', 'n', 'amber'],
-    ...vantages.flatMap(({ name, url }) => [name, url]),
-    ...['n', '', '', '', '', '', 'n', 'tickd.service', 'y'],
-  ];
-  expect(
-    await must('baton init', {
-      answer: (line) => (line.endsWith(' ') ? lines.shift() : undefined),
-    }),
-  ).toContain('baton node add amber birch');
+  const answers = {
+    'Network or kind': 'systemd',
+    'Path on each vantage': String(config['progressPath']),
+    'JSON pointer': String(config['progressPointer']),
+    'Path of the document': String(config['headPath']),
+    'Id of the validator': 'hub-1',
+    'First RPC endpoint': vantages[0]?.url ?? '',
+    'Second RPC endpoint': vantages[1]?.url ?? '',
+    'Names of the nodes': 'amber birch',
+    'Instance id of amber': ids.amber,
+    'Region of birch': `${otherAccount}/eu-west-1`,
+    'Unit on the nodes': 'tickd',
+    'Command that prints': '/usr/local/bin/tickctl health',
+    'Command that exits': '/usr/local/bin/tickctl ready',
+    'Change the custody': 'n',
+  };
+  const answer = (line: string) => {
+    // Both pointers have the same prompt.
+    if (line.startsWith('Path of the document')) answers['JSON pointer'] = '/height';
+    return answerPrompt(line, answers);
+  };
+  expect(await must('baton init', { answer })).toContain('baton node add amber birch');
   expect(await must('baton plan validators.yaml', {}, 2)).toContain('baton node add --all');
-  expect(await must(addNodes, {}, 2)).toContain('still holds /usr/local/bin/HEALTH');
-  for (const name of Object.keys(ids)) {
-    const file = join(cwd, 'guards', name, 'hub-1.json');
-    writeFileSync(
-      file,
-      readFileSync(file, 'utf8')
-        .replace('HEALTH"', 'tickctl", "health"')
-        .replace('READY"', 'tickctl", "ready"'),
-    );
-  }
   // The ticker makes several blocks a second, and the machines' disks are small.
   const document = parseDocument(readFileSync(join(cwd, 'validators.yaml'), 'utf8'));
   document.setIn(['validators', 0, 'policy', 'maxLag'], 1_000);

@@ -71,7 +71,12 @@ export class Workstation {
   /** The account runs the ejected functions, so `baton eject` comes first. */
   async startAccount(): Promise<void> {
     this.#aws = await startEmptyAccount(this.dir, this.cwd, (id) => this.#createAgent(id));
-    Object.assign(this.#env, this.#aws.env);
+    this.use(this.#aws.env);
+  }
+
+  /** Sets variables for the commands that follow. */
+  use(variables: Readonly<Record<string, string>>): void {
+    this.#env = { ...this.#env, ...variables };
   }
 
   /** Types a command, and returns its output. A `null` exit code means that it was killed. */
@@ -81,6 +86,7 @@ export class Workstation {
       line,
       typing,
     );
+    if (process.env['BATON_RIG_TRANSCRIPT']) process.stderr.write(`$ ${line}\n${output}\n`);
     expect(code, `${line}\n${output.slice(-3_000)}`).toBe(expectedCode);
     return output;
   }
@@ -103,7 +109,9 @@ export class Workstation {
   /** Prints the machines' journals, and the calls that a policy refused. */
   async dump(): Promise<void> {
     for (const name of this.#machines.keys()) {
-      process.stderr.write(`--- ${name}\n${await this.on(name, 'journalctl -n 30 -o cat')}\n`);
+      process.stderr.write(
+        `--- ${name}\n${await this.on(name, "journalctl -o cat | grep -v ' module=' | tail -n 30")}\n`,
+      );
     }
     process.stderr.write(`${[...(this.#aws?.court.refused ?? [])].join('\n')}\n`);
   }
