@@ -6033,6 +6033,7 @@ Resources:
                 - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*Role-*
                 - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
                 - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+                - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-self-test
               Condition: { StringEquals: { iam:PermissionsBoundary: !Ref PermissionsBoundaryArn } }
             - !Ref AWS::NoValue
           - Sid: PassRoles
@@ -6042,6 +6043,7 @@ Resources:
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*Role-*
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+              - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-self-test
             Condition:
               StringEquals: { iam:PassedToService: [ lambda.amazonaws.com, scheduler.amazonaws.com, states.amazonaws.com ] }
           - Sid: NeverPeopleOrNodes
@@ -6065,20 +6067,12 @@ Resources:
           - Sid: NeverItems
             Effect: Deny
             Action:
-              - dynamodb:BatchGetItem
-              - dynamodb:BatchWriteItem
-              - dynamodb:DeleteItem
+              - dynamodb:*Item
               - dynamodb:DeleteTable
               - dynamodb:ExportTableToPointInTime
-              - dynamodb:GetItem
-              - dynamodb:PartiQLDelete
-              - dynamodb:PartiQLInsert
-              - dynamodb:PartiQLSelect
-              - dynamodb:PartiQLUpdate
-              - dynamodb:PutItem
+              - dynamodb:PartiQL*
               - dynamodb:Query
               - dynamodb:Scan
-              - dynamodb:UpdateItem
             Resource: !Sub ${LeaseTable.Arn}*
           - Sid: NeverAct
             Effect: Deny

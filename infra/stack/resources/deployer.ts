@@ -21,7 +21,7 @@ import type { Intrinsic } from '../helpers/values.ts';
 import { deployerServicesPolicy } from './deployer-services.ts';
 
 const roleArn = (name: string): Intrinsic => iamArn(`role/${stack}-${name}`);
-const serviceRoleArns = ['*Role-*', 'release-key', 'reinstate'].map(roleArn);
+const serviceRoleArns = ['*Role-*', 'release-key', 'reinstate', 'self-test'].map(roleArn);
 const policyArns = iamArn(`policy/${stack}-*`);
 const describeKey = [
   'kms:DescribeKey',
@@ -155,20 +155,12 @@ export const deployer = {
       deny(
         'NeverItems',
         [
-          'dynamodb:BatchGetItem',
-          'dynamodb:BatchWriteItem',
-          'dynamodb:DeleteItem',
+          'dynamodb:*Item',
           'dynamodb:DeleteTable',
           'dynamodb:ExportTableToPointInTime',
-          'dynamodb:GetItem',
-          'dynamodb:PartiQLDelete',
-          'dynamodb:PartiQLInsert',
-          'dynamodb:PartiQLSelect',
-          'dynamodb:PartiQLUpdate',
-          'dynamodb:PutItem',
+          'dynamodb:PartiQL*',
           'dynamodb:Query',
           'dynamodb:Scan',
-          'dynamodb:UpdateItem',
         ],
         arnWithSuffix('LeaseTable', '*'),
       ),

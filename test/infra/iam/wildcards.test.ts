@@ -101,6 +101,7 @@ const wholeAction: Readonly<Record<string, string>> = {
       'everything about these parameters is denied',
     ]),
   ),
+  'DeployerPolicy NeverItems': 'a denial; the stars keep the policy within its size limit',
   'DeployerPolicy NeverPeopleOrNodes': 'denied but for reads',
   'DeployerServicesPolicy NeverNeighbours': 'denied but for reads',
   'DeadLetterQueuePolicy OnlyEncrypted': 'everything over plain HTTP is denied',
