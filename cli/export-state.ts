@@ -1,3 +1,4 @@
+import type { Retirement } from '../adapters/aws/past-configs.ts';
 import { getChain } from '../chains/registry.ts';
 import { getStateWriter } from '../chains/sign-states.ts';
 import { hashJson } from '../core/canonical.ts';
@@ -7,6 +8,8 @@ import { isEnded } from '../core/safety/lease.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
+import { listKeys } from './shared/admission/keys.ts';
+import { readClaims } from './shared/admission/owners.ts';
 import { nodeLabel, type Context, parseValidator } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { estimateWatermark } from './recover/next-step.ts';
@@ -67,6 +70,22 @@ export const readFinalWatermark = async (
   return watermark;
 };
 
+/** The state is meant for another signer, which must not start beside the key's new owner. */
+const requireKeyUnmoved = async (
+  context: Context,
+  { config, carriedTo }: Retirement,
+): Promise<void> => {
+  const claims = await readClaims(context, listKeys(config));
+  const owner =
+    carriedTo ?? claims.map(({ claim }) => claim?.validator).find((id) => id && id !== config.id);
+  if (owner === undefined) return;
+  throw new BatonError(
+    'KeyInUse',
+    `the key of ${config.id} has gone to ${owner}, so this state would miss its later signatures`,
+    { fix: 'End the lease there, and export the state there.' },
+  );
+};
+
 /**
  * `baton export-state`: prints the final watermark as another signer's state file, for leaving
  * Baton or running a signer beside it.
@@ -80,6 +99,7 @@ export const exportState = async (
   const retired = await context.records.past.retirement(validator);
   const { config } = retired ?? (await requireConfig(context, validator));
   const formatState = getStateWriter(config, options.format);
+  if (retired) await requireKeyUnmoved(context, retired);
   const watermark = await readFinalWatermark(context, config);
   if (retired && !isEnded(await context.lease.read(validator))) {
     context.output.progress(

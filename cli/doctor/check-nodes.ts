@@ -1,8 +1,10 @@
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { registry } from '../../chains/registry.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import type { Context } from '../shared/context.ts';
 import { readSingleOperator } from '../shared/single-operator.ts';
 import { checkClients } from './check-client.ts';
+import { checkKeyFiles } from './check-key-files.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
 import { checkValidatorReading, type ValidatorReading } from './check-validator.ts';
@@ -12,6 +14,17 @@ import { observe, readClients, readMachines } from './read.ts';
 
 /** Validators read concurrently. */
 const maxConcurrency = 20;
+
+/** Until the hand-over the holder has its own key, which is then no reason to call it not ready. */
+const expectOwnKey = (reading: ValidatorReading): ValidatorReading => {
+  const config = observedValue(reading.config);
+  const reports = observedValue(reading.reports);
+  const holder = config?.nodes.find(({ name }) => name === config.holder)?.id;
+  const report = holder && reports?.after[holder];
+  if (!reading.isPrepared || !report || !reportsDistress(report, 'OwnKey')) return reading;
+  const after = { ...reports.after, [holder]: { ...report, distress: null } };
+  return { ...reading, reports: { value: { ...reports, after } } };
+};
 
 /** Reads and checks validators that have nodes. It waits for a fresh report from each guard. */
 export const checkValidators = async (
@@ -36,13 +49,17 @@ export const checkValidators = async (
       ...checkOutage(loaded, isHomeRegion),
       ...checkMachines(facts, loaded),
       ...checkClients(loaded, clients),
+      ...(await checkKeyFiles(context, loaded)),
     ];
   });
   const singleOperator =
     subjects.length > 0 && observedValue(await observe(readSingleOperator(context))) === true;
   const nowMs = context.clock.epochMs();
   const findings = readings.flatMap((reading, index) => [
-    ...checkValidatorReading({ ...reading, singleOperator }, { nowMs, chains: registry }),
+    ...checkValidatorReading(
+      { ...expectOwnKey(reading), singleOperator },
+      { nowMs, chains: registry },
+    ),
     ...(machines[index] ?? []),
   ]);
   return { findings, readings };

@@ -23,6 +23,10 @@ const registerApply = (program: Program, run: Run): void => {
     .command('apply <file>')
     .description('validate validators.yaml, show what would change, then write it')
     .option('--prepare', 'store the nodes of validators that are not enrolled, and enrol none')
+    .option('--wait', 'check everything, wait until the validator stops, enrol it, and see it sign')
+    .option('--identity <file>', 'with --wait: an age identity that must open the recovery copy')
+    .option('--recovery-copy <file>', 'with --wait: the recovery copy, if not VALIDATOR.key.age')
+    .option('--without-recovery', 'with --wait: go on without a recovery copy')
     .option('--plan <id>', 'apply only if the plan still has this id, at least 8 digits')
     .option('--yes', 'do not ask for confirmation')
     .option(
@@ -39,6 +43,10 @@ const registerApply = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, file, options) => {
+        if (options.wait ?? options.identity ?? options.recoveryCopy ?? options.withoutRecovery) {
+          const { applyAndWait } = await import('../apply/protect/protect.ts');
+          return applyAndWait(context, file, options);
+        }
         const { apply } = await import('../apply/apply.ts');
         return apply(context, file, options);
       }),

@@ -53,7 +53,8 @@ const formatAdvice = (file: string, recovery: string | null): string[] =>
       ]
     : [
         `  Check that the recovery copy opens (age -d -i IDENTITY ${recovery}), and store it offline.`,
-        `  Then remove every plain copy before you enrol: ${file}, the nodes' disks, backups. A copy that can sign is a second signer.`,
+        `  Then remove every plain copy before you enrol: ${file}, standbys, backups. A copy that can sign is a second signer.`,
+        '  Leave the one that a running validator loads. baton apply --wait prints the command that moves it.',
       ];
 
 const identify = ({ publicKey, voter }: KeyToSeal): KeyIdentity => {

@@ -62,7 +62,7 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     const refusal = refuse(
       'NoCandidate',
       `The validator on ${holder} has its own key, so no other node may sign.`,
-      `On ${holder}: install.sh --hand-over (docs/keys.md)`,
+      `On ${holder}: install.sh --hand-over (docs/hand-over.md)`,
     );
     return noCandidate('candidate', 'the holder has its own key', 'a hand-over', refusal);
   }

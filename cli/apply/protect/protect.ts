@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
+import { checkProfiles } from '../../doctor/check-profiles.ts';
 import { findWorstState, type Finding } from '../../doctor/finding.ts';
 import { diffFile } from '../../plan/changes.ts';
 import { isPrepared } from '../../plan/monitored-changes.ts';
@@ -164,12 +165,13 @@ const enrolAndWait = async (
   const { id } = config;
   output.progress(`Checking ${id}. Nothing stops yet.`);
   const copy = findRecoveryCopy(file, config, options);
+  const profiles = await checkProfiles(context);
   const { findings, wouldHalt } = await checkReadiness(context, config, {
     copy,
     identity: options.identity,
     reclaim: options.reclaim?.split(','),
   });
-  const checks: Finding[] = [...findings];
+  const checks: Finding[] = [...profiles, ...findings];
   for (const line of formatTable(checks)) output.progress(line);
   if (findWorstState(checks) !== 'ok') {
     return {

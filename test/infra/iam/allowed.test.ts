@@ -79,10 +79,12 @@ describe('every recorded call', () => {
   test.each([
     ['i-0a11ce0000000001', true],
     ['i-0b17c40000000002', false],
-  ])('amber names the client of %s: %s', async (id, allowed) => {
-    const context = attributes(itemKeys.client('hub-1', id), 'client');
-    const write = { who: node(), action: 'dynamodb:PutItem', resource: table, context };
-    expect((await evaluateAccess(stacks.home, write)).allowed).toBe(allowed);
+  ])('amber names the client and key files of %s: %s', async (id, allowed) => {
+    for (const key of [itemKeys.client('hub-1', id), itemKeys.keyFiles('hub-1', id)]) {
+      const context = attributes(key, 'client');
+      const write = { who: node(), action: 'dynamodb:PutItem', resource: table, context };
+      expect((await evaluateAccess(stacks.home, write)).allowed).toBe(allowed);
+    }
   });
   test('a node can decrypt only through the grant for its own term', async () => {
     const decrypts = await recorder.decrypts();

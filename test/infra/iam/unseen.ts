@@ -14,7 +14,8 @@ const noClient =
 const clientItems = ['', '2', '3', '4'].flatMap((place) => {
   const statement = `NodePolicy Report${place} dynamodb:PutItem`;
   const validator = `\${aws:PrincipalTag/baton-validator${place && `-${place}`}}`;
-  return [[`${statement} node#${validator}#\${aws:PrincipalTag/baton-node}#client`, noClient]];
+  const report = `${statement} node#${validator}#\${aws:PrincipalTag/baton-node}`;
+  return ['client', 'keys'].map((item) => [`${report}#${item}`, noClient]);
 });
 
 const shards =

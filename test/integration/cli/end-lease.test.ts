@@ -113,6 +113,15 @@ test('export-state of a retired validator warns until the lease has ended', asyn
   expect(text).not.toContain('end the lease');
 });
 
+test('export-state refuses once the key has gone to another id', async () => {
+  await enrolKey('hub-1');
+  await retirement();
+  await runGuard();
+  await stop();
+  expect(await enrolKey('hub-2')).toBe('ok');
+  expect(await run('export-state', 'hub-1', '--format', 'cometbft')).toBe('KeyInUse');
+});
+
 test('a validator that is restored during the prompt keeps its lease', async () => {
   await enrolKey('hub-1');
   const retired = await retirement();

@@ -1,0 +1,322 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
+import { toAddress } from '../../../chains/cometbft/identity.ts';
+import { chains } from '../../../chains/index.ts';
+import { apply } from '../../../cli/apply/apply.ts';
+import { applyAndWait, type ProtectOptions } from '../../../cli/apply/protect/protect.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import type { Context } from '../../../cli/shared/context.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { buildFenceTestRecord, listRequiredFences } from '../../../core/fleet/fence-test.ts';
+import { formatDistress, ownKey } from '../../../core/guard/distress.ts';
+import type { KeyFiles } from '../../../core/guard/key-files.ts';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import { epochMs, monotonicMs } from '../../../core/safety/time.ts';
+import { getHeight } from '../../../core/safety/watermark.ts';
+import * as cli from '../../support/cli-harness.ts';
+import { makeCommit, makeStatus } from '../../support/cometbft-rpc.ts';
+import * as core from '../../support/core.ts';
+
+/** `apply --wait` against a CometBFT RPC with a block every 6 s, on a clock that never waits. */
+
+cli.useCli();
+
+const { hub, records } = cli;
+const { amber, birch, hubKey } = core;
+const blockMs = 6_000;
+const startMs = 1_700_000_000_000;
+const address = toAddress(hubKey.publicKey);
+const copy = (): string => join(cli.dir, 'hub-1.key.age');
+
+const createWorld = () => ({
+  nowMs: 0,
+  /** The validator's share is `power` of 100. */
+  power: 10,
+  /** The operator runs the hand-over this long after its command is printed; null for never. */
+  reactionMs: 2_000 as number | null,
+  stoppedMs: Infinity,
+  /** Something else keeps signing with the key. */
+  hasOtherSigner: false,
+  /** From the stop until amber's guard reports that it has handed over. */
+  restartMs: 8_000,
+  resumesAt: Infinity,
+  lines: [] as string[],
+  interrupt: new AbortController(),
+  interruptMs: Infinity,
+  kmsError: null as BatonError | null,
+});
+let world = createWorld();
+const servers: Server[] = [];
+let path = '';
+let identity = '';
+
+const toHeight = (ms: number): number => 100 + Math.floor(ms / blockMs);
+const getHead = (): number =>
+  toHeight(world.power >= 34 ? Math.min(world.nowMs, world.stoppedMs) : world.nowMs);
+const isSigned = (height: number): boolean =>
+  world.hasOtherSigner || height <= toHeight(world.stoppedMs) || height >= world.resumesAt;
+
+const respond = ({ pathname, searchParams }: URL): object => {
+  const height = Number(searchParams.get('height'));
+  if (pathname === '/commit')
+    return makeCommit({ height, signer: isSigned(height) ? address : null });
+  if (pathname !== '/validators') return makeStatus({ head: getHead() });
+  const validators = [
+    { address, voting_power: world.power },
+    { address: 'OTHERS', voting_power: 100 - world.power },
+  ];
+  return { validators, total: '2' };
+};
+
+const writeKeyFiles = (node: NodeId, found: Partial<KeyFiles>): Promise<void> =>
+  records().writeKeyFiles(
+    { validator: hub, node },
+    {
+      handOver: 'none',
+      unit: 'gaiad.service',
+      files: [],
+      searched: ['/home/gaia'],
+      isComplete: true,
+      ...found,
+    },
+  );
+
+/** Both guards report. */
+const runGuards = async (): Promise<void> => {
+  const hasOwnKey = world.nowMs < world.stoppedMs + world.restartMs;
+  for (const node of [amber, birch]) {
+    const distress = node === amber && hasOwnKey ? formatDistress(ownKey) : null;
+    const state = { node, sequence: world.nowMs, height: getHead(), signing: false, distress };
+    await records().writeReport(core.makeReport(state));
+  }
+  const floor = (await cli.leases().read(hub))?.watermark;
+  if (floor) world.resumesAt = getHeight(floor) + 1;
+};
+
+const createContext = (): Context => {
+  const progress = (line: string): void => {
+    world.lines.push(line);
+    if (!line.endsWith('--hand-over') || world.reactionMs === null) return;
+    world.stoppedMs = world.nowMs + world.reactionMs;
+  };
+  const context = cli.createTestContext({ ...createSilentOutput(progress), progress });
+  const checkRelease = async (): Promise<void> => {
+    if (world.kmsError) throw world.kmsError;
+  };
+  return {
+    ...context,
+    chains,
+    keys: Object.assign(context.keys, { checkRelease }),
+    interrupted: () => world.interrupt.signal,
+    clock: {
+      epochMs: () => epochMs(startMs + world.nowMs),
+      monotonicMs: () => monotonicMs(world.nowMs),
+      timeout: () => new AbortController().signal,
+      sleep: async (ms) => {
+        world.nowMs += ms;
+        await runGuards();
+        if (world.nowMs === world.interruptMs) world.interrupt.abort();
+      },
+    },
+  };
+};
+
+const protect = (options: ProtectOptions = {}) =>
+  applyAndWait(createContext(), path, {
+    wait: true,
+    yes: true,
+    attest: cli.statement,
+    identity,
+    ...options,
+  });
+
+const seal = async (key: typeof hubKey, ...options: string[]): Promise<void> => {
+  rmSync(copy(), { force: true });
+  const secret = await generateIdentity();
+  identity = cli.file('identity.txt', `# created today\n${secret}\n`);
+  const recovery = ['--recovery', await identityToRecipient(secret), '--recovery-out', copy()];
+  expect(await cli.seal(key.file, ...recovery, ...options), cli.text).toBe(0);
+};
+
+const recordFenceTest = (atMs: number): Promise<unknown> => {
+  const required = listRequiredFences(core.makeConfig());
+  const tested = required.map((fence) => ({ ...fence, code: 'works' as const, how: 'So.' }));
+  const run = { validator: hub, id: '0a1b2c3d4e5f6071', by: core.robin, atMs, before: undefined };
+  return new FenceTests(cli.batonTable()).write(buildFenceTestRecord({ ...run, required, tested }));
+};
+
+const startVantage = async (name: string, host: string): Promise<object> => {
+  const server = createServer((request, response) => {
+    response.end(JSON.stringify({ result: respond(new URL(request.url ?? '', `http://${host}`)) }));
+  }).listen(0, host);
+  servers.push(server);
+  await once(server, 'listening');
+  return { name, url: `http://${host}:${(server.address() as AddressInfo).port}` };
+};
+
+beforeEach(async () => {
+  world = createWorld();
+  const vantages = [
+    await startVantage('east', '127.0.0.1'),
+    await startVantage('west', '127.0.0.2'),
+  ];
+  path = cli.writeValidators({ vantages });
+  await cli.baton('apply', path, '--prepare', '--yes');
+  await seal(hubKey);
+  await recordFenceTest(startMs);
+  await runGuards();
+  await writeKeyFiles(amber, { handOver: 'pending', files: [{ path: '/k.json', role: 'loaded' }] });
+  await writeKeyFiles(birch, {});
+});
+
+afterEach(() => {
+  for (const server of servers.splice(0)) server.close().closeAllConnections();
+});
+
+const expectUntouched = async (): Promise<void> => {
+  expect(await cli.leases().read(hub)).toBeUndefined();
+  expect(world.lines.join('\n')).not.toContain('Everything is ready');
+};
+
+test.each([2_000, 5_000])(
+  'is down for less than a minute if stopped after %i ms',
+  async (reactionMs) => {
+    world.reactionMs = reactionMs;
+    const { json, lines } = await protect();
+    expect(world.lines).toContain(
+      '    sudo /opt/baton/hub-1/current/install.sh --validator hub-1 --unit gaiad.service --hand-over',
+    );
+    // Three blocks show the silence once a fourth makes them final, and the margin is two more.
+    expect(world.resumesAt - toHeight(world.stoppedMs) - 1).toBe(6);
+    expect(json).toMatchObject({ applied: true, downMs: 7 * blockMs });
+    expect(lines).toContain('hub-1 signs through Baton. It was down for 42 s.');
+    expect((await protect()).lines).toContain('hub-1 signs through Baton.');
+  },
+);
+
+test.each<[string, string, () => unknown]>([
+  [
+    'key-copies',
+    '/root/k.bak',
+    () => writeKeyFiles(birch, { files: [{ path: '/root/k.bak', role: 'copy' }] }),
+  ],
+  [
+    'key-copies',
+    '/k.old',
+    () => writeKeyFiles(amber, { files: [{ path: '/k.old', role: 'copy' }] }),
+  ],
+  ['hand-over', 'is not bound', () => writeKeyFiles(birch, { handOver: 'pending' })],
+  ['hand-over', 'can take the key back', () => writeKeyFiles(birch, { handOver: 'reversible' })],
+  [
+    'fences',
+    '',
+    () => {
+      world.nowMs += 400 * 86_400_000;
+    },
+  ],
+  [
+    'release',
+    'KMS refused',
+    () => {
+      world.kmsError = new BatonError('KeyServiceFailed', 'KMS refused', { fix: 'No.' });
+    },
+  ],
+  ['recovery', 'does not open', async () => cli.file('identity.txt', await generateIdentity())],
+  ['recovery', 'no recovery copy', () => rmSync(copy())],
+  ['recovery', 'not an age file', () => cli.file('hub-1.key.age', hubKey.file)],
+  [
+    'recovery',
+    'another key',
+    async () => {
+      await seal(core.makeKeyFromSeed(Buffer.alloc(32, 1)), '--replace');
+      await cli.seal(hubKey.file, '--replace');
+    },
+  ],
+  [
+    'admission',
+    'the key of the chain is',
+    async () =>
+      records().vaults.replace(
+        hub,
+        { box: 'Ym94', dataKey: 'a2V5', publicKey: 'other' },
+        await records().vaults.read(hub),
+      ),
+  ],
+])('stops nothing if the check %s fails: %s', async (check, sentence, plant) => {
+  await plant();
+  const { json, exitCode } = await protect();
+  expect(exitCode).toBe(7);
+  expect(json.checks?.filter(({ state }) => state === 'fail')).toMatchObject([
+    { check, sentence: expect.stringContaining(sentence) as string },
+  ]);
+  await expectUntouched();
+});
+
+test('--yes does not waive the recovery copy, and the statement comes before the stop', async () => {
+  rmSync(copy());
+  const withoutIdentity = { wait: true, yes: true };
+  await expect(applyAndWait(createContext(), path, withoutIdentity)).rejects.toThrow(
+    'no recovery copy',
+  );
+  await expect(
+    applyAndWait(createContext(), path, { ...withoutIdentity, withoutRecovery: true }),
+  ).rejects.toThrow('needs your statement');
+  await expectUntouched();
+});
+
+test('does not enrol while the key signs elsewhere, and continues after an interruption', async () => {
+  Object.assign(world, { hasOtherSigner: true, reactionMs: 0, interruptMs: 40_000 });
+  await expect(protect()).rejects.toMatchObject({
+    message: expect.stringContaining('not enrolled: the wait was interrupted') as string,
+    fix: expect.stringContaining('--hand-back on amber') as string,
+  });
+  expect(await cli.leases().read(hub)).toBeUndefined();
+  Object.assign(world, { hasOtherSigner: false, interrupt: new AbortController() });
+  expect((await protect()).lines).toContain('hub-1 signs through Baton.');
+});
+
+test('a validator that is silent but keeps its key is not enrolled, with or without --wait', async () => {
+  Object.assign(world, {
+    reactionMs: null,
+    stoppedMs: 0,
+    restartMs: Infinity,
+    interruptMs: 40_000,
+  });
+  await expect(protect()).rejects.toThrow('amber still has its own key');
+  await expect(apply(createContext(), path, { yes: true, attest: cli.statement })).rejects.toThrow(
+    'hub-1/amber still has its own key',
+  );
+  expect(await cli.leases().read(hub)).toBeUndefined();
+});
+
+test('no other node than the one that can take the key back is enrolled', async () => {
+  Object.assign(world, { stoppedMs: 0, restartMs: 0 });
+  await writeKeyFiles(birch, { handOver: 'reversible' });
+  await expect(apply(createContext(), path, { yes: true, attest: cli.statement })).rejects.toThrow(
+    'hub-1/birch can take its key back',
+  );
+});
+
+test('says before the stop what a chain that halts will need', async () => {
+  world.power = 40;
+  const { lines, exitCode } = await protect();
+  const said = world.lines.join('\n');
+  expect(said.indexOf('baton lower-floor hub-1')).toBeGreaterThan(0);
+  expect(said.indexOf('baton lower-floor hub-1')).toBeLessThan(said.indexOf('Everything is ready'));
+  expect(world.nowMs - world.stoppedMs).toBeGreaterThanOrEqual(60_000 - blockMs);
+  expect([exitCode, lines.at(-1)]).toEqual([10, expect.stringContaining('stays halted')]);
+});
+
+test.each([
+  ['--identity', 'x'],
+  ['--wait', '--prepare'],
+])('refuses %s %s', async (...options) => {
+  await cli.baton('apply', path, ...options);
+  cli.expectError({ code: 'InputInvalid', field: '--wait' });
+});
