@@ -40,7 +40,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton seal pool-1 --key-file validator_keys --password-file password.txt --state slashing_protection.json',
   ],
   status: ['baton status', 'baton status hub-1 --watch'],
-  doctor: ['baton doctor', 'baton doctor hub-1 --vault'],
+  doctor: ['baton doctor', 'baton doctor hub-1 --vault', 'baton doctor --self-test'],
   failover: ['baton failover hub-1', 'baton failover hub-1 --to birch --reason "amber is down"'],
   switchover: [
     'baton switchover hub-1 --to birch --reason "kernel"',

@@ -35,7 +35,7 @@ const registerDoctor = (program: Program, run: Run): void => {
       new Option(
         '--self-test',
         'test the deployed stack with a throwaway validator and key',
-      ).conflicts('vault'),
+      ).conflicts(['vault', 'file']),
     )
     .action(
       run(async (context, validator, options) => {

@@ -3,11 +3,13 @@ import { parseEnv } from 'node:util';
 import { requestLimits } from '../../adapters/aws/clients.ts';
 import { adviseOnRefusal } from '../../adapters/aws/identity.ts';
 import { BatonError, type ErrorReason } from '../../core/errors.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
 import { lacksProxySupport, newerNodeForProxy } from '../../adapters/os/proxy.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import { loadCredentials } from './credentials.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { readDeployTarget, samconfigFile, type DeployTarget } from './samconfig.ts';
+import { explainStackFailure, hasFailed } from './stack-failure.ts';
 
 /**
  * Determines which stack a command uses, and stores the result in the environment, where the SDK
@@ -135,17 +137,21 @@ export const readStackVariables = async (
     .catch((cause: unknown) => {
       throw describeStackError(stack, cause);
     });
+  const status = described?.StackStatus ?? '';
+  if (!described?.Outputs?.length && hasFailed(status)) {
+    const { message, next } = await explainStackFailure(
+      { client: newClient(), clock: systemClock },
+      { stack, status },
+    );
+    throw new BatonError('InputInvalid', message, { field: '--stack', fix: next });
+  }
   const output = (key: string): string => {
     const value = described?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
     if (value !== undefined) return value;
-    throw new BatonError(
-      'InputInvalid',
-      `stack ${stack} (${described?.StackStatus}) has no output ${key}`,
-      {
-        field: '--stack',
-        fix: 'Name Baton’s home stack with --stack, or wait until its deployment has ended.',
-      },
-    );
+    throw new BatonError('InputInvalid', `stack ${stack} (${status}) has no output ${key}`, {
+      field: '--stack',
+      fix: 'Name Baton’s home stack with --stack, or wait until its deployment has ended.',
+    });
   };
   return {
     BATON_TABLE: output('LeaseTableArn').split('/').at(-1),

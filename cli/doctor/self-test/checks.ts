@@ -61,12 +61,16 @@ export const readStackState = async (
 };
 
 export const checkStack = async (
-  { clients, stackReader: { stack } }: CheckContext,
+  { clients, clock, stackReader: { stack } }: CheckContext,
   { status }: StackState,
   signal: AbortSignal,
 ): Promise<CheckOutcome> => {
   if (hasFailed(status)) {
-    const outcome = await explainStackFailure(clients.cloudFormation, { stack, status }, signal);
+    const outcome = await explainStackFailure(
+      { client: clients.cloudFormation, clock },
+      { stack, status },
+      signal,
+    );
     // After a completed rollback, the previous version runs intact.
     return status === 'UPDATE_ROLLBACK_COMPLETE' ? { ...outcome, state: 'warning' } : outcome;
   }

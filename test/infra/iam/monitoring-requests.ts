@@ -9,7 +9,8 @@ const buildArn = ({ resolved }: Stack, service: string, resource: string): strin
 
 /** The operation on a log group's key that each action needs. */
 const keyActions: Readonly<Record<string, string>> = {
-  CreateLogGroup: 'kms:DescribeKey',
+  // AWS does not say which one a creation tries, so this assumes more than DescribeKey.
+  CreateLogGroup: 'kms:GenerateDataKey',
   PutLogEvents: 'kms:GenerateDataKey',
   GetLogEvents: 'kms:Decrypt',
   FilterLogEvents: 'kms:Decrypt',
@@ -44,7 +45,7 @@ export const toLogsRequests = (
     },
     {
       who: { service },
-      action: keyAction === 'kms:Decrypt' ? keyAction : 'kms:GenerateDataKey',
+      action: keyAction,
       resource: key,
       context: { 'kms:EncryptionContext:aws:logs:arn': groupArn },
     },
