@@ -1,7 +1,7 @@
 import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { parseEnv } from 'node:util';
 import { requestLimits } from '../../adapters/aws/clients.ts';
-import { adviseOnRefusal } from '../../adapters/aws/identity.ts';
+import { adviseOnRefusal, formatRefusal } from '../../adapters/aws/identity.ts';
 import { BatonError, type ErrorReason } from '../../core/errors.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { lacksProxySupport, newerNodeForProxy } from '../../adapters/os/proxy.ts';
@@ -112,7 +112,7 @@ const describeStackError = (stack: string, cause: unknown): BatonError => {
   }
   if (/Token|Signature|UnrecognizedClient|RequestExpired/.test(name)) {
     return invalid(
-      `AWS refuses your credentials (${String(cause)})`,
+      `AWS refuses your credentials (${formatRefusal(cause as Error)})`,
       adviseOnRefusal(cause as Error),
       'CredentialsInvalid',
     );
