@@ -12,6 +12,7 @@ export default tseslint.config(
       '.stryker-tmp/**',
       'reports/**',
       '**/*.mjs',
+      'node20.d.cts',
     ],
   },
   js.configs.recommended,
