@@ -53,7 +53,11 @@ export default tseslint.config(
   {
     files: ['**/*.ts'],
     ignores: ['test/**', '**/*.test.ts'],
-    rules: { 'no-nested-ternary': 'error' },
+    rules: {
+      'no-nested-ternary': 'error',
+      // Node 20 lacks it, although its types declare it.
+      'no-restricted-globals': ['error', 'WebSocket'],
+    },
   },
   {
     files: ['cli/**', 'local/**', 'infra/**', 'test/**', 'bench/**', 'guard/main.ts'],

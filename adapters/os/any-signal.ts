@@ -43,8 +43,9 @@ const collected = new FinalizationRegistry(unfollow);
 const pinWhileListened = (controller: AbortController, follower: Follower): void => {
   const { signal } = controller;
   for (const method of ['addEventListener', 'removeEventListener'] as const) {
-    const value = (...args: unknown[]): void => {
-      Reflect.apply(AbortSignal.prototype[method], signal, args);
+    const original = signal[method].bind(signal);
+    const value = (...args: Parameters<typeof original>): void => {
+      original(...args);
       const isListened = !signal.aborted && getEventListeners(signal, 'abort').length > 0;
       follower.pinned = isListened ? controller : null;
     };

@@ -48,9 +48,12 @@ if (!hasSoundAnySignal) AbortSignal.any = anySignal;
 
 // Before Node 24, the eleventh listener of one signal causes a false warning about a leak.
 if (major < 24) {
-  AbortSignal.prototype.addEventListener = function (this: AbortSignal, ...args: unknown[]): void {
+  AbortSignal.prototype.addEventListener = function (
+    this: AbortSignal,
+    ...args: Parameters<EventTarget['addEventListener']>
+  ): void {
     setMaxListeners(0, this);
-    Reflect.apply(EventTarget.prototype['addEventListener'], this, args);
+    EventTarget.prototype.addEventListener.apply(this, args);
   };
 }
 

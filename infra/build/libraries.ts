@@ -36,9 +36,10 @@ const listBundledFiles = ({ outputs }: Metafile): string[] =>
 /** An esbuild plugin that adds each file whose code is in the output to `files`. */
 export const recordBundledFiles = (files: Set<string>): Plugin => ({
   name: 'record-bundled-files',
-  setup: ({ initialOptions, onEnd }) => {
+  setup: (bundler) => {
+    const { initialOptions } = bundler;
     initialOptions.metafile = true;
-    onEnd(({ metafile }) => {
+    bundler.onEnd(({ metafile }) => {
       for (const file of metafile ? listBundledFiles(metafile) : []) {
         files.add(resolve(initialOptions.absWorkingDir ?? '.', file));
       }
