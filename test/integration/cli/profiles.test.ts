@@ -13,6 +13,7 @@ import {
   vi,
 } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
+import { root } from '../../../adapters/os/installation.ts';
 import { checkProfiles } from '../../../cli/doctor/check-profiles.ts';
 import { loadCredentials, localProfiles, openProfile } from '../../../cli/shared/credentials.ts';
 import type { BatonError } from '../../../core/errors.ts';
@@ -24,6 +25,7 @@ import { resolveStack } from '../../infra/iam/stack.ts';
 import { createHealthyStack } from '../../support/healthy-stack.ts';
 import { tempDirForTest } from '../../support/temp-dir.ts';
 import { setUpProfiles } from '../accounts/profiles.ts';
+import { runInShell } from '../accounts/terminal.ts';
 
 /** The profiles of docs/people.md, through the real SDK, against an STS that enforces the policies. */
 
@@ -197,6 +199,26 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     expect(await printFailure(openProfile('custodian', '12345'))).toContain(
       'next code of six digits',
     );
+  });
+
+  test('prompts for one code at a terminal, and shows STS’s refusal with its cause', async () => {
+    const type = (line: string) =>
+      runInShell({ cwd: root, env: process.env }, `${process.execPath} cli/baton.ts ${line}`, {
+        answer: (lastLine) =>
+          lastLine.includes(`Code of ${device}:`) ? people.nextCode(device) : undefined,
+      });
+    // This STS serves no stack, so the command ends right after it has its session.
+    const accepted = await type('status --profile custodian');
+    expect(accepted.said.match(/Code of/g)).toHaveLength(1);
+    expect(accepted.said).toContain('CloudFormation did not answer');
+
+    people.users.get('robin')?.groups.clear();
+    const refused = await type('status --profile custodian --verbose');
+    expect(refused.code).toBe(2);
+    expect(refused.said).toMatch(
+      /not authorized to perform: sts:AssumeRole.*\s+next: .*add-user-to-group/,
+    );
+    expect(refused.said).toContain('The call behind this error failed: AccessDenied');
   });
 
   test('never waits for a code in a script', async () => {
