@@ -4977,12 +4977,10 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringEquals:
+              ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
-                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#client
-                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#keys
+                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#*
                   - bell
               'Null':
                 dynamodb:LeadingKeys: 'false'
@@ -5007,12 +5005,10 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringEquals:
+              ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
-                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#client
-                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#keys
+                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#*
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: Read3
             Effect: Allow
@@ -5032,12 +5028,10 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringEquals:
+              ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
-                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#client
-                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#keys
+                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#*
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: Read4
             Effect: Allow
@@ -5057,12 +5051,10 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringEquals:
+              ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
-                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#client
-                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#keys
+                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#*
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
 
   GateNodePolicy:

@@ -336,3 +336,15 @@ test("it opens nothing until it has read its node's last report", async () => {
     expect(signs(harness)).toBe(true);
   });
 });
+
+test('a validator with its own key gets no open gate, and its term is not relinquished', async () => {
+  const requireNoOwnKey = (): Promise<void> => Promise.reject(new Error('OwnKey: it has one'));
+  await withGuard({ requireNoOwnKey }, async (harness) => {
+    await harness.during(10_000);
+    expect([harness.opens, harness.stored?.armedTerm]).toEqual([0, undefined]);
+    harness.lease = fencing();
+    await harness.during(10_000);
+    expect(harness.stored).toMatchObject({ floor: 2, distress: 'OwnKey: it has one' });
+    expect(harness.stored?.relinquished).toBeUndefined();
+  });
+});

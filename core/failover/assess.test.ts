@@ -545,3 +545,12 @@ test.each([
     expect(assessRequest(input).decision).toBe(decision);
   },
 );
+
+test('nothing is fenced while the holder has its own key', () => {
+  const input = makeAssessInput({ request: byHand });
+  const reports = { ...input.reports, [amber]: makeReport({ distress: 'OwnKey: it has one.' }) };
+  expect(assessRequest({ ...input, reports })).toMatchObject({
+    decision: 'refused',
+    sentence: expect.stringContaining('has its own key') as string,
+  });
+});

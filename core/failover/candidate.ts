@@ -61,7 +61,7 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     const holder = nodeName(config, lease.holder);
     const refusal = refuse(
       'NoCandidate',
-      `The validator on ${holder} has its own key, so no other node may sign.`,
+      `The validator on ${holder} has its own key, so a move would make two signers.`,
       `On ${holder}: install.sh --hand-over (docs/hand-over.md)`,
     );
     return noCandidate('candidate', 'the holder has its own key', 'a hand-over', refusal);

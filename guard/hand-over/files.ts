@@ -1,10 +1,12 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fchmodSync,
   fchownSync,
   fstatSync,
   fsyncSync,
+  lstatSync,
   openSync,
   readFileSync,
   renameSync,
@@ -75,6 +77,23 @@ export const writePrivate = (file: string, bytes: Buffer): void => {
   if (!readFileSync(file).equals(bytes)) throw new Error(`${file} was not written correctly`);
 };
 
+/** The first of `file`, `file.1`, … that is free or has this content already. */
+const findFreeName = (file: string, bytes: Buffer): string => {
+  for (let number = 0; ; number += 1) {
+    const name = number === 0 ? file : `${file}.${number}`;
+    if (!existsSync(name) || readOwned(name).bytes.equals(bytes)) return name;
+  }
+};
+
+/** Writes a key file. Another key in its place is saved beside it, because no key is ever deleted. */
+export const restoreKeyFile = (file: string, key: Buffer, owner: Ownership): void => {
+  if (lstatSync(file, { throwIfNoEntry: false })?.isFile() === true) {
+    const { bytes, ...ownership } = readOwned(file);
+    if (!bytes.equals(key)) writeOwned(findFreeName(`${file}.unused`, bytes), bytes, ownership);
+  }
+  writeOwned(file, key, owner);
+};
+
 /**
  * Moves key files to the guard's state folder. An original is removed only after its copy has been
  * read back and recorded, and no copy is ever overwritten.
@@ -87,7 +106,7 @@ export const keepFiles = (
   const added = paths.map((path, index): KeptFile => {
     const { bytes, ...ownership } = readOwned(path);
     const name = `${record.files.length + index}-${basename(path)}`;
-    const kept = join(getKeptFolder(stateDir), name);
+    const kept = findFreeName(join(getKeptFolder(stateDir), name), bytes);
     writePrivate(kept, bytes);
     bytes.fill(0);
     return { path, kept, ...ownership };

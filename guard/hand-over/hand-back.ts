@@ -11,7 +11,7 @@ import { isEnded, type Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
 import * as cometbft from './cometbft.ts';
-import { readOwned, writeOwned } from './files.ts';
+import { readOwned, restoreKeyFile } from './files.ts';
 import {
   getGuardUnit,
   refuse,
@@ -119,10 +119,11 @@ interface CometbftPlan {
 const findKey = (machine: NodeMachine, home: NodeHome, options: HandOptions): Buffer | null => {
   const { chain, paths, validator } = machine.config;
   const record = readRecord(paths.stateDir);
+  // A key file beside a remote signer was not in use, and its sign state is old.
+  if (options.keyFiles.length === 0 && (record?.signerAddress ?? '') !== '') return null;
   const [file] = [...options.keyFiles, ...listKeptFiles(record).map(({ kept }) => kept)];
   if (file === undefined) {
     if (cometbft.hasKeyFile(machine, home)) return readOwned(home.keyFile).bytes;
-    if (isReversible(record)) return null;
     throw refuse(
       'this node has no copy of the key',
       `Open the recovery copy (age -d -i IDENTITY ${validator}.key.age), and give it to --key-file.`,
@@ -182,6 +183,15 @@ const planCometbft = async (
   return { home, key };
 };
 
+/** @returns true if the unit can start as it is. */
+const restoreFiles = ({ config, print }: NodeMachine, record: HandOverRecord): boolean => {
+  const kept = listKeptFiles(record);
+  // If a path was taken twice, its first file is the original.
+  for (const file of kept.toReversed()) restoreKeyFile(file.path, readFileSync(file.kept), file);
+  if (kept.length > 0) print(`Restored ${kept.map(({ path }) => path).join(', ')}.`);
+  return kept.length > 0 && config.chain.kind === 'systemd';
+};
+
 /** The state first, then the key, and last the setting that makes the node load them. */
 const restoreCometbft = (
   machine: NodeMachine,
@@ -189,6 +199,7 @@ const restoreCometbft = (
   { record, state }: { readonly record: HandOverRecord; readonly state: string | undefined },
 ): void => {
   if (key === null) {
+    restoreFiles(machine, record);
     cometbft.setSignerAddress(home, record.signerAddress ?? '');
     machine.print(`The node listens on ${record.signerAddress ?? ''} again. Start that signer.`);
     const last = cometbft.readGuardWatermark(machine);
@@ -198,22 +209,9 @@ const restoreCometbft = (
   const signed = state === undefined ? null : cometbft.readSignState(state);
   const last = cometbft.restoreSignState(machine, home, signed);
   const { uid, gid } = statSync(dirname(home.stateFile));
-  // The node generates a key when it finds none. Baton deletes no key, not even that one.
-  if (existsSync(home.keyFile) && !cometbft.hasKeyFile(machine, home)) {
-    const { bytes, ...owner } = readOwned(home.keyFile);
-    writeOwned(`${home.keyFile}.unused`, bytes, owner);
-  }
-  writeOwned(home.keyFile, key, { uid, gid, mode: 0o600 });
+  restoreKeyFile(home.keyFile, key, { uid, gid, mode: 0o600 });
   cometbft.setSignerAddress(home, '');
   machine.print(`Restored ${home.keyFile}${last ? `, above ${formatDuty(last)}` : ''}.`);
-};
-
-/** @returns true if the unit can start as it is. */
-const restoreFiles = ({ config, print }: NodeMachine, record: HandOverRecord): boolean => {
-  const kept = listKeptFiles(record);
-  for (const file of kept) writeOwned(file.path, readFileSync(file.kept), file);
-  if (kept.length > 0) print(`Restored ${kept.map(({ path }) => path).join(', ')}.`);
-  return kept.length > 0 && config.chain.kind === 'systemd';
 };
 
 export const handBack = async (machine: NodeMachine, options: HandOptions): Promise<void> => {

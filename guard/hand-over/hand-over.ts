@@ -95,6 +95,19 @@ const printResult = ({ config, print }: NodeMachine): void => {
   print(`The way back: ${formatInstallerCommand(config, '--hand-back')}`);
 };
 
+/** A wrong home or a wrong `chain.publicKey` must not take a validator's signer away. */
+const requireNoValidator = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
+  const node = parseNode(machine.config.chain);
+  // A node that is down signs nothing, and gives no status.
+  const status = await readNodeStatus(node, machine.clock.timeout(requestMs)).catch(() => null);
+  const info = status?.validator_info;
+  if (!info || (info.voting_power === 0 && info.pub_key.value !== node.publicKey)) return;
+  throw refuse(
+    `the node signs as ${info.pub_key.value}, but ${home.keyFile} does not hold the key ${node.publicKey}`,
+    "Check chain.publicKey in the guard's file, or name the node's home with --home DIR.",
+  );
+};
+
 const handOverCometbft = async (machine: NodeMachine, options: HandOptions): Promise<void> => {
   const { config, print } = machine;
   const { stateDir } = config.paths;
@@ -125,19 +138,6 @@ const handOverCometbft = async (machine: NodeMachine, options: HandOptions): Pro
       `Warning: stop and disable the signer that dialled ${home.signerAddress}. It still has the key, and can sign for any other node.`,
     );
   }
-};
-
-/** A wrong home or a wrong `chain.publicKey` must not take a validator's signer away. */
-const requireNoValidator = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
-  const node = parseNode(machine.config.chain);
-  // A node that is down signs nothing, and gives no status.
-  const status = await readNodeStatus(node, machine.clock.timeout(requestMs)).catch(() => null);
-  const info = status?.validator_info;
-  if (!info || (info.voting_power === 0 && info.pub_key.value !== node.publicKey)) return;
-  throw refuse(
-    `the node signs as ${info.pub_key.value}, but ${home.keyFile} does not hold the key ${node.publicKey}`,
-    "Check chain.publicKey in the guard's file, or name the node's home with --home DIR.",
-  );
 };
 
 const bindingProperties: Readonly<Record<string, RegExp>> = {

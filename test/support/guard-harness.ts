@@ -208,6 +208,7 @@ export const withGuard = async (
     highestTermSeen?: number;
     peers?: GuardOptions['peers'];
     unit?: GuardOptions['unit'];
+    requireNoOwnKey?: () => Promise<void>;
     lease?: Lease;
     /** A real driver, in place of `harness.driver`. */
     createDriver?: (clock: VirtualClock) => Driver;
@@ -288,6 +289,7 @@ export const withGuard = async (
     config,
     peers: options.peers,
     unit: options.unit,
+    ...(options.requireNoOwnKey && { requireNoOwnKey: options.requireNoOwnKey }),
     clock,
     reporter,
     wakeWatch: async () => {

@@ -38,7 +38,8 @@ const readLease = ({ sidSuffix, tag, validator }: Slot): Statement =>
 
 const writeReport = ({ sidSuffix, tag, validator }: Slot): Statement => {
   const report = `node#${validator}#${node}`;
-  const keys = [report, `${report}#table`, `${report}#client`, `${report}#keys`];
+  // The items #table, #client and #keys, which would not fit into the policy by name.
+  const keys = [report, `${report}#*`];
   const required = ['dynamodb:LeadingKeys', 'dynamodb:Attributes'];
   // Only the first slot checks that the tags exist; more checks would not fit into the policy. In
   // the other slots every key contains both tags, so a role that lacks one matches no key.
@@ -48,7 +49,7 @@ const writeReport = ({ sidSuffix, tag, validator }: Slot): Statement => {
     keys.push('bell');
   }
   return allow(`Report${sidSuffix}`, 'dynamodb:PutItem', leaseTable, {
-    'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': keys },
+    'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': keys },
     Null: present(...required),
   });
 };

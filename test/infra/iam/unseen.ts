@@ -9,15 +9,6 @@ const cloudFormation =
 const freezes =
   'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts covers the watch';
 
-const noClient =
-  'the simulator runs no client; test/infra/iam/allowed.test.ts evaluates this write separately';
-const clientItems = ['', '2', '3', '4'].flatMap((place) => {
-  const statement = `NodePolicy Report${place} dynamodb:PutItem`;
-  const validator = `\${aws:PrincipalTag/baton-validator${place && `-${place}`}}`;
-  const report = `${statement} node#${validator}#\${aws:PrincipalTag/baton-node}`;
-  return ['client', 'keys'].map((item) => [`${report}#${item}`, noClient]);
-});
-
 const shards =
   'the simulator has one watcher; functions/watch/shards.integration.test.ts covers several';
 const gate =
@@ -33,7 +24,6 @@ const searchesFirst =
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
-  ...(Object.fromEntries(clientItems) as Record<string, string>),
   ...Object.fromEntries(
     ['FenceRole', 'RejoinRole', 'FenceTestRole', 'DoctorPolicy'].map((holder) => [
       `${holder} Reach `,

@@ -337,8 +337,8 @@ export const approvalBugs: readonly Bug[] = [
       ),
       edit(
         'cli/apply/apply.ts',
-        'const silence = await confirmSilence(',
-        'const watermarks = await readStartingWatermarks(context, newKeys);\n  const silence = await confirmSilence(',
+        'const silence = await (',
+        'const watermarks = await readStartingWatermarks(context, newKeys);\n  const silence = await (',
       ),
     ],
     catchers: [test('test/integration/cli/enrolment-checks.test.ts')],

@@ -534,4 +534,28 @@ export const guardBugs: readonly Bug[] = [
     ],
     catchers: [sim('--operator', '--seeds', '80')],
   },
+  {
+    name: 'relinquished-beside-an-own-key',
+    story: 'A guard gives up its term although its node signs with a key file of its own.',
+    edits: [
+      edit(
+        'guard/guard.ts',
+        'if (this.#options.requireNoOwnKey) await this.#options.requireNoOwnKey();\n      const localWatermark',
+        'const localWatermark',
+      ),
+    ],
+    catchers: [test('guard/guard.test.ts')],
+  },
+  {
+    name: 'handed-back-beside-a-new-lease',
+    story: 'The hand-back restores the key without reading the lease again after its report.',
+    edits: [
+      edit(
+        'guard/hand-over/hand-back.ts',
+        'checkLease(machine, await machine.readLease())',
+        'checkLease(machine, undefined)',
+      ),
+    ],
+    catchers: [test('guard/hand-over/hand-over.test.ts')],
+  },
 ];

@@ -1,0 +1,216 @@
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { findNodeHome } from '../../chains/cometbft/node-home.ts';
+import type { UnitLaunch } from '../../chains/hand-over.ts';
+import { StateFile } from '../../chains/watermark-file.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import { at, hubKey, makeKeyFromSeed, makeLease, makeReport } from '../../test/support/core.ts';
+import { makeGuardConfig } from '../../test/support/guard-harness.ts';
+import { tempDirForTest } from '../../test/support/temp-dir.ts';
+import { makeUnitLaunch } from '../../test/support/unit-launch.ts';
+import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { handBack } from './hand-back.ts';
+import { handOver } from './hand-over.ts';
+import { searchKeyFiles } from './key-search.ts';
+import type { NodeMachine } from './machine.ts';
+import { readMarker, writeMarker } from './marker.ts';
+import { hasOwnKey } from './own-key.ts';
+
+/** A CometBFT node in a folder, with a fake systemd. The rig runs the same on a real one. */
+
+const otherKey = makeKeyFromSeed(Buffer.alloc(32, 1));
+const lastVote = '{"height":"50","round":1,"step":2,"signature":"c2ln"}';
+const settings = 'moniker = "a"\npriv_validator_laddr = "" # none\n[rpc]\nladdr = "tcp://x"\n';
+const noOptions = { keyFiles: [] };
+
+const createNode = () => {
+  const dir = tempDirForTest('hand-over-');
+  const write = (name: string, text: string): void => {
+    mkdirSync(dirname(join(dir, name)), { recursive: true });
+    writeFileSync(join(dir, name), text);
+  };
+  const read = (name: string): string => readFileSync(join(dir, name), 'utf8');
+  write('.gaia/config/config.toml', settings);
+  write('.gaia/config/genesis.json', '{}');
+  write('.gaia/config/priv_validator_key.json', hubKey.file);
+  write('.gaia/data/priv_validator_state.json', lastVote);
+  const stateDir = join(dir, 'state');
+  const config = makeGuardConfig({
+    paths: { keyDir: join(dir, 'keys'), stateDir },
+    chain: {
+      ...{ kind: 'cometbft', chainId: 'hub', publicKey: hubKey.publicKey },
+      ...{ socket: `unix://${dir}/s.sock`, rpc: 'http://127.0.0.1:1' },
+    },
+  });
+  writeMarker(stateDir, 'found');
+  const launch = makeUnitLaunch(`/bin/gaiad start --home ${dir}/.gaia`, { userHome: dir });
+  const state = {
+    lease: undefined as Lease | undefined,
+    guards: 0,
+    /** The command is killed at this step. */
+    stepsLeft: Infinity,
+    onGuardStart: (): void => undefined,
+  };
+  const step = (): void => {
+    state.stepsLeft -= 1;
+    if (state.stepsLeft < 0) throw new Error('killed');
+  };
+  /** As CometBFT does at its start. */
+  const startNode = (): void => {
+    if (existsSync(join(dir, '.gaia/config/priv_validator_key.json'))) return;
+    write('.gaia/config/priv_validator_key.json', otherKey.file);
+    write('.gaia/data/priv_validator_state.json', '{"height":"0","round":0,"step":0}');
+  };
+  const properties: Record<string, string> = { LoadState: 'loaded', ActiveState: 'active' };
+  const machine: NodeMachine = {
+    config,
+    clock: new VirtualClock(),
+    print: step,
+    systemctl: async (verb, ...units) => {
+      step();
+      if (verb === 'start' && units.includes(config.unit)) startNode();
+      if (verb !== 'start' || units.includes(config.unit)) return;
+      state.guards += 1;
+      state.onGuardStart();
+    },
+    property: async (_, name) => properties[name] ?? '',
+    stopValidator: async () => step(),
+    launch: async () => launch,
+    findUid: async () => 0,
+    readLease: async () => state.lease,
+    readReport: async () =>
+      makeReport({
+        writer: String(state.guards),
+        distress: readMarker(stateDir) === null ? null : 'OwnKey: yes',
+      }),
+    unitFolder: join(dir, 'units'),
+    readDropIn: () => {
+      step();
+      return '[Unit]\n';
+    },
+  };
+  const readFiles = (): string[] =>
+    ['config/config.toml', 'config/priv_validator_key.json', 'data/priv_validator_state.json'].map(
+      (name) => read(`.gaia/${name}`),
+    );
+  const signsAlone = (): boolean =>
+    findNodeHome(launch)?.signerAddress === '' && readFiles()[1] === hubKey.file;
+  return { dir, config, launch, machine, state, write, readFiles, startNode, signsAlone };
+};
+
+const steps = Array.from({ length: 14 }, (_, step) => step);
+
+test.each(steps)(
+  'a hand-over that is killed at step %i and followed by a reboot continues',
+  async (step) => {
+    const { machine, config, state, startNode, signsAlone, readFiles } = createNode();
+    const original = readFiles();
+    state.stepsLeft = step;
+    await handOver(machine, noOptions).catch(() => undefined);
+    startNode();
+    expect(signsAlone() && readMarker(config.paths.stateDir) === null).toBe(false);
+    state.stepsLeft = Infinity;
+    await handOver(machine, noOptions);
+    expect([signsAlone(), readMarker(config.paths.stateDir)]).toEqual([false, null]);
+    const watermark = new StateFile(join(config.paths.stateDir, 'watermark.json')).load();
+    expect(watermark?.watermark).toEqual(at(50, 1, 2));
+    await handBack(machine, noOptions);
+    expect(readFiles()).toEqual(original);
+  },
+);
+
+test.each(steps)('a hand-back that is killed at step %i continues', async (step) => {
+  const { machine, config, state, signsAlone, readFiles } = createNode();
+  const original = readFiles();
+  await handOver(machine, noOptions);
+  state.stepsLeft = step;
+  await handBack(machine, noOptions).catch(() => undefined);
+  expect(signsAlone() && readMarker(config.paths.stateDir) !== 'handed-back').toBe(false);
+  state.stepsLeft = Infinity;
+  await handBack(machine, noOptions);
+  expect(readFiles()).toEqual(original);
+});
+
+test('an enrolment during the hand-back wins, and the guard goes back into service', async () => {
+  const { machine, config, state, signsAlone } = createNode();
+  await handOver(machine, noOptions);
+  state.onGuardStart = () => {
+    state.lease = makeLease();
+  };
+  await expect(handBack(machine, noOptions)).rejects.toThrow('can still give the key to a node');
+  expect([signsAlone(), readMarker(config.paths.stateDir)]).toEqual([false, null]);
+});
+
+test('a node that used tmkms hands over that state, and goes back to tmkms, not to its old key file', async () => {
+  const { machine, config, dir, write, readFiles } = createNode();
+  write('.gaia/config/config.toml', settings.replace('""', '"tcp://0.0.0.0:26659"'));
+  write('tmkms.json', '{"height":"70","round":"0","step":2,"block_id":null}');
+  const original = readFiles();
+  await handOver(machine, { ...noOptions, state: join(dir, 'tmkms.json') });
+  const watermark = new StateFile(join(config.paths.stateDir, 'watermark.json')).load();
+  expect(watermark?.watermark).toEqual(at(70, 0, 3));
+  await handBack(machine, noOptions);
+  expect(readFiles().slice(0, 2)).toEqual(original.slice(0, 2));
+});
+
+test.each([
+  ['config/config.toml', `${settings}double_sign_check_height = 10\n`, 'double_sign_check_height'],
+  ['data/priv_validator_state.json', '', 'cannot be read'],
+])('a bad %s is refused before anything stops', async (name, text, message) => {
+  const { machine, state, write } = createNode();
+  write(`.gaia/${name}`, text);
+  state.stepsLeft = 0;
+  await expect(handOver(machine, noOptions)).rejects.toThrow(message);
+});
+
+test('a node without a marker has its own key as long as its settings load that key', async () => {
+  const { machine, config, launch, write } = createNode();
+  const check = (): Promise<boolean> => hasOwnKey(machine);
+  await handOver(machine, noOptions);
+  write('.gaia/config/priv_validator_key.json', hubKey.file);
+  expect(await check()).toBe(false);
+  expect((await searchKeyFiles(config, launch)).files).toMatchObject([
+    { role: 'copy' },
+    { role: 'kept' },
+  ]);
+  write('.gaia/config/config.toml', settings);
+  expect(await check()).toBe(true);
+});
+
+test('the search finds copies by their public key, and reports no key material', async () => {
+  const { config, launch, dir, write } = createNode();
+  write('.gaia.bak/config/priv_validator_key.json', hubKey.file);
+  write('tmkms/secrets/consensus.key', `${hubKey.seed.toString('base64')}\n`);
+  write('.gaia/config/node_key.json', otherKey.file);
+  write('.gaia/data/state.db/key.json', hubKey.file);
+  const found = await searchKeyFiles(config, launch);
+  expect(found.files.map(({ path, role }) => `${role} ${path.replace(dir, '')}`)).toEqual([
+    'copy /.gaia.bak/config/priv_validator_key.json',
+    'copy /tmkms/secrets/consensus.key',
+    'loaded /.gaia/config/priv_validator_key.json',
+  ]);
+  expect(JSON.stringify(found)).not.toContain(hubKey.seed.toString('base64').slice(0, 20));
+});
+
+describe("the node's home", () => {
+  test.each<[string, (dir: string) => Partial<UnitLaunch>, boolean | undefined]>([
+    [
+      '/bin/cosmovisor run start',
+      (dir) => ({ environment: { DAEMON_HOME: `${dir}/.gaia` } }),
+      false,
+    ],
+    ['/bin/gaiad start', (dir) => ({ environment: { GAIAD_HOME: `${dir}/.gaia` } }), false],
+    ['/bin/gaiad start --home=${DIR}/.gaia', (DIR) => ({ environment: { DIR } }), false],
+    ['/bin/gaiad start --home .gaia', (dir) => ({ workingDirectory: dir }), false],
+    ['/bin/gaiad start', () => ({}), true],
+    ['/bin/start.sh', () => ({}), undefined],
+    ['/bin/docker run gaiad --home /', () => ({ userHome: null }), undefined],
+  ])('of %s', (command, getFields, isGuessed) => {
+    const { dir, write } = createNode();
+    write('.osmosisd/config/genesis.json', '{}');
+    const home = findNodeHome(makeUnitLaunch(command, { userHome: dir, ...getFields(dir) }));
+    expect(home?.isGuessed).toBe(isGuessed);
+    expect(home?.folder).toBe(isGuessed === undefined ? undefined : `${dir}/.gaia`);
+  });
+});
