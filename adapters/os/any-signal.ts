@@ -44,8 +44,8 @@ const pinWhileListened = (controller: AbortController, follower: Follower): void
   const { signal } = controller;
   for (const method of ['addEventListener', 'removeEventListener'] as const) {
     const original = signal[method].bind(signal);
-    const value = (...args: Parameters<typeof original>): void => {
-      original(...args);
+    const value = (...args: unknown[]): void => {
+      Reflect.apply(original, signal, args);
       const isListened = !signal.aborted && getEventListeners(signal, 'abort').length > 0;
       follower.pinned = isListened ? controller : null;
     };
