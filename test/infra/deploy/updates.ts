@@ -32,8 +32,8 @@ export const loadSchemas = async (tools: Tools, { resources }: Resolved): Promis
 
 /** An administrator changes these. The deployer only reads them, for Fn::GetAtt. */
 const readOnly = /::(IAM|KMS)::/;
-/** No Fn::GetAtt names the bucket, so the deployer does not even read it. */
-const untouched = 'AWS::S3::Bucket';
+/** No Fn::GetAtt names the bucket or a group, so the deployer does not even read them. */
+const untouched = ['AWS::S3::Bucket', 'AWS::IAM::Group'];
 
 /**
  * A schema lists the permissions that any property could need. These are not needed, grouped by
@@ -63,7 +63,7 @@ export const handlerFindings = (stack: Resolved, schemas: Schemas): Finding[] =>
     .flatMap(({ Action }) => toArray(Action))
     .map((action) => action.toLowerCase());
   return Object.entries(schemas)
-    .filter(([type]) => type !== untouched)
+    .filter(([type]) => !untouched.includes(type))
     .flatMap(([type, { read, update }]) =>
       [...new Set([...read, ...(readOnly.test(type) ? [] : update)])]
         .filter(
