@@ -19,7 +19,7 @@ export const stepDescriptions = {
   'fences-untested': 'Its fences have not passed a recent test.',
   'fences-failed': 'A fence failed its last test.',
   'ready-to-seal': 'It signs with its own key, and is ready for you to seal that key.',
-  'ready-to-enrol': 'Baton has its key. It still signs with its own copy, and nothing can move.',
+  'ready-to-enrol': 'Baton has its key, but nothing can move until it is enrolled.',
   'no-members': 'It is enrolled, but none of its nodes signs.',
   'dry-run': 'Baton holds its key, but nothing will move: the stack has DryRun=true.',
   paused: 'Baton holds its key, but nothing will move: it is paused.',

@@ -201,17 +201,22 @@ export const status = async (
     const configured = entries.flatMap((entry) =>
       entry.snapshot.config ? [toJson(entry, entry.snapshot.config)] : [],
     );
-    const monitoredJson = monitored.map(({ snapshot: { validator, pause }, view }) => {
-      const { health, level, duty } = view;
-      return {
-        validator,
-        paused: pause ?? null,
-        health,
-        level,
-        remarks: toRemarksJson(view),
-        duty,
-      };
-    });
+    const monitoredJson = monitored.map(
+      ({ snapshot: { validator, pause, prepared }, view, fences }) => {
+        const { health, level, duty } = view;
+        return {
+          validator,
+          paused: pause ?? null,
+          health,
+          level,
+          remarks: toRemarksJson(view),
+          duty,
+          ...(prepared && {
+            prepared: { nodes: prepared.nodes.map(({ name, id }) => ({ name, id })), fences },
+          }),
+        };
+      },
+    );
     const json = {
       frozen: frozen?.sentence ?? null,
       ...(context.showsSingleOperator && { singleOperator: true as const }),

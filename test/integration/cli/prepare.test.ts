@@ -1,11 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import type { Admin } from '../../../cli/node/admin.ts';
+import type { Output } from '../../../cli/shared/output.ts';
+import { createRollActions } from '../../../cli/upgrade/actions.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
 import {
+  alive,
   applyAttested,
   arbiter,
   baton,
   batonText,
+  createTestContext,
   enrolled,
   expectError,
   file,
@@ -19,7 +24,7 @@ import {
   useCli,
   writeValidators,
 } from '../../support/cli-harness.ts';
-import { hubKey, makeConfig, makeKeyFromSeed, yaml } from '../../support/core.ts';
+import { amber, birch, hubKey, makeConfig, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** The Prepare stage in the commands: a validator with nodes, but without a key or a lease. */
 
@@ -153,6 +158,10 @@ test('status, fence-test, seal and retire know it', async () => {
   await batonText('status', hub);
   expect(text).toContain('It is prepared, and signs with its own key, so Baton only alerts.');
   expect(text).toMatch(/never passed a test. +next: baton fence-test hub-1/);
+  await baton('status');
+  expect(printedJson['monitored']).toMatchObject([
+    { prepared: { nodes: [{ name: 'amber' }, { name: 'birch' }], fences: { ok: false } } },
+  ]);
   await baton('fence-test');
   expect(printedJson).toMatchObject({ validators: [{ validator: hub }] });
   await batonText(
@@ -188,4 +197,14 @@ test('commands that need a lease name the next command, and start nothing', asyn
     expectError({ reason: 'NotEnrolled', fix: expect.stringContaining('baton seal') as string });
   }
   expect(started).toEqual([]);
+});
+
+test('an upgrade needs only live guards, and finds no holder to move from', async () => {
+  await prepare();
+  const admin = createTestContext({ progress: () => undefined } as unknown as Output) as Admin;
+  const options = { client: undefined, waitMs: 0, isPrepared: true };
+  const { requireHealthy } = createRollActions(admin, makeConfig(), options);
+  await expect(requireHealthy()).rejects.toThrow('the guard of amber does not report');
+  alive([amber, birch]);
+  expect(await requireHealthy()).toBeUndefined();
 });
