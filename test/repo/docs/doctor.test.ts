@@ -34,7 +34,8 @@ import { VirtualClock } from '../../support/virtual-clock.ts';
 /** docs/doctor.md explains exactly the checks that exist. */
 
 const text = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'doctor.md'), 'utf8');
-const rows = text.split('\n').flatMap((line) => /^\| `([a-z-]+)` \|/.exec(line)?.[1] ?? []);
+const [checksText = ''] = text.split('## The self-test');
+const rows = checksText.split('\n').flatMap((line) => /^\| `([a-z-]+)` \|/.exec(line)?.[1] ?? []);
 
 const makeReportsAt = (sequence: number) => ({
   [amber]: makeReport({ sequence }),
