@@ -16,7 +16,7 @@ import { getRange } from './figures.ts';
  */
 
 const callMs = durationMs(20);
-const runs = 9;
+const runs = 7;
 const { node = process.execPath } = parseArgs({ options: { node: { type: 'string' } } }).values;
 
 interface DynamoRequest {
