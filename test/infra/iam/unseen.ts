@@ -59,7 +59,6 @@ export const unseen: Readonly<Record<string, string>> = {
   'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,
   'CustodianPolicy ReadItems dynamodb:GetItem member#*': gate,
   'RequesterPolicy ReadItems dynamodb:GetItem member#*': gate,
-  'RequesterPolicy ReadItems dynamodb:GetItem arbiter#*': gate,
   'FailoverRole DeliverLog ':
     'Step Functions uses these when an update removes or restores the log of an earlier release',
   'FenceRole FollowCommands ssm:ListCommands':
