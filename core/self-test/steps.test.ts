@@ -69,7 +69,6 @@ test.each<[string, StepEvent[], string[]]>([
     [entered('Fence'), threw('Lambda.TooManyRequestsException')],
     ['step:Fence Throttled'],
   ],
-  ['a step that never returns has timed out', [entered('Fence')], ['step:Fence Timeout']],
   [
     'a fence without a proof does not pass',
     ran('Fence', { state: 'exhausted' }),
@@ -94,6 +93,14 @@ test.each<[string, StepEvent[], string[]]>([
     'step:CheckRelease passed',
     ...checks,
   ]);
+});
+
+test.each([
+  ['runs', [entered('Fence')]],
+  ['is between two passes', ran('Fence', { state: 'pending' })],
+])('a step that %s when time runs out is unknown, not failed', (_, events) => {
+  const [check] = checkSteps(events, { expected: ['Fence'], isAbandoned: false });
+  expect(check).toMatchObject({ state: 'unknown', reason: 'Timeout' });
 });
 
 test('a step that the caller stopped following has not failed', () => {

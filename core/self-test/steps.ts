@@ -63,7 +63,6 @@ const lambdaError = z.looseObject({ errorMessage: z.string() });
 
 /** The reason code for each result of a step that is not the expected one. */
 const unexpectedResults: Readonly<Record<string, string>> = {
-  pending: 'NoProgress',
   exhausted: 'NoProgress',
   quarantined: 'StillQuarantined',
 };
@@ -81,6 +80,14 @@ const stackWideRefusals: Readonly<Record<string, CheckOutcome>> = {
     'Test a failover with baton switchover VALIDATOR instead.',
   ),
 };
+
+/** Slowness without an error shows no fault. */
+export const outOfTime = (what: string): CheckOutcome =>
+  unknown(
+    'Timeout',
+    `${what} had not finished when the self-test ran out of time.`,
+    'Run baton doctor --self-test again. It is faster while the functions are warm.',
+  );
 
 const listRuns = (events: readonly StepEvent[]): StepRun[] => {
   const runs = new Map<string, StepRun>();
@@ -131,8 +138,8 @@ const explainFailure = (state: string, { error = '', cause = '' }: StepEvent): C
 
 const explainRun = ({ state, failure, output }: StepRun): CheckOutcome => {
   if (failure) return explainFailure(state, failure);
-  if (output === undefined) return failed('Timeout', `${state} did not finish.`, fixUnknown);
   const result = tryParseJson(stepOutput, output);
+  if (output === undefined || result?.state === 'pending') return outOfTime(state);
   const message = result?.sentence ?? `${state} finished.`;
   const reason = result?.code ?? unexpectedResults[result?.state ?? ''];
   if (reason === undefined) return passed(message);

@@ -1,3 +1,4 @@
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { buildThrowawayConfig } from '../../../core/config/throwaway.ts';
 import { nextTerm, type ValidatorId } from '../../../core/safety/ids.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
@@ -11,7 +12,7 @@ import {
 } from '../../../core/self-test/check.ts';
 import { fixUnknown } from '../../../core/self-test/explain-error.ts';
 import { createThrowawayId } from '../../../core/self-test/ids.ts';
-import { checkSteps, findEnd, notReached } from '../../../core/self-test/steps.ts';
+import { checkSteps, findEnd, notReached, outOfTime } from '../../../core/self-test/steps.ts';
 import { runCheck } from '../run-check.ts';
 import { cleanUp } from './clean-up.ts';
 import type { ExerciseDeps } from './deps.ts';
@@ -71,7 +72,16 @@ const enrolValidator = async (exercise: Exercise): Promise<CheckOutcome> => {
   await deps.records.writeConfig(buildThrowawayConfig(validator, deps.throwawayKeys.principal));
   await deps.lease.mustWrite(buildEnrolment(validator, deps.clock.epochMs()), signal);
   await guards.start(signal);
-  return passed(`Enrolled ${validator} with two simulated nodes.`);
+  return passed('Enrolled a throwaway validator with two simulated nodes.');
+};
+
+/** A step that did not pass keeps the ids, by which its log lines can be found. */
+const shorten = (check: SelfTestCheck, validator: ValidatorId): SelfTestCheck => {
+  if (check.state !== 'passed') return check;
+  const message = check.message
+    .replaceAll(validator, 'the throwaway validator')
+    .replaceAll(/ \(mi-\d+\)/g, '');
+  return { ...check, message };
 };
 
 /** Adds the checks of the move's steps. Returns null if the next move may begin. */
@@ -83,7 +93,7 @@ const runMove = async (exercise: Exercise, move: Move): Promise<CheckOutcome | n
   const shouldStop = (): boolean => lacksKey() || deadline.aborted;
   const events = await followExecution(deps, execution, shouldStop, signal);
   const steps = checkSteps(events, { expected: move.steps, isAbandoned: lacksKey() });
-  exercise.checks.push(...steps);
+  exercise.checks.push(...steps.map((step) => shorten(step, validator)));
 
   const end = findEnd(events);
   if (end !== undefined && end.type !== 'ExecutionSucceeded') {
@@ -94,10 +104,10 @@ const runMove = async (exercise: Exercise, move: Move): Promise<CheckOutcome | n
     ({ state, reason }) => state !== 'passed' && reason !== 'NotReached',
   );
   if (stoppedAt !== undefined || lacksKey()) {
-    const message = `${execution} stopped at ${stoppedAt?.name ?? 'key-grant'}.`;
+    const message = `The execution stopped at ${stoppedAt?.name ?? 'key-grant'}.`;
     return skipped('NotReached', message);
   }
-  if (end === undefined) return failed('Timeout', `${execution} did not end in time.`, fixUnknown);
+  if (end === undefined) return outOfTime('The execution');
   const missed = steps.find(({ state }) => state !== 'passed');
   return missed ? failed('StepMissed', `${execution} left out ${missed.name}.`, fixUnknown) : null;
 };
@@ -139,7 +149,13 @@ const checkOtherTerm = async (
 const runChecks = async (exercise: Exercise): Promise<void> => {
   const { deps, validator, guards, checks, signal } = exercise;
   const run = async (name: string, check: () => Promise<CheckOutcome>): Promise<boolean> => {
-    const result = await runCheck(name, deps.clock, check);
+    const result = await runCheck(name, deps.clock, () =>
+      check().catch((error: unknown) => {
+        if (!signal.aborted) throw error;
+        logFailure(`The check ${name}`, error);
+        return outOfTime('It');
+      }),
+    );
     checks.push(result);
     return result.state === 'passed';
   };
