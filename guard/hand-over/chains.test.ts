@@ -4,7 +4,6 @@ import { expect, test } from 'vitest';
 import { base58 } from '../../chains/base58.ts';
 import { getHandOverRules } from '../../chains/hand-overs.ts';
 import { registry } from '../../chains/registry.ts';
-import type { ChainConfig } from '../../core/config/config.ts';
 import { hubKey, makeKeyFromSeed } from '../../test/support/core.ts';
 import { makeGuardConfig } from '../../test/support/guard-harness.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
@@ -113,5 +112,5 @@ test.each(Object.entries(cases))('%s', async (kind, createCase) => {
 });
 
 test.each(Object.keys(registry))('%s has rules for the hand-over', (kind) => {
-  expect(getHandOverRules({ kind } as ChainConfig)).toBeDefined();
+  expect(getHandOverRules({ kind })).toBeDefined();
 });

@@ -18,7 +18,7 @@ export const splitShellWords = (line: string): string[] =>
 
 /** The arguments after `baton`; null if the line is another command. */
 export const parseBatonArgs = (line: string): string[] | null => {
-  const words = splitShellWords(line);
+  const words = splitShellWords(line.replace(/ > \S+$/, ''));
   // Drop `--profile`, which every command accepts.
   if (words[0] === 'baton') {
     return words.slice(1).filter((word, before) => ![word, words[before]].includes('--profile'));
