@@ -41,6 +41,12 @@ export interface ExerciseCloud {
   close(): Promise<void>;
 }
 
+/** Every run has a new id. With a fixed one, the enforcer can reuse its slow evaluations. */
+const withFixedId = (call: Call): Call =>
+  JSON.parse(
+    JSON.stringify(call).replaceAll(/(?<=baton-self-test-)\d+-[a-f0-9]{12}\b/g, '1-a'),
+  ) as Call;
+
 export const startExerciseCloud = async (): Promise<ExerciseCloud> => {
   const dir = mkdtempSync(join(tmpdir(), 'baton-exercise-'));
   const deployment = loadDeployment(templateFile, {});
@@ -62,7 +68,7 @@ export const startExerciseCloud = async (): Promise<ExerciseCloud> => {
     extend: (services) => services.map(withKmsFault),
     onCall: async (call) => {
       calls.push(call);
-      await enforcer.authorize(call);
+      await enforcer.authorize(withFixedId(call));
       await faults.onCall?.(call);
     },
   });

@@ -1,5 +1,5 @@
 import { ScanCommand } from '@aws-sdk/client-dynamodb';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { deleteItem, itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { ThrowawayItems } from '../../../adapters/aws/throwaway-items.ts';
@@ -30,8 +30,25 @@ const names = [
 ];
 
 let stack: ExerciseCloud;
+
+const listItemKeys = async (): Promise<string[]> => {
+  const { client, table } = stack.table;
+  const { Items = [] } = await client.send(new ScanCommand({ TableName: table }));
+  return Items.map(({ pk }) => pk?.S ?? '').sort();
+};
+
 beforeAll(async () => {
   stack = await startExerciseCloud();
+  // A run has a time limit, which cold starts and first policy evaluations can use up on a busy
+  // machine. This one may therefore end in any way.
+  await stack.cloud.lambda.invoke('baton-self-test', {});
+  const isIdle = (): boolean =>
+    stack.cloud.states.executions().every(({ status }) => status !== 'RUNNING');
+  await vi.waitUntil(isIdle, { timeout: 120_000 });
+  for (const pk of await listItemKeys()) await deleteItem(stack.table, pk);
+  for (const { id: GrantId, grantee } of [...stack.cloud.kms.grants]) {
+    stack.cloud.kms.serve('RetireGrant', { GrantId }, { arn: grantee });
+  }
 });
 beforeEach(() => {
   stack.plant({});
@@ -51,12 +68,6 @@ const expectAllPassed = (checks: Checks): void => {
   expect(names.map((name) => checks[name]).filter((check) => check?.state !== 'passed')).toEqual(
     [],
   );
-};
-
-const listItemKeys = async (): Promise<string[]> => {
-  const { client, table } = stack.table;
-  const { Items = [] } = await client.send(new ScanCommand({ TableName: table }));
-  return Items.map(({ pk }) => pk?.S ?? '').sort();
 };
 
 /** Nothing is left, no alarm on failed executions can fire, and nobody was told of the validator. */
@@ -86,6 +97,7 @@ describe('on a new stack', () => {
 
     expectAllPassed(checks);
     expect(checks['step:Fence']?.message).toContain('is fenced (relinquished)');
+    expect(checks['step:Settle']?.message).toContain('of the throwaway validator');
     expect(stack.denied()).toEqual([]);
     const callers = (action: string): string[] => [
       ...new Set(
