@@ -25,7 +25,9 @@ const describeSetting = (singleOperator: boolean): string =>
   singleOperator ? singleOperatorNotice : 'A request needs a second person’s approval.';
 
 /** Empty if the caller is unknown, which the check `caller` reports. */
-export const checkPeople = async (context: Context): Promise<PeopleReport> => {
+export const checkPeople = async (
+  context: Pick<Context, 'whoAmI' | 'ask' | 'clock' | 'stackReader' | 'profiles'>,
+): Promise<PeopleReport> => {
   const caller = context.profiles && observedValue(await observe(context.whoAmI()));
   if (caller === undefined) return { lines: [], findings: [] };
   const { stack } = context.stackReader;

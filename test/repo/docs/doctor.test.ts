@@ -17,6 +17,7 @@ import {
   type ValidatorReading,
 } from '../../../cli/doctor/check-validator.ts';
 import { checkDryRun } from '../../../cli/doctor/check-dry-run.ts';
+import { checkPeople } from '../../../cli/doctor/check-people.ts';
 import { stepNames } from '../../../cli/doctor/stage.ts';
 import { checkOutage } from '../../../cli/doctor/check-outage.ts';
 import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
@@ -90,8 +91,16 @@ const machines: ValidatorFacts = {
 
 test('names every check, in order', async () => {
   const config = makeConfig({ policy: { approvers: ['slack/T01/U01/robin'] } });
+  const people = await checkPeople({
+    whoAmI: async () => robin,
+    ask: async () => null,
+    clock: new VirtualClock(),
+    stackReader: createHealthyStack(),
+    profiles: { read: async () => ({}), inUse: () => undefined, identify: async () => robin },
+  });
   const checks = [
-    ...stack,
+    // The page lists the checks of people next to `caller`.
+    ...stack.toSpliced(2, 0, ...people.findings),
     ...checkDeployment(deployed, epochMs(1)),
     checkWatchers(deployed, [config]),
     checkSharedKeys([config]),
