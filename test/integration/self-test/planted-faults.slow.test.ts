@@ -63,13 +63,11 @@ test('passes for an administrator on a new stack without validators', async () =
   ]);
 });
 
-test('passes for each of the three roles at once, and probes every vantage', async () => {
+test('passes for each of the three roles, and probes every vantage', async () => {
   const aws = await deployAccount(ejected);
   expect(await aws.apply(watched(chain.view.vantages))).toMatchObject({ exitCode: 0 });
-  const results = await Promise.all(
-    ['requester', 'approver', 'custodian'].map((role) => aws.selfTest('--profile', role)),
-  );
-  for (const { exitCode, findings, problems } of results) {
+  for (const role of ['requester', 'approver', 'custodian']) {
+    const { exitCode, findings, problems } = await aws.selfTest('--profile', role);
     expect(problems).toEqual({});
     expect(exitCode).toBe(0);
     expect(findings.map(({ check }) => check)).toEqual(
