@@ -25,20 +25,36 @@ const splitAtFirstTable = (text: string): [top: string, tables: string] => {
   return index === -1 ? [text, ''] : [text.slice(0, index), text.slice(index)];
 };
 
+/** Forks of Tendermint 0.35, such as Sei, have `laddr`, `key-file` and `state-file` in this table. */
+const forkTable = /^[ \t]*\[priv-validator\][^\n]*\n/m;
+
+/** Splits the text around the part that holds the setting, and gives its name there. */
+const locate = (
+  text: string,
+  setting: string,
+): { before: string; section: string; after: string; name: string } => {
+  const table = forkTable.exec(text);
+  const start = table ? table.index + table[0].length : 0;
+  const [section, after] = splitAtFirstTable(text.slice(start));
+  const name = table ? setting.replace('priv_validator_', '').replace('_', '-') : setting;
+  return { before: text.slice(0, start), section, after, name };
+};
+
 const settingPattern = (name: string): RegExp =>
   new RegExp(String.raw`^([ \t]*${name}[ \t]*=[ \t]*)(?:"([^"\n]*)"|'([^'\n]*)')`, 'm');
 
-const readSetting = (text: string, name: string): string | undefined => {
-  const match = settingPattern(name).exec(splitAtFirstTable(text)[0]);
+const readSetting = (text: string, setting: string): string | undefined => {
+  const { section, name } = locate(text, setting);
+  const match = settingPattern(name).exec(section);
   return match?.[2] ?? match?.[3];
 };
 
 /** Changes that one value, and keeps every other byte. */
 export const withSignerAddress = (text: string, address: string): string => {
-  const [top, tables] = splitAtFirstTable(text);
-  const pattern = settingPattern(signerSetting);
-  if (!pattern.test(top)) return `${signerSetting} = "${address}"\n${text}`;
-  return top.replace(pattern, (_, start: string) => `${start}"${address}"`) + tables;
+  const { before, section, after, name } = locate(text, signerSetting);
+  const pattern = settingPattern(name);
+  if (!pattern.test(section)) return `${before}${name} = "${address}"\n${section}${after}`;
+  return before + section.replace(pattern, (_, start: string) => `${start}"${address}"`) + after;
 };
 
 const toConfigFile = (home: string): string => join(home, 'config', 'config.toml');

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import { clientCheck } from '../../chains/cometbft/client-check.ts';
@@ -14,9 +14,10 @@ import { OwnVote } from '../../chains/cometbft/own-vote.ts';
 import { fromSignState, signStateFormats } from '../../chains/cometbft/sign-state.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { covers, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
+import { isWithin } from '../machine-facts.ts';
 import { readOwned, writeOwned, writePrivate } from './files.ts';
 import { refuse, writeDropIn, type NodeMachine } from './machine.ts';
-import { getKeptFolder } from './record.ts';
+import { getKeptFolder, readRecord } from './record.ts';
 
 /** The steps of the hand-over and the hand-back that edit a CometBFT node's own files. */
 
@@ -111,6 +112,23 @@ export const carrySignState = (
   const stored = state.loadPossiblyStale()?.watermark;
   if (!stored || !covers(stored, last)) new OwnVote({ stateDir, state }).adopt(last);
   return last;
+};
+
+/** The node's user can edit config.toml and make links, but must not choose where root writes. */
+export const requireOwnFolders = async (machine: NodeMachine, home: NodeHome): Promise<void> => {
+  const { unit, paths } = machine.config;
+  const uid = await machine.findUid(await machine.property(unit, 'User'));
+  if (uid === 0) return;
+  const taken = readRecord(paths.stateDir)?.files.map(({ path }) => path) ?? [];
+  for (const file of [home.keyFile, home.stateFile]) {
+    const folder = realpathSync(dirname(file));
+    const isOwn = statSync(folder).uid === uid || isWithin(folder, realpathSync(home.folder));
+    if (isOwn || (file === home.keyFile && taken.includes(join(folder, basename(file))))) continue;
+    throw refuse(
+      `${folder} is outside the node's home, and does not belong to its user`,
+      `Check that ${home.configFile} should name ${file}. If so, give that folder to the node's user.`,
+    );
+  }
 };
 
 export const setSignerAddress = (home: NodeHome, address: string): void => {

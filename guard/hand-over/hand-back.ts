@@ -9,7 +9,13 @@ import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isEnded, type Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { formatDuty, getHeight, maxWatermark } from '../../core/safety/watermark.ts';
+import {
+  formatDuty,
+  getHeight,
+  maxWatermark,
+  type Watermark,
+} from '../../core/safety/watermark.ts';
+import { readHighestTerm } from '../term-file.ts';
 import * as cometbft from './cometbft.ts';
 import { readOwned, restoreKeyFile } from './files.ts';
 import {
@@ -48,8 +54,22 @@ const maxPolls = 120;
 const checkLease = ({ config }: NodeMachine, lease: Lease | undefined): BatonError | null => {
   const { validator, node, paths } = config;
   if (lease === undefined) {
+    const term = readHighestTerm(paths.stateDir);
+    if (term > 0) {
+      return refuse(
+        `this node has seen term ${term}, but the table has no lease, so another node may hold the key`,
+        'If the table was replaced, follow docs/runbooks/TableUnsafe.md. Otherwise go back by hand: docs/retire.md.',
+      );
+    }
+    const record = readRecord(paths.stateDir);
+    if (record?.wasGuarded === true) {
+      return refuse(
+        'this node did not sign with the key file that the hand-over found',
+        'Run this on the machine that did, or go back by hand: docs/retire.md.',
+      );
+    }
     // With the marker, the hand-over was interrupted.
-    return isReversible(readRecord(paths.stateDir)) || readMarker(paths.stateDir) !== null
+    return isReversible(record) || readMarker(paths.stateDir) !== null
       ? null
       : refuse(
           'no hand-over has kept a key on this node',
@@ -114,6 +134,8 @@ interface CometbftPlan {
   readonly home: NodeHome;
   /** Null if the node returns to its remote signer. */
   readonly key: Buffer | null;
+  /** Covers what other nodes have signed. */
+  readonly signed: Watermark | null;
 }
 
 const findKey = (machine: NodeMachine, home: NodeHome, options: HandOptions): Buffer | null => {
@@ -168,8 +190,8 @@ const planCometbft = async (
       'Move that setting to config.toml, then run systemctl daemon-reload and restart the node.',
     );
   }
-  if (options.state !== undefined) cometbft.readSignState(options.state);
-  else if (lease) {
+  const exported = options.state === undefined ? null : cometbft.readSignState(options.state);
+  if (exported === null && lease) {
     throw refuse(
       '--state is missing',
       `Write it with baton export-state ${validator} --format cometbft, and copy it to this machine.`,
@@ -179,8 +201,11 @@ const planCometbft = async (
     throw refuse('only the key that was kept here can come back', 'Leave out --key-file.');
   }
   const key = findKey(machine, home, options);
+  if (key !== null) await cometbft.requireOwnFolders(machine, home);
   await requireNoOtherSigner(machine, lease);
-  return { home, key };
+  // The exported file may be old, and a holder that never opened has not stored its lease's floor.
+  const known = [lease?.watermark ?? null, lease?.evidence?.watermark ?? null];
+  return { home, key, signed: known.reduce(maxWatermark, exported) };
 };
 
 /** @returns true if the unit can start as it is. */
@@ -195,8 +220,8 @@ const restoreFiles = ({ config, print }: NodeMachine, record: HandOverRecord): b
 /** The state first, then the key, and last the setting that makes the node load them. */
 const restoreCometbft = (
   machine: NodeMachine,
-  { home, key }: CometbftPlan,
-  { record, state }: { readonly record: HandOverRecord; readonly state: string | undefined },
+  { home, key, signed }: CometbftPlan,
+  record: HandOverRecord,
 ): void => {
   if (key === null) {
     restoreFiles(machine, record);
@@ -206,7 +231,6 @@ const restoreCometbft = (
     if (last) machine.print(`Its state must be at least ${formatDuty(last)}: baton export-state.`);
     return;
   }
-  const signed = state === undefined ? null : cometbft.readSignState(state);
   const last = cometbft.restoreSignState(machine, home, signed);
   const { uid, gid } = statSync(dirname(home.stateFile));
   restoreKeyFile(home.keyFile, key, { uid, gid, mode: 0o600 });
@@ -237,7 +261,7 @@ export const handBack = async (machine: NodeMachine, options: HandOptions): Prom
   const record = found ?? { wasRunning: true, wasEnabled: false, files: [] };
   writeRecord(paths.stateDir, record);
   await leaveLease(machine);
-  if (plan) restoreCometbft(machine, plan, { record, state: options.state });
+  if (plan) restoreCometbft(machine, plan, record);
   // After a lease, the daemon's own record may lack what other nodes have signed.
   const canStart = plan !== null || (restoreFiles(machine, record) && lease === undefined);
   removeDropIn(machine, 'baton.conf');

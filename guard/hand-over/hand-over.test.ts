@@ -1,20 +1,24 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { findNodeHome } from '../../chains/cometbft/node-home.ts';
 import type { UnitLaunch } from '../../chains/hand-over.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
-import type { Lease } from '../../core/safety/lease.ts';
+import type { Term } from '../../core/safety/ids.ts';
+import { endClaim, type Lease } from '../../core/safety/lease.ts';
 import { at, hubKey, makeKeyFromSeed, makeLease, makeReport } from '../../test/support/core.ts';
 import { makeGuardConfig } from '../../test/support/guard-harness.ts';
 import { tempDirForTest } from '../../test/support/temp-dir.ts';
 import { makeUnitLaunch } from '../../test/support/unit-launch.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
+import { persistTerm } from '../term-file.ts';
 import { handBack } from './hand-back.ts';
 import { handOver } from './hand-over.ts';
 import { searchKeyFiles } from './key-search.ts';
 import type { NodeMachine } from './machine.ts';
-import { readMarker, writeMarker } from './marker.ts';
+import { readMarker, removeMarker, writeMarker } from './marker.ts';
 import { hasOwnKey } from './own-key.ts';
 
 /** A CometBFT node in a folder, with a fake systemd. The rig runs the same on a real one. */
@@ -24,7 +28,7 @@ const lastVote = '{"height":"50","round":1,"step":2,"signature":"c2ln"}';
 const settings = 'moniker = "a"\npriv_validator_laddr = "" # none\n[rpc]\nladdr = "tcp://x"\n';
 const noOptions = { keyFiles: [] };
 
-const createNode = () => {
+const createNode = (rpc = 'http://127.0.0.1:1') => {
   const dir = tempDirForTest('hand-over-');
   const write = (name: string, text: string): void => {
     mkdirSync(dirname(join(dir, name)), { recursive: true });
@@ -40,7 +44,7 @@ const createNode = () => {
     paths: { keyDir: join(dir, 'keys'), stateDir },
     chain: {
       ...{ kind: 'cometbft', chainId: 'hub', publicKey: hubKey.publicKey },
-      ...{ socket: `unix://${dir}/s.sock`, rpc: 'http://127.0.0.1:1' },
+      ...{ socket: `unix://${dir}/s.sock`, rpc },
     },
   });
   writeMarker(stateDir, 'found');
@@ -176,6 +180,85 @@ test('a node without a marker has its own key as long as its settings load that 
   ]);
   write('.gaia/config/config.toml', settings);
   expect(await check()).toBe(true);
+});
+
+test('a holder that has lost its socket is not taken for one with its own key', async () => {
+  // A node shows the public key of its remote signer too.
+  const status = {
+    sync_info: { latest_block_height: '50', catching_up: false },
+    validator_info: { pub_key: { value: hubKey.publicKey }, voting_power: '1' },
+  };
+  const server = createServer((_, response) => response.end(JSON.stringify(status)));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  const { machine, config, write } = createNode(`http://127.0.0.1:${port}`);
+  await handOver(machine, noOptions);
+  // Before its first term, the hand-over may have edited the wrong home.
+  expect(await hasOwnKey(machine)).toBe(true);
+  persistTerm(config.paths.stateDir, 1 as Term);
+  expect(await hasOwnKey(machine)).toBe(false);
+  write('.gaia/config/config.toml', settings);
+  expect(await hasOwnKey(machine)).toBe(true);
+});
+
+test('a fork of Tendermint 0.35 has its signer in the table priv-validator', async () => {
+  const { machine, config, write, readFiles } = createNode();
+  const toText = (address: string): string =>
+    `mode = "validator"\n[priv-validator]\nladdr = "${address}"\n[rpc]\nladdr = "tcp://x"\n`;
+  write('.gaia/config/config.toml', toText(''));
+  await handOver(machine, noOptions);
+  expect(readFiles()[0]).toBe(toText(String(config.chain['socket'])));
+  write('.gaia/config/priv_validator_key.json', hubKey.file);
+  expect(await hasOwnKey(machine)).toBe(false);
+  await handBack(machine, noOptions);
+  expect(readFiles()[0]).toBe(toText(''));
+});
+
+describe('the hand-back', () => {
+  test('covers what earlier holders signed, also with an old state file', async () => {
+    const { machine, dir, state, write, readFiles } = createNode();
+    await handOver(machine, noOptions);
+    state.lease = makeLease({ phase: 'FENCED', claim: endClaim, watermark: at(900, 0, 3) });
+    write('state.json', '{"height":"60","round":0,"step":3}');
+    await handBack(machine, { ...noOptions, state: join(dir, 'state.json') });
+    expect(JSON.parse(readFiles()[2] ?? '')).toMatchObject({ height: '900', step: 3 });
+  });
+
+  test('does not make a standby sign with a leftover key that it never used', async () => {
+    const { machine, config, write, signsAlone } = createNode();
+    const address = `"${String(config.chain['socket'])}"`;
+    write('.gaia/config/config.toml', settings.replace('""', address));
+    removeMarker(config.paths.stateDir);
+    await handOver(machine, noOptions);
+    await expect(handBack(machine, noOptions)).rejects.toThrow('did not sign with');
+    expect(signsAlone()).toBe(false);
+  });
+
+  test('refuses if the table has lost the lease under which this node signed', async () => {
+    const { machine, config, signsAlone } = createNode();
+    await handOver(machine, noOptions);
+    persistTerm(config.paths.stateDir, 1 as Term);
+    await expect(handBack(machine, noOptions)).rejects.toThrow('the table has no lease');
+    expect(signsAlone()).toBe(false);
+  });
+
+  test.each(['key', 'state'])(
+    "writes no %s file where the node's user could not, whatever config.toml says",
+    async (kind) => {
+      const { machine, dir, write, readFiles } = createNode();
+      await handOver(machine, noOptions);
+      write('etc/other', '');
+      const file = join(dir, 'etc/file');
+      write(
+        '.gaia/config/config.toml',
+        `priv_validator_${kind}_file = "${file}"\n${readFiles()[0]}`,
+      );
+      const asAnotherUser = { ...machine, findUid: async () => 4_321 };
+      await expect(handBack(asAnotherUser, noOptions)).rejects.toThrow("outside the node's home");
+      expect(existsSync(file)).toBe(false);
+    },
+  );
 });
 
 test('the search finds copies by their public key, and reports no key material', async () => {

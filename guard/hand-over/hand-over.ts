@@ -58,12 +58,14 @@ const requireReady = async (machine: NodeMachine, isResuming: boolean): Promise<
 const beginRecord = async (machine: NodeMachine, home?: NodeHome): Promise<HandOverRecord> => {
   const { unit, paths, chain } = machine.config;
   const earlier = readRecord(paths.stateDir);
-  const address = home?.signerAddress === chain['socket'] ? '' : home?.signerAddress;
+  const namesGuard = home?.signerAddress === chain['socket'];
+  const address = namesGuard ? '' : home?.signerAddress;
+  const wasGuarded = namesGuard && readMarker(paths.stateDir) === null;
   const record = earlier ?? {
     wasRunning: await isRunning(machine, unit),
     wasEnabled: (await machine.property(unit, 'UnitFileState')) === 'enabled',
     files: [],
-    ...(home && { home: home.folder, signerAddress: address }),
+    ...(home && { home: home.folder, signerAddress: address, wasGuarded }),
   };
   writeRecord(paths.stateDir, record);
   return record;

@@ -22,19 +22,22 @@ export const watchKeyFiles = async (
   signal: AbortSignal,
 ): Promise<void> => {
   let written: KeyFiles | undefined;
+  let failures = 0;
   while (!signal.aborted) {
-    let isTidy = false;
+    let delayMs: number;
     try {
       const found = keyFiles.parse(await search());
-      isTidy = found.handOver !== 'pending' && found.files.every(({ role }) => role === 'kept');
       if (!isDeepStrictEqual(found, written)) await write(found);
       written = found;
+      failures = 0;
+      delayMs = found.handOver === 'pending' || found.files.length > 0 ? untidyMs : tidyMs;
     } catch (error) {
       // For example, an older stack rejects this item.
       logFailure('Reporting key files', error);
+      delayMs = Math.min(tidyMs, untidyMs * 2 ** failures);
+      failures += 1;
     }
-    const isSettled = isTidy && written?.handOver === 'none';
-    await clock.sleep(isSettled ? tidyMs : untidyMs, signal).catch(() => undefined);
+    await clock.sleep(durationMs(delayMs), signal).catch(() => undefined);
   }
 };
 

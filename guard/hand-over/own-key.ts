@@ -7,6 +7,7 @@ import { ownKey } from '../../core/guard/distress.ts';
 import type { KeyFiles } from '../../core/guard/key-files.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import type { GuardConfig } from '../config.ts';
+import { readHighestTerm } from '../term-file.ts';
 import { searchKeyFiles } from './key-search.ts';
 import { waitForChange, watchKeyFiles } from './key-watch.ts';
 import { inspectUnitLaunch } from './launch.ts';
@@ -38,6 +39,11 @@ const checkCometbft = async ({
   const hasKeyFile = home !== null && holdsKey(launch.read(home.keyFile) ?? '', node.publicKey);
   if (hasKeyFile && home.signerAddress === '') return 'yes';
   if (existsSync(node.socket.replace('unix://', ''))) return 'no';
+  // The status also shows a remote signer's key. A holder that has only lost its socket must still
+  // fail over.
+  const { stateDir } = config.paths;
+  const isProtected = readMarker(stateDir) === null && readHighestTerm(stateDir) > 0;
+  if (isProtected && found?.signerAddress === node.socket) return 'no';
   // A node that is down gives no status, which is an ordinary result here.
   const status = await readNodeStatus(node, clock.timeout(requestMs)).catch(() => null);
   const loadedKey = status?.validator_info?.pub_key.value;

@@ -26,6 +26,8 @@ const handOverRecord = z.object({
   /** CometBFT: the node's home, and its `priv_validator_laddr` before the hand-over. */
   home: z.string().optional(),
   signerAddress: z.string().optional(),
+  /** CometBFT: the node already signed through its guard, so its key file was a leftover. */
+  wasGuarded: z.boolean().optional(),
 });
 export type HandOverRecord = z.infer<typeof handOverRecord>;
 
