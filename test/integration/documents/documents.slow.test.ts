@@ -292,6 +292,12 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       last: { ok: false, reason: 'a key file is left on a node without a guard' },
     });
   });
+  test('rejoin refuses a node whose validator has its own key', () => {
+    run('fence');
+    writeFileSync(join(root, 'var/lib/baton/hub-1/own-key'), 'found\n');
+    expect(run('rejoin')).toMatchObject({ code: 1, last: { ok: false, code: 'Refused' } });
+    expect(run('inspect').last).toMatchObject({ unitLoad: 'masked' });
+  });
   test('inspect reports, and changes nothing', () => {
     expect(run('inspect')).toMatchObject({
       code: 0,
