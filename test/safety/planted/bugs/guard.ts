@@ -558,4 +558,12 @@ export const guardBugs: readonly Bug[] = [
     ],
     catchers: [test('guard/hand-over/hand-over.test.ts')],
   },
+  {
+    name: 'handed-back-with-an-old-state',
+    story: 'The hand-back trusts the exported state, although the lease shows later votes.',
+    edits: [
+      edit('guard/hand-over/hand-back.ts', 'known.reduce(maxWatermark, exported)', 'exported'),
+    ],
+    catchers: [test('guard/hand-over/hand-over.test.ts')],
+  },
 ];
