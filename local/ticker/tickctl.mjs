@@ -1,12 +1,17 @@
 // The commands that the guard runs for tickd: `health` (on holder and standby), `ready`, and
 // `slot`, the last height that it may have signed.
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { get } from 'node:http';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 
 const { TICK_URL, TICK_DIR } = process.env;
 const [verb] = process.argv.slice(2);
 if (verb === 'health') {
-  const { height } = await (await fetch(`${TICK_URL}/head`)).json();
+  // Not `fetch`: on Node 20 it takes half a second of CPU to load, and the guard runs this often.
+  const [response] = await once(get(`${TICK_URL}/head`, { agent: false }), 'response');
+  const { height } = await json(response);
   process.stdout.write(JSON.stringify({ synced: true, height }));
 } else if (verb === 'ready') {
   const pid = Number(readFileSync(join(TICK_DIR, 'ready'), 'utf8'));
