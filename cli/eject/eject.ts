@@ -25,7 +25,7 @@ const findOrBuildStack = async (): Promise<string> => {
 };
 
 const describeFolder = (folder: string): string =>
-  `${folder} holds the built stack of Baton ${version()}, and the guard for the nodes.`;
+  `${folder === '.' ? 'This folder' : folder} holds the built stack of Baton ${version()}, and the guard for the nodes.`;
 
 const update = async (folder: string, options: EjectOptions): Promise<string[]> => {
   if (!options.force) {

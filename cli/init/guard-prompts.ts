@@ -59,7 +59,7 @@ const askEachNode = async (
 const askCometbft = async ({ ask, unit }: Session): Promise<ChainAnswers> => ({
   socket: await ask({
     field: 'socket',
-    help: 'After the handover the node asks Baton for signatures on this socket (priv_validator_laddr). Its folder must exist and belong to the node’s user.',
+    help: 'After the handover the node asks Baton for signatures on this socket (priv_validator_laddr). Baton creates its folder if that is directly in /run.',
     text: 'Path of the signer socket',
     schema: socket,
     fallback: proposeSocket(unit),

@@ -144,11 +144,11 @@ describe('the pages on deploying', () => {
       expect(outputs).toContain(name);
     }
   });
-  test('the first drill takes eight commands', () => {
-    const [steps = ''] = read('docs/deploy.md').split('## Next steps');
+  test('the first alerts take four commands', () => {
+    const [steps = ''] = read('docs/deploy.md').split('## 2. Prepare');
     expect(
       extractCommands(steps).filter(({ line, mentioned }) => line !== '' && !mentioned),
-    ).toHaveLength(8);
+    ).toHaveLength(4);
   });
   test('its guard configuration is valid', () => {
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(text) ?? [];

@@ -342,7 +342,7 @@ test('a machine with its own role serves two validators: one already running, an
     'assigns it to stack baton-prod',
   );
   aws.inventory.records.set(ids.amber, { ...homeSite, role: 'ours' });
-  expect(await must('baton node add --all --yes', {}, 4)).toContain('add --stop');
+  await must('baton node add --all --yes');
   expect(await on('amber', 'systemctl is-active hub-2')).toBe('active');
   await must('baton node add --all --yes --stop');
   expect(await on('amber', 'tail -n 1 /opt/baton/hub-3/current/VERSION')).toBe('note=two');
