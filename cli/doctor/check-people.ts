@@ -24,9 +24,13 @@ const toFinding = (check: string, diagnosis: Diagnosis): Finding => ({
 const describeSetting = (singleOperator: boolean): string =>
   singleOperator ? singleOperatorNotice : 'A request needs a second person’s approval.';
 
-/** Empty if the caller is unknown, which the check `caller` reports. */
+/**
+ * Empty if the caller is unknown, which the check `caller` reports.
+ * @param options.all also prompts for the MFA code of each profile, at a terminal.
+ */
 export const checkPeople = async (
   context: Pick<Context, 'whoAmI' | 'ask' | 'clock' | 'stackReader' | 'profiles'>,
+  { all }: { readonly all?: boolean } = {},
 ): Promise<PeopleReport> => {
   const caller = context.profiles && observedValue(await observe(context.whoAmI()));
   if (caller === undefined) return { lines: [], findings: [] };
@@ -39,7 +43,11 @@ export const checkPeople = async (
       : `You are ${getPrincipalName(caller)}, in the role ${role} of stack ${stack}.`;
   const line =
     singleOperator === undefined ? identity : `${identity} ${describeSetting(singleOperator)}`;
-  const findings = await checkProfiles(context);
+  const ask = all ? context.ask : () => Promise.resolve(null);
+  // A profile of this machine has no bearing on whether a failover could succeed.
+  const findings = (await checkProfiles({ ...context, ask })).map((finding): Finding =>
+    finding.state === 'fail' ? { ...finding, state: 'warn' } : finding,
+  );
   if (role === undefined && findings.length === 0) {
     const sentence =
       'No profile on this machine names a role of the stack. Watching needs none, but sealing a key does.';

@@ -45,7 +45,7 @@ const checkProfile = async (
     return diagnose(
       'unchecked',
       `Profile ${name} needs an MFA code, so it was not tried.`,
-      `At a terminal: baton doctor --profile ${name}`,
+      'At a terminal: baton doctor --all',
     );
   }
   try {

@@ -140,7 +140,7 @@ export const doctor = async (
 ): Promise<CommandResult<'doctor'>> => {
   const only = name === undefined ? undefined : parseValidator(name);
   // First, because it may prompt.
-  const people = await checkPeople(context);
+  const people = await checkPeople(context, options);
   const examination = await examine(context, only, options);
   const findings = [...people.findings, ...examination.findings];
   const stages = await readStages(context, examination, { only, file: options.file });

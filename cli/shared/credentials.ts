@@ -91,6 +91,21 @@ export const openProfile = async (
   }
 };
 
+/**
+ * For a profile that is missing or incomplete, the SDK falls back to the role of the machine or its
+ * container. Scripts rely on that.
+ * @returns true if the command goes on with such a role.
+ */
+const fallBackToMachine = async (profile: string): Promise<boolean> => {
+  const mistake = findProfileMistake(await readProfiles(), profile);
+  if (!mistake) return false;
+  const credentials = await createProvider(profile)().catch(
+    logAndReturn('Reading the role of this machine', undefined),
+  );
+  if (credentials) process.stderr.write(`! ${mistake.message}; using this machine's own role\n`);
+  return credentials !== undefined;
+};
+
 /** The profile that `loadCredentials` opened. Undefined if the keys came from the environment. */
 let profileInUse: string | undefined;
 
@@ -102,6 +117,7 @@ let profileInUse: string | undefined;
 export const loadCredentials = async (): Promise<void> => {
   const { env } = process;
   const profile = env['AWS_PROFILE'];
+  if (profile !== undefined && (await fallBackToMachine(profile))) return;
   const provider = await openProfile(profile);
   profileInUse = profile ?? (env['AWS_ACCESS_KEY_ID'] === undefined ? 'default' : undefined);
   if (profileInUse === undefined) return;

@@ -14,6 +14,7 @@ import {
 } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
+import { checkPeople } from '../../../cli/doctor/check-people.ts';
 import { checkProfiles } from '../../../cli/doctor/check-profiles.ts';
 import { loadCredentials, localProfiles, openProfile } from '../../../cli/shared/credentials.ts';
 import type { BatonError } from '../../../core/errors.ts';
@@ -345,3 +346,30 @@ test('a terminal of a local cloud that has stopped is not sent to AWS', async ()
   );
   expect(printed).not.toContain('sso');
 });
+
+test('a missing profile still falls back to the role of a container, and otherwise fails', async () => {
+  process.env['AWS_PROFILE'] = 'unknown';
+  expect(await printFailure(loadCredentials())).toContain('no AWS profile unknown');
+  const session = { AccessKeyId: 'id', SecretAccessKey: 'secret', Token: 'token' };
+  const server = createServer((_, response) => {
+    response.end(JSON.stringify({ ...session, Expiration: '2999-01-01T00:00:00Z' }));
+  });
+  onTestFinished(() => closeServer(server));
+  process.env['AWS_CONTAINER_CREDENTIALS_FULL_URI'] = await listen(server);
+  expect(await printFailure(loadCredentials())).toBe('no failure');
+});
+
+test('doctor prompts for codes only with --all, and a broken profile is a warning', async () => {
+  people.users.get('robin')?.groups.delete('baton-assume-custodian');
+  const context = {
+    ask: async () => people.nextCode(device),
+    whoAmI: async () => administrator,
+    clock: systemClock,
+    stackReader: createHealthyStack(),
+    profiles: localProfiles,
+  };
+  const listStates = async (all: boolean) =>
+    (await checkPeople(context, { all })).findings.slice(1).map(({ state }) => state);
+  expect(await listStates(false)).toEqual(['unchecked', 'unchecked', 'unchecked']);
+  expect(await listStates(true)).toEqual(['ok', 'ok', 'warn']);
+}, 60_000);
