@@ -30,7 +30,7 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --sums SHA256      what `npm run bundle:guard` printed: the sum of SHA256SUMS
   --rollback         back to the release before this one, with its configuration
   --uninstall        stop and mask the validator, then take its guard away; says what is left.
-                     A validator that has its own key keeps running
+                     A validator that has its own key keeps running, and so does a standby that never had the key
 TEXT
 }
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-2}"; }
@@ -214,7 +214,9 @@ KEYS
   exit 0
 fi
 
-if [ "$act" = uninstall ] && [ "$keeps_key" = yes ]; then
+is_released=no
+if [ "$act:$keeps_key" = uninstall:no ] && run_hand release; then is_released=yes; fi
+if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   [ ! -e "$state_dir/hand-over/record.json" ] || fail "a hand-over of $validator was interrupted: finish it with --hand-over, or undo it with --hand-back" 4
   # The drop-in goes first, so that the guard's end cannot stop the validator.
   rm -f "$dropin/baton.conf"
@@ -227,7 +229,11 @@ if [ "$act" = uninstall ] && [ "$keeps_key" = yes ]; then
   rm -rf "/run/baton/$validator" "$home" "$marker"
   systemctl daemon-reload
   log "Removed the guard of $validator."
-  log "Warning: $unit keeps its own key; it was left as it is."
+  if [ "$is_released" = yes ]; then
+    log "Warning: $unit never had the key, and has its own settings again."
+  else
+    log "Warning: $unit keeps its own key; it was left as it is."
+  fi
   exit 0
 fi
 
@@ -378,7 +384,7 @@ done
 # node has a key (guard/hand-over/own-key.ts).
 is_first=no
 if [ ! -L "$home/current" ] && is_down "$guard" && ! is_down "$unit"; then is_first=yes keeps_key=yes; fi
-if [ "$is_first" = yes ] && [ -n "$socket" ] && awk -v path="${socket}" '$6 == "03" && $8 == path { found = 1 } END { exit !found }' /proc/net/unix; then
+if [ "$is_first" = yes ] && [ -S "$socket" ] && awk -v path="$socket" '$6 == "03" && $8 == path { found = 1 } END { exit !found }' /proc/net/unix; then
   fail "another signer is connected to $socket, and the guard would compete with it: give the guard another socket in chain.socket"
 fi
 binds=no

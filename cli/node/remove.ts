@@ -1,5 +1,6 @@
 import { registry } from '../../chains/registry.ts';
 import { hashJson } from '../../core/canonical.ts';
+import { reportsDistress } from '../../core/compat/legacy-text.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -91,7 +92,8 @@ const isListed = async ({ records }: Context, node: NodeId): Promise<boolean> =>
 const untouched = 'Nothing was run on the machine.';
 
 /**
- * The installer leaves a validator alone that still has its own key, and masks any other.
+ * The installer leaves a validator alone that still has its own key, restores a standby that never
+ * had the key, and masks any other.
  * @returns what became of the validator's unit.
  */
 const uninstall = async (admin: Admin, entry: NodeEntry): Promise<string> => {
@@ -103,7 +105,13 @@ const uninstall = async (admin: Admin, entry: NodeEntry): Promise<string> => {
     act: 'uninstall',
     stop: (await admin.records.past.retirement(entry.config.id)) ? 'yes' : 'no',
   });
-  if (unit === 'active') return 'Its validator keeps running with its own key.';
+  if (unit === 'active') {
+    const { config, node } = entry;
+    const report = await admin.records.readReport(config.id, node.id);
+    return node.name === config.holder || reportsDistress(report, 'OwnKey')
+      ? 'Its validator keeps running with its own key.'
+      : 'Its node runs as it did before, without the key.';
+  }
   return warning
     ? 'Its validator unit is not running.'
     : 'Its validator unit stays stopped and masked.';
@@ -209,7 +217,7 @@ const formatQuestion = (entries: readonly NodeEntry[], keyless: readonly NodeEnt
   }
   const masked =
     others.length === 0 ? '' : ` The validator on ${list(others)} is stopped and masked.`;
-  return `A validator that signs with its own key keeps running; a standby's is stopped and masked.${masked} Take guard, role and tag away from ${list(entries)}?`;
+  return `A validator that signs with its own key keeps running; a standby gets its own settings back, or is stopped and masked if it may have the key.${masked} Take guard, role and tag away from ${list(entries)}?`;
 };
 
 /** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */

@@ -14,6 +14,7 @@ import { handBack } from './hand-back.ts';
 import { handOver, setUpStandby } from './hand-over.ts';
 import { findUser, inspectUnitLaunch } from './launch.ts';
 import type { HandOptions, NodeMachine } from './machine.ts';
+import { releaseStandby } from './release-standby.ts';
 
 /** Runs the hand-over or the hand-back on this machine, for install.sh. */
 
@@ -60,7 +61,7 @@ const createMachine = (config: GuardConfig): NodeMachine => {
 
 const actions: Readonly<
   Record<string, (machine: NodeMachine, options: HandOptions) => Promise<void>>
-> = { over: handOver, back: handBack, standby: setUpStandby };
+> = { over: handOver, back: handBack, standby: setUpStandby, release: releaseStandby };
 
 /** @returns the exit code: 4 if it was refused and changed nothing, 3 if it failed halfway. */
 export const runHandCommand = async (

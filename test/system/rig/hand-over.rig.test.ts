@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { DeleteItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { itemKeys, putItem, type Table } from '../../../adapters/aws/items.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
@@ -100,6 +100,17 @@ describe('a CometBFT validator whose unit names no home', () => {
     sh(
       `cd ${home}/config; sha256sum config.toml ${keyFile}; stat -c '%U %a' config.toml ${keyFile}`,
     );
+  const waitForRpc = async (): Promise<void> => {
+    await expect
+      .poll(
+        () =>
+          sh(
+            `node -e 'fetch("http://${host}:26657/status").then(({ status }) => console.log(status))'`,
+          ),
+        soon,
+      )
+      .toBe('200');
+  };
   let original = '';
 
   test('keeps signing through the installation and a restart of the guard', async () => {
@@ -206,18 +217,29 @@ describe('a CometBFT validator whose unit names no home', () => {
 
   test('as a standby, it is pointed at its guard by the installation', async () => {
     await sh(`systemctl stop gaiad; rm ${keyFile}; systemctl start gaiad`);
-    await expect
-      .poll(
-        () =>
-          sh(
-            `node -e 'fetch("http://${host}:26657/status").then(({ status }) => console.log(status))'`,
-          ),
-        soon,
-      )
-      .toBe('200');
+    await waitForRpc();
     expect(await node.install('--config /files/hub-1.json')).toMatch(/holds nothing.*exit 0$/s);
     await expect.poll(node.readReport, soon).toMatchObject({ distress: null, synced: true });
     expect(await sh('ls /run/gaiad')).toBe('privval.sock');
+  });
+
+  test('as a standby that never had the key, it runs as before once its guard is removed', async () => {
+    await sh('mv /home/gaia/old/key.bak /root/key.json');
+    await table.client.send(
+      new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: itemKeys.lease('hub-1') } } }),
+    );
+    expect(await node.install('--uninstall')).toMatch(/its own settings again.\nexit 0$/);
+    await waitForRpc();
+    expect((await readFiles()).split('\n')[0]).toBe(original.split('\n')[0]);
+    expect(
+      await sh('ls -d /etc/systemd/system/gaiad* /var/lib/baton/hub-1/hand-over /run/gaiad'),
+    ).toBe('/etc/systemd/system/gaiad.service');
+  });
+
+  test('it can be added again, and is masked on removal if a copy of the key is there', async () => {
+    expect(await node.install('--config /files/hub-1.json')).toMatch(/holds nothing.*exit 0$/s);
+    await sh('cp /root/key.json /home/gaia/old/');
+    expect(await node.install('--uninstall')).toMatch(/is stopped and masked.*exit 0$/s);
   });
 });
 

@@ -1,0 +1,72 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { findNodeHome, type NodeHome } from '../../chains/cometbft/node-home.ts';
+import { getChain } from '../../chains/registry.ts';
+import { BatonError } from '../../core/errors.ts';
+import { setSignerAddress } from './cometbft.ts';
+import { searchKeyFiles } from './key-search.ts';
+import { getGuardUnit, removeDropIn, type NodeMachine } from './machine.ts';
+import { getKeptFolder, readRecord, type HandOverRecord } from './record.ts';
+
+/**
+ * For `install.sh --uninstall`: a standby that never had the key goes back to what it was before its
+ * guard. If this refuses or fails, the installer stops and masks the unit instead.
+ */
+
+const mayHaveKey = (reason: string): BatonError =>
+  new BatonError('GuardRefused', `the unit does not get its own settings back, because ${reason}`, {
+    fix: 'Nothing: the installer stops and masks it instead.',
+  });
+
+/** A guard records each term on its disk before it uses the key. */
+const requireNoTerm = ({ config }: NodeMachine): void => {
+  if (existsSync(join(config.paths.stateDir, 'term')))
+    throw mayHaveKey('this node has seen a term');
+};
+
+/** @returns the home of a CometBFT node, or null on another chain. */
+const requireKeyless = async (
+  machine: NodeMachine,
+  record: HandOverRecord | null,
+): Promise<NodeHome | null> => {
+  const { config } = machine;
+  requireNoTerm(machine);
+  if (config.custody === 'gate')
+    throw mayHaveKey('with custody gate no lease shows who had the key');
+  if (record && (record.files.length > 0 || (record.signerAddress ?? '') !== '')) {
+    throw mayHaveKey('this node had a signer of its own before its hand-over');
+  }
+  const launch = await machine.launch();
+  const { files, searched, isComplete } = await searchKeyFiles(config, launch);
+  if (files.length > 0 || searched.length === 0 || !isComplete) {
+    throw mayHaveKey('a copy of the key cannot be ruled out on this node');
+  }
+  const home = config.chain.kind === 'cometbft' ? findNodeHome(launch, record?.home) : null;
+  // Without a record, the installer must have changed nothing but the drop-in.
+  const isKnown =
+    config.chain.kind === 'cometbft'
+      ? home !== null && (record !== null || home.signerAddress === '')
+      : record !== null || getChain({ id: config.validator, chain: config.chain }).standbyRuns;
+  if (!isKnown) throw mayHaveKey('its settings from before the guard are not known');
+  if (await machine.readLease()) throw mayHaveKey(`${config.validator} has been enrolled`);
+  return home;
+};
+
+export const releaseStandby = async (machine: NodeMachine): Promise<void> => {
+  const { config, systemctl } = machine;
+  const { unit, paths } = config;
+  const record = readRecord(paths.stateDir);
+  const home = await requireKeyless(machine, record);
+  await systemctl('stop', getGuardUnit(config));
+  // An enrolment may have come in between.
+  requireNoTerm(machine);
+  // While the drop-ins are there, so that systemd removes the socket's folder that it created.
+  if (record) await systemctl('stop', unit);
+  if (home && record) setSignerAddress(home, '');
+  removeDropIn(machine, 'baton.conf');
+  removeDropIn(machine, 'baton-socket.conf');
+  await systemctl('daemon-reload');
+  if (record?.wasEnabled) await systemctl('enable', unit);
+  if (record?.wasRunning) await systemctl('start', unit);
+  rmSync(getKeptFolder(paths.stateDir), { recursive: true, force: true });
+};
