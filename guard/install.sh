@@ -1,14 +1,14 @@
 #!/bin/sh
 # Installs, upgrades or removes the guard of one validator on this node. It never starts signing: a
 # node holds no key until the lease names it.
-# A validator that runs with its own key is left alone until --hand-over (guard/hand-over/). After
+# A validator that runs with its own key can be left alone until --hand-over (guard/hand-over/). After
 # that it never runs without its guard. It is stopped before the guard is, and only the new guard's
 # own read of the lease starts it again.
 set -eu
 
 usage() {
   cat <<'TEXT'
-Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PATH] [--key-file PATH]... [--sums SHA256] [--stop]
+Usage: install.sh --validator ID --config FILE --unit NAME.service [--socket PATH] [--key-file PATH]... [--sums SHA256] [--keep-running | --stop]
        install.sh --validator ID --unit NAME.service --hand-over [--key-file PATH]... [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --hand-back [--key-file FILE] [--state FILE] [--home DIR]
        install.sh --validator ID --unit NAME.service --rollback
@@ -22,7 +22,8 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --socket PATH      CometBFT only: the priv_validator_laddr socket; it must be the one of the configuration
   --key-file PATH    where the validator would find a key of its own: refused while the validator's key is there; may be repeated.
                      With --hand-over: a key file to take away that Baton cannot find. With --hand-back: the key to restore
-  --stop             stop a validator that runs with its own key, and bind it to its guard now
+  --keep-running     leave a running validator alone until --hand-over. Otherwise a first installation stops it, except on CometBFT
+  --stop             stop a validator that was left running, and bind it to its guard now
   --hand-over        stop the validator, move its key aside, and make it sign only through its guard
   --hand-back        make it sign with a plain key file again; refused while a lease can give the key to a node
   --state FILE       CometBFT only: the sign state of tmkms or horcrux, or the output of baton export-state
@@ -37,6 +38,8 @@ fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-2}"; }
 log() { printf '%s\n' "$1"; }
 
 validator='' config='' unit='' socket='' sums='' state='' node_home='' stop=no act=install
+# The install document sets SSM_Job. An older one passes no option, and must stop no validator either.
+keep_running=${SSM_Job:+yes}
 key_files='' # one path a line
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -50,6 +53,7 @@ while [ $# -gt 0 ]; do
     --state) state=${2:-}; shift 2 ;;
     --home) node_home=${2:-}; shift 2 ;;
     --stop) stop=yes; shift ;;
+    --keep-running) keep_running=yes; shift ;;
     --hand-over) act=over; shift ;;
     --hand-back) act=back; shift ;;
     --rollback) act=rollback; shift ;;
@@ -380,13 +384,14 @@ for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/l
   undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry" | head -n 1) || continue
   [ "$kind" = cometbft ] || fail "$entry comes after baton.conf and says '$undone': that would undo what binds $unit to its guard. Take the line out, or rename the file to sort before baton.conf"
 done
-# A first guard leaves a running validator alone. A CometBFT guard then checks for itself whether the
-# node has a key (guard/hand-over/own-key.ts).
+# A first guard may leave a running validator alone. A CometBFT guard always does, and checks for itself
+# whether the node has a key (guard/hand-over/own-key.ts).
 is_first=no
 if [ ! -L "$home/current" ] && is_down "$guard" && ! is_down "$unit"; then is_first=yes keeps_key=yes; fi
 if [ "$is_first" = yes ] && [ -S "$socket" ] && awk -v path="$socket" '$6 == "03" && $8 == path { found = 1 } END { exit !found }' /proc/net/unix; then
   fail "another signer is connected to $socket, and the guard would compete with it: give the guard another socket in chain.socket"
 fi
+[ "$is_first:$keep_running" != yes: ] || stop=yes
 binds=no
 if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then binds=yes keeps_key=no; fi
 

@@ -40,7 +40,7 @@ test.each([
 
 test.each([
   ['https://rpc.example.com', '', '20.19.0', true],
-  ['https://rpc.example.com', '', '22.20.0', true],
+  ['https://rpc.example.com', '', '22.20.0', false],
   ['https://rpc.example.com', '', '22.21.0', false],
   ['http://rpc.example.com', '', '20.19.0', false],
   ['https://127.0.0.1:26657', '', '20.19.0', false],

@@ -95,15 +95,16 @@ const isExempt = (noProxy: string, { hostname, host }: URL): boolean =>
     );
 
 /**
- * Whether the environment sends this URL through a proxy, although this Node cannot use one. The
- * caller must then not connect directly.
+ * Whether the environment sends this URL through a proxy, although this is Node 20, which cannot
+ * use one. The caller must then not connect directly. On a later Node without proxy support, earlier
+ * releases connected directly, and scripts rely on that.
  */
 export const lacksProxySupport = (
   url: URL,
   env: Environment = process.env,
   nodeVersion: string = process.versions.node,
 ): boolean =>
-  !supportsProxy(nodeVersion) &&
+  Number.parseInt(nodeVersion, 10) < 22 &&
   readVariable(env, url.protocol === 'https:' ? 'https_proxy' : 'http_proxy') !== '' &&
   !isLoopback(url.hostname) &&
   !isExempt(readVariable(env, 'no_proxy'), url);

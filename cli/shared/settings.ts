@@ -4,7 +4,7 @@ import { requestLimits } from '../../adapters/aws/clients.ts';
 import { adviseOnRefusal, formatRefusal } from '../../adapters/aws/identity.ts';
 import { BatonError, type ErrorReason } from '../../core/errors.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { lacksProxySupport, newerNodeForProxy } from '../../adapters/os/proxy.ts';
+import { lacksProxySupport, newerNodeForProxy, readProxySetting } from '../../adapters/os/proxy.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import { loadCredentials } from './credentials.ts';
 import type { GlobalOptions } from './global-options.ts';
@@ -51,7 +51,12 @@ const requireProxySupport = (region: string | undefined): void => {
   const { env } = process;
   const endpoint = env['AWS_ENDPOINT_URL_DYNAMODB'] ?? env['AWS_ENDPOINT_URL'];
   const url = URL.parse(endpoint ?? `https://dynamodb.${region ?? 'us-east-1'}.amazonaws.com`);
-  if (url?.protocol !== 'https:' || !lacksProxySupport(url)) return;
+  if (url?.protocol !== 'https:') return;
+  if (!lacksProxySupport(url)) {
+    const proxy = readProxySetting(env);
+    if (proxy.state === 'unusable') process.stderr.write(`! No proxy is used. ${proxy.reason}\n`);
+    return;
+  }
   throw new BatonError(
     'InputInvalid',
     `https_proxy is set, but Node ${process.versions.node} cannot use a proxy`,

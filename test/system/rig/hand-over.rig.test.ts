@@ -265,7 +265,9 @@ describe('a daemon of kind systemd', () => {
       printf '[Service]\\nExecStart=/bin/sleep 9999\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/daemon.service
       systemctl daemon-reload; systemctl enable --now daemon`);
     const pid = await node.readPid();
-    expect(await node.install('--config /files/hub-2.json')).toMatch(/only reports.*\nexit 0$/);
+    expect(await node.install('--config /files/hub-2.json --keep-running')).toMatch(
+      /only reports.*\nexit 0$/,
+    );
     await sh('systemctl kill --signal=SIGKILL baton-guard@hub-2; sleep 3');
     writeConfig('hub-2', 'daemon.service', withHeight(8));
     expect(await node.install('--config /files/hub-2.json')).toMatch(/only reports.*\nexit 0$/);
@@ -306,4 +308,18 @@ describe('a daemon of kind systemd', () => {
     expect(await readUnit()).toBe('inactive disabled baton-guard@hub-2.service');
     await expect.poll(node.readReport, soon).toMatchObject({ distress: null });
   });
+});
+
+test('an installation by hand stops and binds a running daemon, unless it is told not to', async () => {
+  writeConfig('hub-3', 'other.service', {
+    ...{ kind: 'systemd', readinessCommand: ['true'], healthCommand: ['true'] },
+    ...{ watermarkCommand: null, stateCheckCommand: null },
+  });
+  await sh(`printf '[Service]\\nExecStart=/bin/sleep 9999\\n' >/etc/systemd/system/other.service
+    systemctl daemon-reload; systemctl start other`);
+  const node = onNode(validatorId.parse('hub-3'), 'other.service');
+  expect(await node.install('--config /files/hub-3.json')).toMatch(/holds nothing.*exit 0$/s);
+  expect(await sh('systemctl is-active other; systemctl show -p BindsTo --value other')).toBe(
+    'inactive\nbaton-guard@hub-3.service',
+  );
 });
