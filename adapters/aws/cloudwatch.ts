@@ -1,15 +1,16 @@
 import {
+  CloudWatchClient,
   DeleteAlarmsCommand,
   DescribeAlarmHistoryCommand,
   DescribeAlarmsCommand,
   GetMetricStatisticsCommand,
   PutMetricAlarmCommand,
   SetAlarmStateCommand,
-  type CloudWatchClient,
   type Dimension,
 } from '@aws-sdk/client-cloudwatch';
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
+import { requestLimits } from './clients.ts';
 
 /** The CloudWatch calls of the self-test. */
 
@@ -27,6 +28,10 @@ export interface ActionResult {
 
 const periodSeconds = 60;
 const actionData = z.object({ actionState: z.string(), error: z.string().nullish() });
+
+/** Not in clients.ts, which every function and the guard import. */
+export const createCloudWatchClient = (): CloudWatchClient =>
+  new CloudWatchClient(requestLimits(5_000));
 
 export class CloudWatch {
   readonly #client: CloudWatchClient;

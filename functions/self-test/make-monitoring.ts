@@ -1,6 +1,4 @@
-import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
-import { requestLimits } from '../../adapters/aws/clients.ts';
-import { CloudWatch } from '../../adapters/aws/cloudwatch.ts';
+import { CloudWatch, createCloudWatchClient } from '../../adapters/aws/cloudwatch.ts';
 import { Logs } from '../../adapters/aws/logs.ts';
 import type { Notify } from '../../adapters/aws/notify.ts';
 import { parseHome } from '../../adapters/aws/reach.ts';
@@ -30,7 +28,7 @@ export const makeMonitoring = (): Monitoring => {
     readEnv('BATON_STATE_MACHINE'),
     readEnv('BATON_KMS_KEY'),
   );
-  const client = new CloudWatchClient(requestLimits(5_000));
+  const client = createCloudWatchClient();
   const suffix = partition === 'aws-cn' ? 'amazonaws.com.cn' : 'amazonaws.com';
   const endpoint =
     process.env['AWS_ENDPOINT_URL_CLOUDWATCH_LOGS'] ??
