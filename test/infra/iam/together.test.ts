@@ -134,7 +134,7 @@ test('each power belongs to exactly these roles of the stack', { timeout: 60_000
     answer: ['Approver'],
     'start in any name': ['Drill', 'SelfTest', 'StartOnAlarm', 'TakeRequest', 'Watch'],
     publish:
-      'AlertTest Answer Conclude Failover RequestApproval Slack StartOnAlarm Survey TakeRequest Watch'.split(
+      'AlertTest Answer Conclude Failover RequestApproval SelfTest Slack StartOnAlarm Survey TakeRequest Watch'.split(
         ' ',
       ),
     'read an open secret': readers,
