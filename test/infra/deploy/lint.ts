@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { loadTemplate } from '../../../cli/node/ejected.ts';
@@ -180,9 +180,3 @@ export const checkovScan = async (tools: Tools, template: Template): Promise<Sca
     };
   }
 };
-
-/** Packages that must never be in a bundle. */
-export const developmentPackages = (root: string): string[] =>
-  Object.keys(
-    treeAt(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')), 'devDependencies'),
-  );

@@ -6,7 +6,14 @@ import { loadTemplate, type Template } from '../../../local/template/index.ts';
 import { releasedTree, releases } from '../../released/tree.ts';
 import { aslFindings, substitutionFindings } from './asl.ts';
 import { runBuiltFailovers } from './built.ts';
-import { parseBudget, bundleFindings, listClients, loadFindings, readBuild } from './bundles.ts';
+import {
+  parseBudget,
+  bundleFindings,
+  developmentPackages,
+  listClients,
+  loadFindings,
+  readBuild,
+} from './bundles.ts';
 import { commandFindings } from './commands.ts';
 import { countAlarms, countPermissions, type Counted } from './counts.ts';
 import { dashboardFindings } from './dashboard.ts';
@@ -21,13 +28,7 @@ import {
   samconfigFindings,
 } from './first-deploy.ts';
 import { functionNames } from './function-names.ts';
-import {
-  buildFindings,
-  checkovScan,
-  developmentPackages,
-  lintFindings,
-  validateFindings,
-} from './lint.ts';
+import { buildFindings, checkovScan, lintFindings, validateFindings } from './lint.ts';
 import { filesUnder, referenceFindings } from './references.ts';
 import { ruleFindings } from './rules.ts';
 import { scheduleFindings } from './schedule.ts';
@@ -139,7 +140,7 @@ const bundles = (folder: string, template: Template): Finding[] => {
     ? listAllowedServices(resolved(template, home))
     : new Map<string, string[]>();
   return [
-    ...bundleFindings(built, budget, developmentPackages(root)),
+    ...bundleFindings(built, budget, developmentPackages),
     ...serviceFindings(built, services),
     ...loadFindings(built, {}),
   ];

@@ -48,12 +48,6 @@ export const checkovSkips: readonly Skip[] = [
       'It contains no secret, and files expire after a week. A file is named after its checksum, which the node verifies, so it needs no versions.',
   })),
   {
-    check: 'CKV_AWS_285',
-    resources: ['FailoverStateMachine'],
-    reason:
-      'Execution names contain dots, which Step Functions does not support with logging. It keeps the history of each execution for 90 days, and every step logs.',
-  },
-  {
     check: 'CKV_AWS_111',
     resources: ['DeployerServicesPolicy'],
     reason:

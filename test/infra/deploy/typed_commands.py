@@ -9,7 +9,13 @@ from samcli.cli.main import cli
 
 # Options that the AWS CLI accepts besides the members of an operation, and commands that it implements itself.
 GLOBAL = {"region", "query", "output", "profile", "no-cli-pager", "endpoint-url", "cli-binary-format"}
-OWN = {("logs", "tail"): {"since", "follow", "filter-pattern", "format"}}
+OWN = {
+    ("logs", "tail"): {"since", "follow", "filter-pattern", "format"},
+    ("sso", "login"): set(),
+    ("configure", "--profile"): set(),
+    ("configure", "export-credentials"): {"format"},
+    ("iam", "create-virtual-mfa-device"): {"virtual-mfa-device-name", "outfile", "bootstrap-method"},
+}
 
 
 def options_of(words):
