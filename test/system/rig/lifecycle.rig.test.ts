@@ -359,15 +359,10 @@ test('a machine with its own role serves two validators: one already running, an
 });
 
 test('a profile with a second factor asks for its code once', async () => {
-  const role = `role_arn=arn:aws:iam::${homeSite.account}:role/baton-requester\nrole_session_name=robin`;
-  writeFileSync(
-    join(dir, 'config'),
-    `[profile mfa]\nsource_profile=default\n${role}\nmfa_serial=arn:aws:iam::${homeSite.account}:mfa/robin\n`,
-  );
-  const output = await must('baton status --profile mfa', {
-    answer: (line) => (line.endsWith('mfa/robin: ') ? '123456' : undefined),
-  });
+  const profiles = aws.setUpProfiles();
+  station.use(profiles.env('robin'));
+  const output = await must('baton status --profile requester', { answer: profiles.answer });
   expect(output.match(/Code of/g)).toHaveLength(1);
   expect(output).toContain('No validator is configured.');
-  expect(await must('baton status --profile mfa', {}, 2)).toContain('MFA code');
+  expect(await must('baton status --profile requester', {}, 2)).toContain('MFA code');
 });
