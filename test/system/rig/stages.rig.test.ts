@@ -282,7 +282,7 @@ test('the way back ends with a plain key file, and the chain has no evidence', a
   decrypter.addIdentity(identity);
   const copy = armor.decode(readFileSync(join(cwd, `${id}.key.age`), 'utf8'));
   const key = await decrypter.decrypt(copy, 'text');
-  await type(retire);
+  await type(retire, answering({ [`${id} will stop signing`]: id }));
   await type(exportState);
   const state = readFileSync(join(cwd, 'state.json'), 'utf8');
   await onMachine(
