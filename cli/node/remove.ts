@@ -213,7 +213,7 @@ const formatQuestion = (entries: readonly NodeEntry[], keyless: readonly NodeEnt
   const list = (chosen: readonly NodeEntry[]): string => chosen.map(entryLabel).join(', ');
   const others = entries.filter((entry) => !keyless.includes(entry));
   if (keyless.length === 0) {
-    return `Stop and mask the validator on ${list(others)}, and take guard, role and tag away?`;
+    return `Stop and mask the validator on ${list(others)}, unless --hand-back has given it its own key, and take guard, role and tag away?`;
   }
   const masked =
     others.length === 0 ? '' : ` The validator on ${list(others)} is stopped and masked.`;
