@@ -47,9 +47,14 @@ export const nodePrincipal = (node: string): string => toSessionArn(`baton-node-
 const keyMoveActions = ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant'];
 const custodianActions = ['GenerateDataKey', ...keyMoveActions];
 
-const buildKeyPolicy = ({ functions, resolved }: Deployment): Record<string, readonly string[]> => ({
+const buildKeyPolicy = ({
+  functions,
+  resolved,
+}: Deployment): Record<string, readonly string[]> => ({
   [toSessionArn(`${stack}-custodian`, '*')]: custodianActions,
-  ...(resolved.conditions['OnePerson'] && { [toSessionArn(`${stack}-operator`, '*')]: custodianActions }),
+  ...(resolved.conditions['OnePerson'] && {
+    [toSessionArn(`${stack}-operator`, '*')]: custodianActions,
+  }),
   [toSessionArn(`${stack}-self-test`, `${stack}-self-test`)]: ['GenerateDataKey', 'ListGrants'],
   ...Object.fromEntries(
     functions

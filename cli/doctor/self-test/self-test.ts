@@ -47,7 +47,7 @@ const reportProgress = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const startedMs = clock.monotonicMs();
-  for (;;) {
+  for (let line = 0; line < totalMs / progressMs; line += 1) {
     await clock.sleep(progressMs, signal).catch(() => undefined);
     if (signal.aborted) return;
     const seconds = Math.round(elapsedMs(startedMs, clock.monotonicMs()) / 1_000);

@@ -156,8 +156,10 @@ const testedElsewhere = [
 /** Commands that prompt. test/integration/cli/init.test.ts and adopt-table.test.ts cover them. */
 const isInteractive = (args: readonly string[]): boolean =>
   (args[0] === 'init' && !args.includes('--answers')) || args.includes('--without');
+// The self-test creates its own AWS clients. test/integration/self-test runs it.
 const runnable = new Map(
   commands
+    .filter((args) => !args.includes('--self-test'))
     .filter(
       (args) =>
         !testedElsewhere.includes(args[0] ?? '') && !isInteractive(args) && isComplete(args),
@@ -255,6 +257,7 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
       await seedIncident();
       await writeBundle(out());
     }
+    if (args[0] === 'explain') await records().addHistory(hub, { execution, atMs: 1 });
     if (args[0] === 'gate') await seedActiveActive();
     if (args[0] === 'cancel') await seedPlannedMove(args[1] ?? '');
     if (args[0] === 'recover') set({ onSleep: async () => void (await cedarReports()) });
