@@ -40,12 +40,16 @@ export const buildArtifacts = async (
 
 /**
  * Loads the bundles of an earlier `buildArtifacts`, so that parallel runs do not write the same
- * files.
+ * files. The functions reach the rig's private network.
  * @param options.unasked Require no approval unless the validator's own policy does.
  */
 export const loadBuiltArtifacts = (options: { readonly unasked?: boolean } = {}): Artifacts => {
   const deployment = loadDeployment(templateFile, toStackParameters(options));
-  return { deployment, bundles: findBundles(deployment.functions) };
+  const functions = deployment.functions.map((deployed) => ({
+    ...deployed,
+    variables: { ...deployed.variables, LOCAL_IN_RIG: 'true' },
+  }));
+  return { deployment: { ...deployment, functions }, bundles: findBundles(functions) };
 };
 
 /** @param file The template that `sam build` wrote. The bundles are next to it. */

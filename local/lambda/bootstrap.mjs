@@ -41,7 +41,9 @@ const isOnThisMachine = (address) =>
   address.startsWith('127.') ||
   Object.values(networkInterfaces()).some((all) => all.some((own) => own.address === address));
 
+// The rig's machines and chain are in 10.0.0.0/8, inside the rig's own network namespace.
 const hasRoute = (address) =>
+  (process.env.LOCAL_IN_RIG === 'true' && address.startsWith('10.')) ||
   !privateRanges.check(address, `ipv${isIP(address)}`) ||
   (process.env.LOCAL_IN_VPC === 'true' && isOnThisMachine(address));
 
