@@ -64,6 +64,8 @@ export interface Chains {
     withinMs: DurationMs,
     signal: AbortSignal,
   ): Promise<number | null>;
+  /** What a planned move may miss, for operators. Null on chains whose plans do not say. */
+  describeMissedDuties?(config: MonitoredConfig, signal: AbortSignal): Promise<string | null>;
   /** Whether any vantage shows that the chain has scheduled an upgrade for this height. */
   isUpgradeHeight?(config: MonitoredConfig, height: number, signal: AbortSignal): Promise<boolean>;
   /** For duty health. Absent if the vantages are not real endpoints. */
@@ -196,6 +198,13 @@ export const createChains = (connect: Connect, { stored = false } = {}): Chains 
       );
       const delays = results.filter((delayMs) => delayMs !== null);
       return delays.length === 0 ? null : Math.max(...delays);
+    },
+    describeMissedDuties: async (config, signal) => {
+      if (getProbe(config).describeMissedDuties === undefined) return null;
+      const results = await queryAll(config, signal, async (probe, endpoint) =>
+        probe.describeMissedDuties?.(config, endpoint),
+      );
+      return results.find(Boolean) ?? 'No vantage shows which duties the move may miss.';
     },
   };
 };

@@ -98,12 +98,16 @@ export interface ChainProbe<Config = MonitoredConfig> {
    * within `withinMs`. 0 means now, and null that this vantage does not know.
    */
   getQuietDelay?(config: Config, endpoint: Endpoint, withinMs: DurationMs): Promise<number | null>;
+  /** What a planned move may miss, for operators. Null if this vantage does not know. */
+  describeMissedDuties?(config: Config, endpoint: Endpoint): Promise<string | null>;
 }
 
 /** Adapts the probe of a chain with a schedule, whose methods take a parsed configuration. */
 export const withParsedConfig = <Config>(
   parse: (config: MonitoredConfig) => Config,
-  probe: Required<Omit<ChainProbe<Config>, 'findAwaitedDuty' | 'isUpgradeHeight'>>,
+  probe: Required<
+    Omit<ChainProbe<Config>, 'findAwaitedDuty' | 'isUpgradeHeight' | 'describeMissedDuties'>
+  >,
 ): ChainProbe => ({
   observe: (config, ...args) => probe.observe(parse(config), ...args),
   findSignature: (config, ...args) => probe.findSignature(parse(config), ...args),

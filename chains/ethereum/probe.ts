@@ -17,6 +17,7 @@ import { beacon, maxKeysPerUrl, readSync, type Sync, type Validator } from './be
 import { parseConfig, type EthereumConfig } from './config.ts';
 import { describeKeys, isEarning, listSlashed } from './key-status.ts';
 import { evaluateLatestDuties, type DutyFinding } from './latest-duties.ts';
+import { describeMissedDuties, getQuietDelay } from './move-time.ts';
 import { searchSignature } from './signature-search.ts';
 
 /**
@@ -163,4 +164,12 @@ export const ethereumProbe: ChainProbe = {
     readSync(parseConfig(config.chain), endpoint)
       .then(({ nowSlot }) => nowSlot)
       .catch(logAndReturn('Reading the head', null)),
+  getQuietDelay: (config, endpoint, withinMs) =>
+    getQuietDelay(parseConfig(config.chain), endpoint, withinMs).catch(
+      logAndReturn('Reading the upcoming duties', null),
+    ),
+  describeMissedDuties: (config, endpoint) =>
+    describeMissedDuties(parseConfig(config.chain), endpoint, config.timing.quietWaitMs).catch(
+      logAndReturn('Reading the upcoming duties', null),
+    ),
 };

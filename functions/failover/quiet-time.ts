@@ -95,7 +95,7 @@ export const planQuietWait = async (
     AbortSignal.any([signal, deps.clock.timeout(queryTimeoutMs)]),
   );
   if (quietInMs === null) return { later: null, sentence: '' };
-  if (quietInMs === 0) return { later: null, sentence: ' It has no duty due now.' };
+  if (quietInMs === 0) return { later: null, sentence: ' Waiting would not avoid a duty.' };
   if (leftMs < minWaitMs) {
     return {
       later: null,

@@ -121,7 +121,7 @@ describe('a switchover', () => {
     expect(await take({ waitedMs: 20_000 })).toMatchObject({
       state: 'taken',
       term: 2,
-      sentence: expect.stringContaining(' It has no duty due now.') as string,
+      sentence: expect.stringContaining(' Waiting would not avoid a duty.') as string,
     });
   });
   test.each<[string, number, number, number, number]>([

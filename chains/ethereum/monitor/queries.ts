@@ -3,7 +3,7 @@ import { parseJsonResponse } from '../../http.ts';
 import type { Endpoint } from '../../round-cache.ts';
 import { count, fetchCached, root, send } from '../beacon.ts';
 
-/** The queries that only duty health needs. All validators of a chain share their responses. */
+/** The queries of duty health and planned moves. All validators of a chain share the responses. */
 
 const positive = count.pipe(z.number().min(1));
 const spec = z.object({
@@ -64,7 +64,10 @@ export const fetchHeader = (endpoint: Endpoint, id: number | string): Promise<He
 /**
  * The index of each seat's validator. Unlike a request for sync duties, this one does not make the
  * node subscribe to the keys' subnets.
+ * @param epoch in this period or the next. The default is the head's.
  */
-export const fetchSyncCommittee = async (endpoint: Endpoint): Promise<number[]> =>
-  (await fetchCached(endpoint, '/eth/v1/beacon/states/head/sync_committees', syncCommittee)).data
-    .validators;
+export const fetchSyncCommittee = async (endpoint: Endpoint, epoch?: number): Promise<number[]> => {
+  const query = epoch === undefined ? '' : `?epoch=${epoch}`;
+  const path = `/eth/v1/beacon/states/head/sync_committees${query}`;
+  return (await fetchCached(endpoint, path, syncCommittee)).data.validators;
+};

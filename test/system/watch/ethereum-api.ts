@@ -270,8 +270,13 @@ const routes: Readonly<Record<string, (query: Query) => Response>> = {
   },
   '/eth/v1/beacon/states/head/validators': serveValidators,
   '/eth/v1/beacon/states/head/committees': serveCommittees,
-  '/eth/v1/beacon/states/head/sync_committees': ({ chain, head }) =>
-    ok({ validators: chain.getSyncCommittee(head).map(String) }),
+  '/eth/v1/beacon/states/head/sync_committees': ({ chain, head, parameters }) => {
+    const epoch = Number(parameters.get('epoch') ?? toEpoch(head));
+    const periods =
+      Math.floor(epoch / syncPeriodEpochs) - Math.floor(toEpoch(head) / syncPeriodEpochs);
+    if (periods !== 0 && periods !== 1) return refuse(400);
+    return ok({ validators: chain.getSyncCommittee(epoch * slotsPerEpoch).map(String) });
+  },
   '/eth/v1/beacon/headers/ID': serveHeader,
   '/eth/v1/beacon/blinded_blocks/ID': (query) => serveBlock(query, {}),
   '/eth/v2/beacon/blocks/ID': (query) => serveBlock(query, { execution_payload: { transactions } }),
