@@ -64,6 +64,10 @@ export const itemKeys = {
   stagedVault: (validator: string) => `vault#${validator}#staged`,
   approval: (id: string) => `approval#${id}`,
   approvals: (validator: string) => `approvals#${validator}`,
+  /** A list of moves, how it ended, and the id of its approval request. */
+  batch: (id: string) => `batch#${id}`,
+  batchEnd: (id: string) => `batch#${id}#end`,
+  batchApproval: (id: string) => `batch#${id}#approval`,
   /** One per fence command of a term. The first has no number. */
   fence: (validator: string, term: number, attempt = 0) =>
     `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,

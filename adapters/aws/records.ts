@@ -7,6 +7,7 @@ import type { Table } from './items.ts';
 import { Journal } from './journal.ts';
 import { MachineRecords } from './machine-records.ts';
 import { MonitoredRecords } from './monitored-records.ts';
+import { MoveBatches } from './move-batches.ts';
 import { nodeRecords } from './node-records.ts';
 import { PastConfigs } from './past-configs.ts';
 import { Vaults, type Vault } from './vault.ts';
@@ -26,6 +27,7 @@ export const createRecords = (table: Table) => {
     monitored: new MonitoredRecords(table),
     journal: new Journal(table),
     machines: new MachineRecords(table),
+    batches: new MoveBatches(table),
     votes: new VoteLog(table),
     past: new PastConfigs(table),
     vaults,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { nodeId, validatorId } from '../safety/ids.ts';
+import { batchId, nodeId, validatorId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
 import { cause } from './plan.ts';
 
@@ -17,6 +17,8 @@ export const moveRequest = z.strictObject({
   to: nodeId.optional(),
   /** Lowers the holder's starting watermark instead of moving the key. */
   lowerFloor: z.literal(true).optional(),
+  /** The list of moves that this one belongs to. Only Baton's functions set it. */
+  batch: batchId.optional(),
   // Sanitized here and not in the plan, whose hash must stay as it was stored.
   cause: cause.extend({
     by: cause.shape.by.overwrite(toOneLine),

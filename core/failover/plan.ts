@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { batchRef } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../safety/ids.ts';
 import { phases } from '../safety/lease.ts';
@@ -43,6 +44,8 @@ export const plan = z.strictObject({
   fencesHolder: z.literal(true).optional(),
   /** The other validators that sign on the holder's machine, if Baton may cut its power. */
   neighbours: z.array(validatorId).min(1).optional(),
+  /** Set if the plan is one move of this list, whose approval then covers it. */
+  batch: batchRef.optional(),
   /** The hash of the validator's configuration at planning time. */
   config: z.string().length(64),
 });

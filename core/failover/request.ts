@@ -11,7 +11,7 @@ const moveOperatorRequest = z.strictObject({
   want: z.literal('move'),
   execution: executionName,
   reason: moveRequest.shape.cause.shape.reason,
-  move: moveRequest.omit({ cause: true }),
+  move: moveRequest.omit({ cause: true, batch: true }),
 });
 
 /**

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { evidenceKinds } from './evidence.ts';
-import { executionName, nodeId, term, validatorId } from './ids.ts';
+import { batchId, executionName, nodeId, term, validatorId } from './ids.ts';
 import { toOneLine } from './text.ts';
 
 /**
@@ -17,6 +17,19 @@ export const decision = z.strictObject({
 });
 export type Decision = z.infer<typeof decision>;
 
+/** Who must approve the moves of one validator. */
+export const approvalPolicy = z.strictObject({
+  approvers: z.array(z.string()).max(50),
+  quorum: z.number().int().min(1).max(10),
+});
+export type ApprovalPolicy = z.infer<typeof approvalPolicy>;
+
+/** Names exactly one list of moves. */
+export const batchRef = z.strictObject({ id: batchId, hash: z.string().length(64) });
+
+/** Keeps a record far below the size limit of an item. */
+export const maxBatchPolicies = 25;
+
 /**
  * A request for operators to approve a plan, or to attest that a node cannot sign. The task token
  * never leaves this record and is never logged.
@@ -31,8 +44,7 @@ export const approvalRecord = z.strictObject({
   term: term.optional(),
   node: nodeId.optional(),
   requester: z.string().min(1).max(2_048),
-  approvers: z.array(z.string()).max(50),
-  quorum: z.number().int().min(1).max(10),
+  ...approvalPolicy.shape,
   state: z.enum(['pending', 'approved', 'denied', 'expired']),
   decisions: z.array(decision).max(50),
   /** On the same clock as `expiresAtMs`. Absent in records that older versions wrote. */
@@ -45,6 +57,13 @@ export const approvalRecord = z.strictObject({
   accepts: z.array(z.enum(evidenceKinds)).optional(),
   /** The other validators that a power cut may stop. `sentence` names them to the approvers. */
   neighbours: z.array(validatorId).optional(),
+  /**
+   * Set if approvers are asked for a whole list of moves. Every one of `policies` must then be met,
+   * and `approvers` and `quorum` only summarize them.
+   */
+  batch: batchRef
+    .extend({ policies: z.array(approvalPolicy).min(1).max(maxBatchPolicies) })
+    .optional(),
 });
 export type ApprovalRecord = z.infer<typeof approvalRecord>;
 
@@ -52,7 +71,7 @@ export type ApprovalRecord = z.infer<typeof approvalRecord>;
 export const noToken = 'none';
 
 /** The record without its task token. Messages may be built only from this. */
-export const displayRecord = approvalRecord.omit({ token: true, neighbours: true });
+export const displayRecord = approvalRecord.omit({ token: true, neighbours: true, batch: true });
 export type DisplayRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */

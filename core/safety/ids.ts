@@ -40,4 +40,11 @@ export const attemptId = z.string().min(1).max(200).brand<'AttemptId'>();
 /** The idempotency key of a write: every retry of that write uses the same id. */
 export type AttemptId = z.infer<typeof attemptId>;
 
+export const batchId = z
+  .string()
+  .regex(/^[a-f0-9]{12}$/, 'expected 12 hexadecimal digits')
+  .brand<'BatchId'>();
+/** Identifies a list of moves. An approval is bound to the list's hash, not to this id. */
+export type BatchId = z.infer<typeof batchId>;
+
 export const nextTerm = (current: Term): Term => (current + 1) as Term;
