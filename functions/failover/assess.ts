@@ -15,10 +15,12 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
+import { endWithPeriod } from '../../core/view/format.ts';
 import { isAwaitingDuty } from '../../core/watch/recovery.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../queries/breaker.ts';
+import { readMissedDuties } from '../queries/missed-duties.ts';
 import { listSigningNeighbours } from '../queries/neighbours.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
@@ -329,14 +331,19 @@ export const assess: Task<typeof contract, AssessDeps> = async (input, deps, sig
     ...(unsettled && { unsettled }),
   };
   const attempt = { ...createAttempt(input, startedMs), move };
-  await deps.records.journal
-    .recordAttempt(
-      plan.validator,
-      attempt,
-      AbortSignal.any([signal, deps.clock.timeout(journalTimeoutMs)]),
-    )
-    .catch(logAndReturn('Recording the attempt', undefined));
-  return assessment;
+  const [missed] = await Promise.all([
+    plan.kind === 'switchover' ? readMissedDuties(deps, state.config, signal) : null,
+    deps.records.journal
+      .recordAttempt(
+        plan.validator,
+        attempt,
+        AbortSignal.any([signal, deps.clock.timeout(journalTimeoutMs)]),
+      )
+      .catch(logAndReturn('Recording the attempt', undefined)),
+  ]);
+  if (missed === null) return assessment;
+  const sentence = `${endWithPeriod(assessment.sentence)} ${missed}`.slice(0, 2_000);
+  return { ...assessment, sentence };
 };
 
 export const handler = createStepHandler({ name: 'Assess', ...contract, warm: 'config' }, assess, {

@@ -10,6 +10,7 @@ import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
+import { readMissedDuties } from '../queries/missed-duties.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
@@ -20,10 +21,14 @@ import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
-/** The text that approvers read, without the command to respond with. */
+/**
+ * The text that approvers read, without the command to respond with.
+ * @param missed what a planned move may miss.
+ */
 const describeRequest = (
   config: ValidatorConfig,
   input: z.output<typeof contract.input>,
+  missed: string | null,
 ): string => {
   const { plan } = input;
   if (input.purpose === 'attestation') {
@@ -36,7 +41,7 @@ const describeRequest = (
   }
   const holder = getNodeName({ config }, plan.holder);
   const sharing = plan.neighbours ? `${describeSharing(holder, plan.neighbours)} ` : '';
-  const reason = `${sharing}Why: ${plan.cause.reason}`;
+  const reason = `${sharing}${missed === null ? '' : `${missed} `}Why: ${plan.cause.reason}`;
   if (plan.lower) {
     return `Let ${holder} sign for ${plan.validator} from a lower floor. ${describeLoweringRisk(plan.lower)} ${reason}`;
   }
@@ -92,7 +97,9 @@ export const requestApproval: Task<
       },
     );
   }
-  const description = describeRequest(config, input);
+  const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover';
+  const missed = isPlanned ? await readMissedDuties(deps, config, signal) : null;
+  const description = describeRequest(config, input, missed);
   const nowMs = deps.clock.epochMs();
   const record: ApprovalRecord = {
     ...identity,
