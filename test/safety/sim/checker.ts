@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
+import { itemKeys } from '../../../adapters/aws/items.ts';
 import { type ApprovalRecord, getPrincipalName } from '../../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { endClaim, type Lease } from '../../../core/safety/lease.ts';
@@ -13,7 +14,7 @@ import type { Scheduler } from './scheduler.ts';
 import type { Execution } from './step-functions.ts';
 import type { TableWrite } from './table.ts';
 
-/** The invariants of a run. The checker sees the whole world, and runs after every event. */
+/** The invariants of one validator. The checker sees the whole world, and runs after every event. */
 
 export interface CheckerOptions {
   readonly scheduler: Scheduler;
@@ -21,6 +22,9 @@ export interface CheckerOptions {
   readonly machines: ReadonlyMap<string, Machine>;
   readonly endStates: ReadonlySet<string>;
   readonly secrets: readonly string[];
+  /** Shared by the checkers of all validators. `prefix` begins each entry of this one. */
+  readonly violations: string[];
+  readonly prefix: string;
   readonly log: (message: string) => void;
   /** Whether a function kept running past its timeout in this run. */
   readonly hasZombies: () => boolean;
@@ -43,7 +47,7 @@ const maxSilentMs = 12_000;
 const maxFrozenMs = { usual: 12_000, zombie: 80_000 };
 
 export class InvariantChecker {
-  readonly violations: string[] = [];
+  readonly violations: string[];
   /** The term of each node's last release. `#signedTerms` has the terms in which it signed. */
   readonly #releasedTerm = new Map<string, number>();
   readonly #signedTerms = new Set<string>();
@@ -75,11 +79,12 @@ export class InvariantChecker {
 
   constructor(options: CheckerOptions) {
     this.#options = options;
+    this.violations = options.violations;
   }
 
   violate(description: string): void {
     if (this.violations.length >= maxViolations) return;
-    this.violations.push(description);
+    this.violations.push(`${this.#options.prefix}${description}`);
     this.#options.log(`VIOLATION: ${description}`);
   }
 
@@ -189,7 +194,7 @@ export class InvariantChecker {
   onWrite(write: TableWrite): void {
     if (write.pk.startsWith('approval#')) this.#onApproval(write);
     this.#freeze.onWrite(write, this.#options.scheduler.nowMs);
-    if (!write.pk.startsWith('lease#')) return;
+    if (write.pk !== itemKeys.lease(this.#options.config().id)) return;
     const before = write.before && (unmarshall(write.before) as Lease);
     const after = write.after && (unmarshall(write.after) as Lease);
     // A wake-up signal is not a transition.
@@ -316,8 +321,9 @@ export class InvariantChecker {
 
   #onAttested(after: Lease): void {
     const found = [...this.#records.values()].find(
-      ({ purpose, term, node, state }) =>
+      ({ purpose, validator, term, node, state }) =>
         purpose === 'attestation' &&
+        validator === after.validator &&
         term === after.term &&
         node === after.holder &&
         state === 'approved',

@@ -1,7 +1,8 @@
 import { serveInstances, type Instances, type InstanceState } from '../../../local/aws/ec2.ts';
 import type { Input } from './clients.ts';
 import type { Faults } from './faults.ts';
-import type { Machine, Power } from './machine.ts';
+import type { Power } from './host.ts';
+import type { Machine } from './machine.ts';
 import { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 

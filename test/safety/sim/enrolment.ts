@@ -1,13 +1,14 @@
 import { marshall } from '@aws-sdk/util-dynamodb';
-import { createCipheriv } from 'node:crypto';
+import { createCipheriv, createHash } from 'node:crypto';
 import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { attemptId, validatorId } from '../../../core/safety/ids.ts';
+import { findSharedMachines } from '../../../core/failover/neighbours.ts';
+import { attemptId, validatorId, type NodeId } from '../../../core/safety/ids.ts';
 import { applyWrite, enrol } from '../../../core/safety/lease.ts';
 import { hashJson } from '../../../core/canonical.ts';
 import type { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn } from '../../../local/aws/server.ts';
-import { amber, proof, t } from '../../support/core.ts';
+import { proof, t } from '../../support/core.ts';
 import type { Table } from './table.ts';
 import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 
@@ -15,36 +16,57 @@ import { toPrivateKey, getRawPublicKey } from '../../../adapters/os/ed25519.ts';
 
 export const validator = validatorId.parse('hub-1');
 export const seed = Buffer.alloc(32, 3);
-export const publicKey = getRawPublicKey(toPrivateKey(seed)).toString('base64');
 const dataKey = Buffer.alloc(32, 7);
 
-const box = ((): string => {
+export interface TestKey {
+  readonly publicKey: string;
+  /** The private key, encrypted under the data key. */
+  readonly box: string;
+  /** Strings that must never be logged or sent to operators. */
+  readonly secrets: readonly string[];
+}
+
+export const getTestKey = (id: string): TestKey => {
+  const own = id === validator ? seed : createHash('sha256').update(id).digest();
   const nonce = Buffer.alloc(12, 1);
-  const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(validator));
-  return Buffer.concat([nonce, cipher.update(seed), cipher.final(), cipher.getAuthTag()]).toString(
-    'base64',
-  );
-})();
-
-/** Strings that must never be logged or sent to operators. */
-export const secrets = [
-  'task-token-',
-  'grant-token-',
-  seed.toString('base64'),
-  seed.toString('hex'),
-  dataKey.toString('base64'),
-  box,
-];
-
-export const enrolValidator = (table: Table, config: ValidatorConfig, kms: LocalKms): void => {
-  const put = (pk: string, value: Record<string, unknown>): void => {
-    table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
+  const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(id));
+  const parts = [nonce, cipher.update(own), cipher.final(), cipher.getAuthTag()];
+  const box = Buffer.concat(parts).toString('base64');
+  return {
+    publicKey: getRawPublicKey(toPrivateKey(own)).toString('base64'),
+    box,
+    secrets: [
+      'task-token-',
+      'grant-token-',
+      own.toString('base64'),
+      own.toString('hex'),
+      dataKey.toString('base64'),
+      box,
+    ],
   };
+};
+
+export const { publicKey } = getTestKey(validator);
+
+export const getFirstHolder = ({ id, nodes, holder }: ValidatorConfig): NodeId => {
+  const node = nodes.find(({ name }) => name === holder);
+  if (!node) throw new Error(`${id} names no holder`);
+  return node.id;
+};
+
+const putItem = (table: Table, pk: string, value: Record<string, unknown>): void => {
+  table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
+};
+
+const enrolValidator = (table: Table, config: ValidatorConfig, kms: LocalKms): void => {
+  const put = putItem.bind(null, table);
+  const { id: validator } = config;
+  const { box, publicKey } = getTestKey(validator);
+  const holder = getFirstHolder(config);
   put(itemKeys.vault(validator), { box, dataKey: kms.encrypt(dataKey, { validator }), publicKey });
   put(itemKeys.config(validator), { config, hash: hashJson(config) });
-  put(itemKeys.fleet(), { validators: [validator] });
-  const context = { validator, node: amber, term: '1' };
-  const principal = config.nodes.find(({ id }) => id === amber)?.principal;
+  const context = { validator, node: holder, term: '1' };
+  const principal = config.nodes.find(({ id }) => id === holder)?.principal;
   const grant = {
     Name: 'enrolment',
     GranteePrincipal: principal,
@@ -58,12 +80,17 @@ export const enrolValidator = (table: Table, config: ValidatorConfig, kms: Local
     undefined,
     enrol({
       validator,
-      holder: amber,
-      evidence: proof({ kind: 'attested', term: t(1), how: 'No other copy of the key can sign.' }),
+      holder,
+      evidence: proof({
+        kind: 'attested',
+        node: holder,
+        term: t(1),
+        how: 'No other copy of the key can sign.',
+      }),
       attempt: attemptId.parse('enrol'),
       watermark: { kind: 'consensus', height: 90, round: 0, step: 3 },
       sealed: {
-        node: amber,
+        node: holder,
         term: t(1),
         box,
         dataKey: kms.encrypt(dataKey, context),
@@ -73,4 +100,17 @@ export const enrolValidator = (table: Table, config: ValidatorConfig, kms: Local
   );
   if (written.outcome !== 'done') throw new Error('enrolment was refused');
   put(itemKeys.lease(validator), { ...written.lease });
+};
+
+export const enrolFleet = (
+  table: Table,
+  fleet: readonly ValidatorConfig[],
+  kms: LocalKms,
+): void => {
+  for (const config of fleet) enrolValidator(table, config, kms);
+  putItem(table, itemKeys.fleet(), { validators: fleet.map(({ id }) => id) });
+  for (const [id, shared] of Map.groupBy(findSharedMachines(fleet), (entry) => entry.validator)) {
+    const validators = [...new Set(shared.flatMap(({ neighbours }) => neighbours))];
+    putItem(table, itemKeys.neighbours(id), { version: 1, validators });
+  }
 };

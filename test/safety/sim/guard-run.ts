@@ -109,6 +109,9 @@ interface GuardHost {
   killNode(downMs: number): void;
 }
 
+const getChainId = ({ options: { config } }: GuardHost): string =>
+  config.chain.kind === 'cometbft' ? String(config.chain['chainId']) : chainId;
+
 const getGuardConfig = (machine: GuardHost): GuardConfig => {
   const { config, node, keyId } = machine.options;
   const known = configs.get(node);
@@ -127,7 +130,7 @@ const getGuardConfig = (machine: GuardHost): GuardConfig => {
     ...(machine.daemon?.guardFile ?? {
       chain: {
         kind: 'cometbft',
-        chainId,
+        chainId: getChainId(machine),
         publicKey: machine.stalePublicKey ?? parseConfig(config.chain).publicKey,
         socket: 'unix:///s',
         rpc: 'http://127.0.0.1:26657',
@@ -189,7 +192,7 @@ export class GuardRun {
    */
   canSign(): boolean {
     if (!this.maySign() || !(this.#signer instanceof Signer)) return false;
-    const result = this.#signer.sign(probeDuty, chainId);
+    const result = this.#signer.sign(probeDuty, getChainId(this.#machine));
     if (result.ok) throw new Error('a duty below the floor was signed');
     return result.code === refusalCodes.watermark;
   }
@@ -198,7 +201,7 @@ export class GuardRun {
     const respond = async (): Promise<void> => {
       await this.#beforeDuty?.(Number(duty.height));
       if (this.proc.dead) return;
-      const outcome = await this.#signer?.sign(duty, chainId);
+      const outcome = await this.#signer?.sign(duty, getChainId(this.#machine));
       if (outcome?.ok === true && !this.proc.dead) {
         onSigned(Buffer.from(outcome.signed.signature).toString('hex'));
       }

@@ -3,7 +3,10 @@ import { watermarkFile } from './guard-run.ts';
 import type { Machine } from './machine.ts';
 import { connected } from './network.ts';
 
-/** The faults of a machine, and their repair after a given time. */
+/**
+ * The faults of a machine, and their repair after a given time. A fault of a process or a file
+ * strikes one node, and any other fault all nodes of the host.
+ */
 
 const bootMs = 5_000;
 
@@ -12,9 +15,9 @@ const after = (machine: Machine, lengthMs: number, action: () => void): void => 
 };
 
 const cut = (machine: Machine, lengthMs: number, line: { out: boolean; back: boolean }): void => {
-  machine.line = line;
+  machine.host.line = line;
   after(machine, lengthMs, () => {
-    machine.line = connected;
+    machine.host.line = connected;
   });
 };
 
@@ -54,16 +57,18 @@ const injectors: Record<HostFault, (machine: Machine, lengthMs: number) => void>
     cut(machine, lengthMs, { out: true, back: false });
   },
   cutChain: (machine, lengthMs) => {
-    machine.chainCut = true;
-    machine.synced = false;
+    for (const node of machine.host.nodes) {
+      node.chainCut = true;
+      node.synced = false;
+    }
     after(machine, lengthMs, () => {
-      machine.joinChain();
+      for (const node of machine.host.nodes) node.joinChain();
     });
   },
   diskFull: (machine, lengthMs) => {
-    machine.disk.full = true;
+    for (const { disk } of machine.host.nodes) disk.full = true;
     after(machine, lengthMs, () => {
-      machine.disk.full = false;
+      for (const { disk } of machine.host.nodes) disk.full = false;
     });
   },
   diskTear: (machine) => {

@@ -7,15 +7,16 @@ import {
   type Daemon,
   type MachineOptions,
 } from './guard-run.ts';
+import { Host, type Power } from './host.ts';
 import type { NodeAtUpgrade } from './node-at-upgrade.ts';
 import { Proc } from './proc.ts';
 import { connected } from './network.ts';
 import type { CredentialSource } from './sts.ts';
 
-/** One node: its power, network and disk, the validator's process, its guard, and the SSM agent. */
-
-/** `hibernated` means off, with its memory on disk. */
-export type Power = 'running' | 'stopping' | 'stopped' | 'hibernated' | 'pending';
+/**
+ * One node of one validator: its disk, the validator's process, its guard, and the SSM agent. What
+ * happens to its power, network or operating system happens to every node of its host.
+ */
 
 const restartMs = 1_000;
 const catchUpMs = 1_500;
@@ -24,14 +25,12 @@ const stopLimitMs = 3_000;
 
 export class Machine {
   readonly options: MachineOptions;
+  readonly host: Host;
   readonly disk: SimDisk;
   guard: GuardRun | null = null;
   daemon: Daemon | null = null;
-  /** The operating system runs. */
-  up = false;
   /** It never boots again. */
   destroyed = false;
-  frozen = false;
   nodeUp = false;
   synced = false;
   guardMasked = false;
@@ -55,15 +54,13 @@ export class Machine {
   identity: string | null;
   /** The public key in its guard's file, if that is not the validator's. */
   stalePublicKey: string | null = null;
-  line = connected;
   chainCut = false;
-  #boots = 0;
-  #power: { atMs: number; state: Power }[] = [{ atMs: -Infinity, state: 'stopped' }];
-  #agents = new Set<Proc>();
   #afterThaw: (() => void)[] = [];
 
-  constructor(options: MachineOptions) {
+  constructor(options: MachineOptions, host: Host = new Host()) {
     this.options = options;
+    this.host = host;
+    host.nodes.push(this);
     // A copy has the node's id, but a name of its own.
     this.identity = options.node.id.startsWith('i-') ? options.node.name : null;
     this.disk = new SimDisk({
@@ -83,11 +80,23 @@ export class Machine {
 
   /** Identifies the current boot. */
   get place(): string {
-    return `${this.name} boot ${this.#boots}`;
+    return `${this.name} boot ${this.host.boots}`;
   }
 
   get id(): string {
     return this.options.node.id;
+  }
+
+  get up(): boolean {
+    return this.host.up;
+  }
+
+  get frozen(): boolean {
+    return this.host.frozen;
+  }
+
+  get line(): Host['line'] {
+    return this.host.line;
   }
 
   get reachable(): boolean {
@@ -95,12 +104,12 @@ export class Machine {
   }
 
   get power(): Power {
-    return this.#power.at(-1)?.state ?? 'stopped';
+    return this.host.powerHistory.at(-1)?.state ?? 'stopped';
   }
 
   powerAt(staleMs: number): Power {
     const viewMs = this.options.scheduler.nowMs - staleMs;
-    return this.#power.findLast(({ atMs }) => atMs <= viewMs)?.state ?? 'stopped';
+    return this.host.powerHistory.findLast(({ atMs }) => atMs <= viewMs)?.state ?? 'stopped';
   }
 
   /**
@@ -108,9 +117,10 @@ export class Machine {
    * term until it reads the lease.
    */
   wasStoppedSince(sinceMs: number): boolean {
-    return this.#power.some(
+    const { powerHistory } = this.host;
+    return powerHistory.some(
       ({ state }, index) =>
-        state === 'stopped' && (this.#power[index + 1]?.atMs ?? Infinity) >= sinceMs,
+        state === 'stopped' && (powerHistory[index + 1]?.atMs ?? Infinity) >= sinceMs,
     );
   }
 
@@ -121,7 +131,7 @@ export class Machine {
   }
 
   #setPower(state: Power): void {
-    this.#power.push({ atMs: this.options.scheduler.nowMs, state });
+    this.host.powerHistory.push({ atMs: this.options.scheduler.nowMs, state });
   }
 
   #after(lengthMs: number, action: () => void): void {
@@ -132,11 +142,13 @@ export class Machine {
   boot(): void {
     if (this.up || this.destroyed) return;
     this.#setPower('running');
-    this.up = true;
-    this.#boots += 1;
-    this.daemon?.onBoot();
-    this.startNode();
-    this.startGuard();
+    this.host.up = true;
+    this.host.boots += 1;
+    for (const node of this.host.nodes) {
+      node.daemon?.onBoot();
+      node.startNode();
+      node.startGuard();
+    }
   }
 
   startNode(): void {
@@ -198,17 +210,20 @@ export class Machine {
   }
 
   #goDown(): void {
-    this.up = false;
-    this.frozen = false;
-    this.nodeUp = false;
-    this.synced = false;
-    this.guard?.proc.kill();
-    this.guard = null;
-    for (const agent of this.#agents) agent.kill();
-    this.#agents.clear();
-    this.#afterThaw = [];
-    this.daemon?.onPowerLoss();
-    this.disk.crash();
+    const { host } = this;
+    host.up = false;
+    host.frozen = false;
+    for (const agent of host.agents) agent.kill();
+    host.agents.clear();
+    for (const node of host.nodes) {
+      node.nodeUp = false;
+      node.synced = false;
+      node.guard?.proc.kill();
+      node.guard = null;
+      node.#afterThaw = [];
+      node.daemon?.onPowerLoss();
+      node.disk.crash();
+    }
   }
 
   /**
@@ -245,9 +260,9 @@ export class Machine {
   }
 
   #suspend(): void {
-    this.frozen = true;
-    this.guard?.proc.pause();
-    for (const agent of this.#agents) agent.pause();
+    this.host.frozen = true;
+    for (const { guard } of this.host.nodes) guard?.proc.pause();
+    for (const agent of this.host.agents) agent.pause();
   }
 
   freeze(lengthMs: number): void {
@@ -277,11 +292,11 @@ export class Machine {
 
   thaw(): void {
     if (!this.frozen || this.power === 'hibernated') return;
-    this.frozen = false;
-    this.guard?.proc.resume();
-    for (const agent of this.#agents) agent.resume();
-    const waiting = this.#afterThaw;
-    this.#afterThaw = [];
+    const { host } = this;
+    host.frozen = false;
+    for (const { guard } of host.nodes) guard?.proc.resume();
+    for (const agent of host.agents) agent.resume();
+    const waiting = host.nodes.flatMap((node) => node.#afterThaw.splice(0));
     for (const action of waiting) action();
   }
 
@@ -320,7 +335,7 @@ export class Machine {
   program(name: string): Proc {
     const { scheduler, rate, aheadMs } = this.options;
     const proc = new Proc(scheduler, `${this.name} ${name}`, { rate, aheadMs });
-    this.#agents.add(proc);
+    this.host.agents.add(proc);
     return proc;
   }
 
@@ -338,13 +353,18 @@ export class Machine {
     });
   }
 
-  /** An orderly shutdown, as before a reboot: the guard is stopped first. */
+  /** An orderly shutdown, as before a reboot: the guards are stopped first. */
   shutDown(then: () => void): void {
     this.options.log(`${this.name} shuts down.`);
-    this.stopGuard(this.program('systemd'), () => {
-      this.#goDown();
-      then();
-    });
+    let running = this.host.nodes.length;
+    for (const node of this.host.nodes) {
+      node.stopGuard(this.program('systemd'), () => {
+        running -= 1;
+        if (running > 0) return;
+        this.#goDown();
+        then();
+      });
+    }
   }
 
   describe(): string {
@@ -358,7 +378,7 @@ export class Machine {
   endFaults(): void {
     this.wake();
     this.thaw();
-    this.line = connected;
+    this.host.line = connected;
     this.liesAboutStop = false;
     this.disk.full = false;
     this.disk.tearAfter = null;

@@ -282,17 +282,22 @@ export class Operators {
   }
 
   /** The runbook's command, under a name that can be replayed. */
-  async failover(kind: 'failover' | 'switchover', by: string, episode: string): Promise<void> {
+  async failover(
+    kind: 'failover' | 'switchover',
+    by: string,
+    episode: string,
+    id = validator,
+  ): Promise<void> {
     const context = this.createContext(by);
     const cause: Cause =
       by === 'watch'
         ? { kind: 'verdict', by, reason: 'Failing.' }
         : { kind: 'operator', by, reason: 'By hand.' };
-    const lease = await context.lease.read(validator);
+    const lease = await context.lease.read(id);
     if (!lease) throw namedError('LeaseMissing');
     await context.workflow.start({
-      name: failoverName({ validator, term: lease.term, episode }),
-      input: { validator, kind, cause },
+      name: failoverName({ validator: id, term: lease.term, episode }),
+      input: { validator: id, kind, cause },
     });
   }
 }

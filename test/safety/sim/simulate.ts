@@ -70,16 +70,6 @@ const planOutage = (world: World, { service, kind, state, lengthMs }: PlannedOut
   });
 };
 
-/** Lasting damage remains: a machine that is off stays off, and a dead validator stays dead. */
-const endFaults = (world: World): void => {
-  world.log('The faults end.');
-  world.healing = true;
-  world.faults.enabled = false;
-  world.wire.outages.endAll();
-  world.removeCopy();
-  for (const machine of world.machines.values()) machine.endFaults();
-};
-
 /** Baton must recover alone. If the run is exempt, it must recover with an operator's help. */
 const requireRecovery = async (world: World): Promise<Liveness[]> => {
   const { scheduler, checker } = world;
@@ -128,7 +118,7 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
     return hasViolation() || (quietSinceMs !== null && scheduler.nowMs - quietSinceMs > 2_000);
   };
   await scheduler.run(startMs + maxSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
-  endFaults(world);
+  world.endFaults();
   const liveness = await checkRecovery(world);
   scheduler.end();
   scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);

@@ -61,8 +61,11 @@ export class SimSsm {
 
   #send(input: Input): unknown {
     const [node = ''] = (input['InstanceIds'] ?? []) as string[];
-    const machine = this.#machines.get(node);
-    if (!machine) throw new ServiceError('InvalidInstanceId', `${node} is not registered`);
+    const first = this.#machines.get(node);
+    if (!first) throw new ServiceError('InvalidInstanceId', `${node} is not registered`);
+    const { Validator: [validator] = [] } = input['Parameters'] as Record<string, string[]>;
+    const machine =
+      first.host.nodes.find(({ options }) => options.config.id === validator) ?? first;
     this.#sentCount += 1;
     return this.#commands.send(`command-${this.#sentCount}`, input, (command) => {
       this.#dispatch(machine, command, input);

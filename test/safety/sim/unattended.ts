@@ -40,7 +40,7 @@ export const advance = async (
   isOver: () => boolean = () => false,
 ): Promise<void> => {
   await world.scheduler.run(world.scheduler.nowMs + lengthMs, isOver, () => {
-    world.checker.afterEvent();
+    world.afterEvent();
   });
 };
 

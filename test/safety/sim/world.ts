@@ -1,24 +1,22 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
-import type { ValidatorConfig, NodeConfig } from '../../../core/config/config.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
-import type { NodeReport } from '../../../core/safety/report.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
-import { amber } from '../../support/core.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
 import { Chain } from './chain.ts';
 import { observeServices, type OnCall, type Services } from './clients.ts';
-import { enrolValidator, publicKey, secrets, validator } from './enrolment.ts';
+import { enrolFleet, getFirstHolder, publicKey, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
 import type { Deployment } from './exemptions.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults.ts';
 import { keyId } from './guard-run.ts';
-import { InvariantChecker } from './checker.ts';
+import type { InvariantChecker } from './checker.ts';
 import { callKms, createKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
-import { Machine } from './machine.ts';
+import type { Machine } from './machine.ts';
 import { denied, isAllowedForOperator } from './permissions.ts';
 import { Operators, robin } from './operators.ts';
 import { Prng } from './prng.ts';
@@ -26,15 +24,19 @@ import { Proc } from './proc.ts';
 import { buildConfig, nodeIds, type Setup } from './setup.ts';
 import { Scheduler } from './scheduler.ts';
 import type { OutageKind, ServiceName } from './service-outages.ts';
-import { SignatureLog } from './signature-log.ts';
+import type { SignatureLog } from './signature-log.ts';
 import { createFaultDrawer, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './step-functions.ts';
 import { injectHostFault } from './host-faults.ts';
 import { Table } from './table.ts';
+import { SimValidator } from './validator.ts';
 import { Wire } from './network.ts';
-import { alertingEnds, definition, endStates, runTask } from './workflow.ts';
+import { alertingEnds, definition, runTask } from './workflow.ts';
 
-/** One run: a cloud, a chain, machines and operators, with one clock and one random source. */
+/**
+ * One run: a cloud, a chain, machines and operators, with one clock and one random source. `config`,
+ * `machines`, `checker`, `signatures`, `lease` and `inspect` are those of the first validator.
+ */
 
 /** The documented assumptions. Each can be broken, to show that the checker finds the violation. */
 export interface Switches {
@@ -56,6 +58,8 @@ export const defaultSwitches: Switches = {
 };
 
 export interface Scenario extends Setup {
+  /** Further validators. Nodes with the same id are on one machine; see fleet.ts. */
+  readonly others?: readonly ValidatorConfig[];
   /** Starts the incident. */
   readonly begin: (world: World) => void;
   /** What happens to the holder once the validator has recovered. Baton must recover again. */
@@ -84,7 +88,12 @@ export class World {
   readonly config: ValidatorConfig;
   readonly faults: Faults;
   readonly wire: Wire;
-  readonly machines = new Map<string, Machine>();
+  readonly validators: readonly [SimValidator, ...SimValidator[]];
+  /** What the checkers of all validators have found. */
+  readonly violations: string[] = [];
+  readonly machines: Map<string, Machine>;
+  /** One node of each machine, by id. Its power and network are those of all nodes there. */
+  readonly hosts = new Map<string, Machine>();
   readonly checker: InvariantChecker;
   readonly chain: Chain;
   readonly lambda: Lambda;
@@ -93,7 +102,7 @@ export class World {
   readonly operators: Operators;
   readonly services: Services;
   readonly switches: Switches;
-  readonly signatures = new SignatureLog();
+  readonly signatures: SignatureLog;
   readonly lines: string[] = [];
   readonly notices: string[] = [];
   readonly ec2: SimEc2;
@@ -106,6 +115,7 @@ export class World {
   #starts = 0;
   /** Step Functions itself. While it is paused, no execution makes progress. */
   readonly #engine = new Proc(this.scheduler, 'states', { rate: 1, aheadMs: 0 });
+  readonly #writableKeys = new Map<string, readonly string[] | null>();
   readonly #stateHooks = new Map<string, (() => void)[]>();
 
   constructor(options: WorldOptions) {
@@ -120,24 +130,14 @@ export class World {
       random,
     });
     this.wire = new Wire({ scheduler, random, faults: this.faults });
-    this.checker = new InvariantChecker({
-      scheduler,
-      config: () => this.config,
-      machines: this.machines,
-      endStates,
-      secrets,
-      hasZombies: () => this.faults.struck.some((fault) => fault.endsWith('=zombie')),
-      isRestored: () => this.table.restored,
-      getReport: (node) => {
-        const item = this.table.items.get(itemKeys.node(validator, node));
-        return item && (unmarshall(item) as NodeReport);
-      },
-      log: (message) => {
-        this.log(message);
-      },
-    });
+    const first = new SimValidator(this, this.config);
+    const others = (options.scenario.others ?? []).map((config) => new SimValidator(this, config));
+    this.validators = [first, ...others];
+    this.machines = first.machines;
+    this.checker = first.checker;
+    this.signatures = first.signatures;
     this.table = new Table((write) => {
-      this.checker.onWrite(write);
+      for (const { checker } of this.validators) checker.onWrite(write);
       if (write.pk.startsWith('approval#') && !write.before && write.after) {
         this.operators.onPendingRequest(unmarshall(write.after) as ApprovalRecord);
       }
@@ -146,7 +146,7 @@ export class World {
     const draws = Object.keys(options.chances ?? {}).length > 0;
     const ssm = new SimSsm({
       scheduler,
-      machines: this.machines,
+      machines: this.hosts,
       ...(draws
         ? {
             strike: createFaultDrawer(
@@ -158,7 +158,7 @@ export class World {
     });
     this.ec2 = new SimEc2({
       scheduler,
-      machines: this.machines,
+      machines: this.hosts,
       faults: this.faults,
       seed: options.seed,
       draws,
@@ -171,14 +171,17 @@ export class World {
       },
       kms: (action, input, caller) => {
         const response = callKms(kms, action, input, caller.arn);
-        if (action === 'Decrypt')
-          this.checker.onDecrypt(caller.arn, input['EncryptionContext'] as Record<string, string>);
+        if (action === 'Decrypt') {
+          const context = input['EncryptionContext'] as Record<string, string>;
+          this.validator(String(context['validator'])).checker.onDecrypt(caller.arn, context);
+        }
         return response;
       },
       ssm: (action, input, _caller, staleMs) => {
         if (action === 'SendCommand' && input['DocumentName'] === 'baton-fence') {
-          const { Term } = input['Parameters'] as { Term: string[] };
-          this.checker.onFenceCommand(String(input['InstanceIds']), Number(Term));
+          const { Validator, Term } = input['Parameters'] as Record<string, string[]>;
+          const { checker } = this.validator(String(Validator));
+          checker.onFenceCommand(String(input['InstanceIds']), Number(Term));
         }
         return ssm.serve(action, input, staleMs);
       },
@@ -194,7 +197,8 @@ export class World {
       scheduler,
       random,
       wire: this.wire,
-      machines: () => [...this.machines.values()],
+      machines: () => this.nodes,
+      watchedKey: ({ id }) => this.validator(id).key.publicKey,
       maxViewLag: this.switches.maxViewLag,
       forkChance: 0.2,
       lateDutyChance: this.switches.lateDutyChance,
@@ -212,7 +216,7 @@ export class World {
           : 1 + random.between(-this.switches.drift, this.switches.drift),
       plant: options.plant,
       onLogged: (text) => {
-        this.checker.onOutput(text);
+        this.#checkOutput(text);
       },
     });
     this.states = new SimStates({
@@ -222,17 +226,55 @@ export class World {
       clock: this.#engine.clock,
       invoke: (execution, call) => this.#invoke(execution, call),
       onEnd: (execution, result) => {
-        this.checker.onEnd(execution, result);
-        if (result.status === 'FAILED') this.#requireAlert(result.error);
+        const subject = this.#getSubject(execution);
+        subject.checker.onEnd(execution, result);
+        if (result.status === 'FAILED') this.#requireAlert(subject, result.error);
       },
       log: (message) => {
         this.log(message);
       },
     });
     this.operators = new Operators(this);
-    for (const node of this.config.nodes) this.machines.set(node.id, createMachine(this, node));
-    enrolValidator(this.table, this.config, kms);
-    this.checker.publish(amber, 1);
+    for (const entry of this.validators) this.#install(entry);
+    enrolFleet(
+      this.table,
+      this.validators.map(({ config }) => config),
+      kms,
+    );
+  }
+
+  #install(entry: SimValidator): void {
+    for (const node of entry.config.nodes) {
+      const machine = entry.createMachine(node, this.hosts.get(node.id));
+      entry.machines.set(node.id, machine);
+      if (!this.hosts.has(node.id)) this.hosts.set(node.id, machine);
+    }
+    entry.checker.publish(getFirstHolder(entry.config), 1);
+  }
+
+  /** The nodes of all validators. */
+  get nodes(): Machine[] {
+    return this.validators.flatMap(({ machines }) => [...machines.values()]);
+  }
+
+  validator(id: string): SimValidator {
+    const found = this.validators.find((entry) => entry.id === id);
+    if (!found) throw new Error(`there is no validator ${id}`);
+    return found;
+  }
+
+  #getSubject({ input }: Execution): SimValidator {
+    const { validator: id } = JSON.parse(input) as { validator?: string };
+    return this.validators.find((entry) => entry.id === id) ?? this.validators[0];
+  }
+
+  /** Checks the invariants of every validator. */
+  afterEvent(): void {
+    for (const { checker } of this.validators) checker.afterEvent();
+  }
+
+  #checkOutput(text: string): void {
+    for (const { checker } of this.validators) checker.onOutput(text);
   }
 
   log(message: string): void {
@@ -243,24 +285,18 @@ export class World {
   }
 
   machine(id: string): Machine {
-    const found = this.machines.get(id);
+    const found = this.machines.get(id) ?? this.hosts.get(id);
     if (!found) throw new Error(`there is no machine ${id}`);
     return found;
   }
 
   lease(): Lease {
-    const item = this.table.items.get(itemKeys.lease(validator));
-    if (!item) throw new Error('there is no lease');
-    return unmarshall(item) as Lease;
+    return this.validators[0].lease();
   }
 
   /** The validator's true state. */
   inspect(): Deployment {
-    const { config, machines, table, ec2, chain } = this;
-    const executions = this.states.listExecutions(validator);
-    const signer = { publicKey, lastSignedMs: this.signatures.lastMs };
-    const lease = this.lease();
-    return { name: validator, config, lease, machines, table, executions, ec2, chain, ...signer };
+    return this.validators[0].inspect();
   }
 
   injectFault(id: string, fault: HostFault, lengthMs: number): void {
@@ -283,21 +319,37 @@ export class World {
     });
   }
 
+  /** Lasting damage remains: a machine that is off stays off, and a dead validator stays dead. */
+  endFaults(): void {
+    this.log('The faults end.');
+    this.healing = true;
+    this.faults.enabled = false;
+    this.wire.outages.endAll();
+    this.removeCopy();
+    for (const machine of this.nodes) machine.endFaults();
+  }
+
   /** Runs `action` once, just before an execution next begins this Task state. */
   beforeState(state: string, action: () => void): void {
     this.#stateHooks.set(state, [...(this.#stateHooks.get(state) ?? []), action]);
   }
 
   getWritableKeys(arn: string): readonly string[] | null {
-    const node = this.config.nodes.find(({ principal }) => principal === arn);
-    return node
-      ? [itemKeys.node(validator, node.id), itemKeys.rest(validator, node.id), itemKeys.bell()]
-      : null;
+    const known = this.#writableKeys.get(arn);
+    if (known !== undefined) return known;
+    const own = this.validators.flatMap(({ id, config }) =>
+      config.nodes
+        .filter(({ principal }) => principal === arn)
+        .flatMap((node) => [itemKeys.node(id, node.id), itemKeys.rest(id, node.id)]),
+    );
+    const keys = own.length > 0 ? [...own, itemKeys.bell()] : null;
+    this.#writableKeys.set(arn, keys);
+    return keys;
   }
 
   #publish(subject: string, message: string): unknown {
-    this.checker.onOutput(subject);
-    this.checker.onOutput(message);
+    this.#checkOutput(subject);
+    this.#checkOutput(message);
     this.notices.push(subject);
     this.log(`People are told: ${subject}.`);
     return { MessageId: '1' };
@@ -307,21 +359,17 @@ export class World {
    * An execution that fails after TakeTerm must alert an operator, unless a fault was injected into
    * that alert.
    */
-  #requireAlert(error: string): void {
+  #requireAlert({ id, checker }: SimValidator, error: string): void {
     const failed = this.faults.struck.some((fault) => fault.startsWith('task CallPerson'));
-    if (
-      alertingEnds.has(error) &&
-      !failed &&
-      !this.notices.includes(`Baton: ${error} ${validator}`)
-    ) {
-      this.checker.violate(`it ended in ${error}, and nobody was called`);
+    if (alertingEnds.has(error) && !failed && !this.notices.includes(`Baton: ${error} ${id}`)) {
+      checker.violate(`it ended in ${error}, and nobody was called`);
     }
   }
 
   /** A copy of its disk boots as another machine, with the same identity. */
   copyMachine(id: string): void {
     const { options, disk, name } = this.machine(id);
-    const copy = createMachine(this, { ...options.node, name: `copy of ${name}` });
+    const copy = this.validators[0].createMachine({ ...options.node, name: `copy of ${name}` });
     copy.disk.copyFrom(disk);
     this.log(`A copy of the disk of ${name} boots.`);
     this.machine(id).sharedIdentity = true;
@@ -359,11 +407,9 @@ export class World {
       this.scheduler.after(waitMs, 'fault', () => {
         const [nodeName = '', hostFault = ''] = kind.split('_');
         if (hostFault !== '') {
-          this.injectFault(
-            nodeIds[nodeName as keyof typeof nodeIds],
-            hostFault as HostFault,
-            lengthMs,
-          );
+          const id = nodeIds[nodeName as keyof typeof nodeIds];
+          const machine = this.#getSubject(execution).machines.get(id) ?? this.machine(id);
+          injectHostFault(machine, hostFault as HostFault, lengthMs);
         } else {
           this.#injectOperatorFault(execution, kind, lengthMs);
         }
@@ -373,7 +419,7 @@ export class World {
 
   #injectOperatorFault(execution: Execution, kind: string, lengthMs: number): void {
     if (kind === 'second') {
-      this.startByOperator('failover', 0);
+      this.startByOperator('failover', 0, robin, this.#getSubject(execution).id);
       return;
     }
     this.states.stop(execution);
@@ -387,11 +433,16 @@ export class World {
     this.startByOperator('failover', afterMs, 'watch');
   }
 
-  startByOperator(kind: 'failover' | 'switchover', afterMs: number, by: string = robin): void {
+  startByOperator(
+    kind: 'failover' | 'switchover',
+    afterMs: number,
+    by: string = robin,
+    id = validator,
+  ): void {
     this.#starts += 1;
     const episode = `start-${this.#starts}`;
     this.scheduler.after(afterMs, 'start', () => {
-      this.operators.failover(kind, by, episode).catch((error: unknown) => {
+      this.operators.failover(kind, by, episode, id).catch((error: unknown) => {
         this.log(`${episode} is refused: ${(error as Error).name}.`);
       });
     });
@@ -407,41 +458,3 @@ export class World {
     });
   }
 }
-
-/** Creates a machine that reports its signatures and disk writes to the checker and the chain. */
-const createMachine = (world: World, node: NodeConfig): Machine => {
-  const { scheduler, random, wire, config, scenario, switches } = world;
-  const machine: Machine = new Machine({
-    config,
-    node,
-    keyId,
-    // The worst case: a guard with a slow clock signs for longer, and a function with a fast clock
-    // concludes earlier that it has stopped.
-    rate:
-      scenario.clocks === 'worst'
-        ? 1 - switches.drift
-        : 1 + random.between(-switches.drift, switches.drift),
-    aheadMs: random.between(-2_000, 2_000),
-    scheduler,
-    random,
-    wire,
-    services: () => world.services,
-    head: () => world.chain.head,
-    log: (message) => {
-      world.log(message);
-    },
-    round: () => world.chain.round(),
-    commit: (height) => world.chain.commit(height),
-    onSigned: (duty, signature, key) => {
-      world.checker.onSigned(machine, duty, signature);
-      // A node that died while its vote waited sends nothing.
-      if (!machine.nodeUp) return;
-      world.chain.onSigned(node.name, duty, key);
-      if (key === publicKey) world.signatures.add(scheduler.nowMs, Number(duty.height));
-    },
-    onDurable: (text) => {
-      world.checker.onDurable(node.name, text);
-    },
-  });
-  return machine;
-};
