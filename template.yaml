@@ -3222,6 +3222,7 @@ Resources:
                       - breaker#*
                       - quarantine#*
                       - approvals#*
+                      - batch#*
                       - history#*
                       - watch#*
                       - watcher#*
@@ -3966,7 +3967,7 @@ Resources:
       Handler: take-request.handler
       Role: !GetAtt TakeRequestRole.Arn
       Timeout: 15
-      MemorySize: 256
+      MemorySize: 1024
       Events: { Post: { Type: HttpApi, Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /requests } } }
       LoggingConfig: { LogGroup: !Ref TakeRequestLogs }
 
@@ -3994,10 +3995,17 @@ Resources:
             Statement:
               - Sid: ReadItems
                 Effect: Allow
-                Action: dynamodb:GetItem
+                Action: [ dynamodb:GetItem, dynamodb:BatchGetItem ]
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#suspicions, breaker#clearance ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#suspicions, breaker#clearance, fleet, config#*, lease#*, batch#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: Drain
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config##drains, batch#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: BeginTest
                 Effect: Allow
@@ -5280,6 +5288,7 @@ Resources:
                   - breaker#*
                   - quarantine#*
                   - planned#*
+                  - batch#*
                   - approvals#*
                   - history#*
                   - watch#*
@@ -5307,6 +5316,7 @@ Resources:
                   - breaker#*
                   - quarantine#*
                   - planned#*
+                  - batch#*
                   - approvals#*
                   - history#*
                   - watch#*
@@ -5459,6 +5469,7 @@ Resources:
                   - breaker#*
                   - quarantine#*
                   - planned#*
+                  - batch#*
                   - approvals#*
                   - history#*
                   - watch#*
@@ -5486,6 +5497,7 @@ Resources:
                   - breaker#*
                   - quarantine#*
                   - planned#*
+                  - batch#*
                   - approvals#*
                   - history#*
                   - watch#*
@@ -5692,6 +5704,7 @@ Resources:
                   - breaker#*
                   - quarantine#*
                   - planned#*
+                  - batch#*
                   - approvals#*
                   - history#*
                   - watch#*
@@ -6583,6 +6596,7 @@ Resources:
                       - breaker#*
                       - quarantine#*
                       - approvals#*
+                      - batch#*
                       - history#*
                       - watch#*
                       - watcher#*

@@ -66,7 +66,7 @@ const answersRoute = ({ validator }: DecisionRequest): Route<DecisionResponse> =
 const requestsRoute = ({ want }: OperatorRequest): Route<RequestResponse> => ({
   path: '/requests',
   reply: requestResponse,
-  denied: want === 'move' ? 'WorkflowFailed' : 'AlertFailed',
+  denied: want === 'alert-test' || want === 'tell-stop' ? 'AlertFailed' : 'WorkflowFailed',
   unreachable: 'WorkflowFailed',
   deniedFix: 'Ask in a role with the requester’s policy',
   retryFix: 'See with baton status whether it was done; if not, run it again.',

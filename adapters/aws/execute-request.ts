@@ -1,6 +1,10 @@
 import { BatonError } from '../../core/errors.ts';
 import { findFreeze, isOperatorStop, frozenEffectMessage } from '../../core/failover/breaker.ts';
-import type { OperatorRequest, RequestResponse } from '../../core/failover/request.ts';
+import type {
+  DrainRequest,
+  OperatorRequest,
+  RequestResponse,
+} from '../../core/failover/request.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { Records } from './records.ts';
 import { sendAlertTest, type AlertTestDeps } from './send-alert-test.ts';
@@ -44,7 +48,7 @@ const announceStop = async (
  */
 export const executeRequest = async (
   by: string,
-  request: OperatorRequest,
+  request: Exclude<OperatorRequest, DrainRequest>,
   deps: RequestDeps,
   signal?: AbortSignal,
 ): Promise<RequestResponse> => {

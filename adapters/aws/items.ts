@@ -54,6 +54,8 @@ export const itemKeys = {
   /** Shows every operator that a key is sealed, which only a custodian can read. */
   sealNote: (validator: string) => `config#${validator}#sealed`,
   monitoredList: () => 'config##monitored',
+  /** Under `config#`, which the roles of every release may read. */
+  drains: () => 'config##drains',
   /** The operators' adoption of a restored table. */
   table: () => 'table',
   quarantine: (validator: string, node: string) => `quarantine#${validator}#${node}`,

@@ -1,6 +1,7 @@
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { configRecords } from './config-records.ts';
 import { controlRecords } from './control-records.ts';
+import { DrainRecords } from './drain-records.ts';
 import { failoverRecords } from './failover-records.ts';
 import { HealthRecords } from './health-records.ts';
 import type { Table } from './items.ts';
@@ -28,6 +29,7 @@ export const createRecords = (table: Table) => {
     journal: new Journal(table),
     machines: new MachineRecords(table),
     batches: new MoveBatches(table),
+    drains: new DrainRecords(table),
     votes: new VoteLog(table),
     past: new PastConfigs(table),
     vaults,

@@ -24,10 +24,12 @@ import { Workflow } from '../../adapters/aws/workflow.ts';
 import { createChains, createConnect, type Chains } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type {
-  OperatorRequest,
-  RequestResponse,
-  RequestClient,
+import {
+  isDrainRequest,
+  type DrainRequest,
+  type OperatorRequest,
+  type RequestResponse,
+  type RequestClient,
 } from '../../core/failover/request.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { DecisionClient } from '../../core/approvals/decision.ts';
@@ -153,7 +155,7 @@ const findTopicArn = (): string | undefined => {
  */
 const runWithCallerRights = async (
   context: Context,
-  request: OperatorRequest,
+  request: Exclude<OperatorRequest, DrainRequest>,
 ): Promise<RequestResponse> => {
   const topic = findTopicArn();
   if (topic === undefined && request.want !== 'move') throw notSet('BATON_TOPIC');
@@ -177,7 +179,8 @@ const sendRequest = async (
       error instanceof BatonError &&
       error.field === '--stack' &&
       (error.cause as Error | undefined)?.name === 'AccessDenied';
-    if (error instanceof RouteMissing || mayNotRead) return runWithCallerRights(context, request);
+    const isFirstRelease = error instanceof RouteMissing || mayNotRead;
+    if (isFirstRelease && !isDrainRequest(request)) return runWithCallerRights(context, request);
     throw error;
   }
 };

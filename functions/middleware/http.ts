@@ -19,7 +19,7 @@ import {
  * parses the body, and turns every result or error into an HTTP response.
  */
 
-/** Far larger than the longest valid request. */
+/** Far larger than the longest valid decision. */
 const maxBodyBytes = 16_384;
 
 /** The request has no caller identity, so it bypassed the authorizer. */
@@ -31,6 +31,9 @@ const statusByCode: Partial<Readonly<Record<ErrorCode, number>>> = {
   InputInvalid: 400,
   ApproverNotAllowed: 403,
   ApprovalUnknown: 404,
+  ValidatorUnknown: 404,
+  MoveUnknown: 404,
+  MovePlanned: 409,
   PlanChanged: 409,
   BreakerChanged: 409,
   ApprovalInvalid: 409,
@@ -111,10 +114,10 @@ export const getCaller = (event: unknown): string => {
   );
 };
 
-const invalidBody = (message: string, cause?: unknown): BatonError =>
+const invalidBody = (message: string, maxBytes: number, cause?: unknown): BatonError =>
   new BatonError('InputInvalid', message, {
     field: 'body',
-    fix: 'Send one JSON object of at most 16 KB.',
+    fix: `Send one JSON object of at most ${Math.floor(maxBytes / 1_024)} KB.`,
     cause,
   });
 
@@ -123,22 +126,23 @@ const withBody = z.looseObject({ body: z.string(), isBase64Encoded: z.boolean().
 /** The raw bytes of the request body. @throws BatonError InputInvalid. */
 export const readBodyBytes = (event: unknown, maxBytes: number): Uint8Array<ArrayBuffer> => {
   const parsed = withBody.safeParse(event);
-  if (!parsed.success) throw invalidBody('the request has no body');
+  if (!parsed.success) throw invalidBody('the request has no body', maxBytes);
   const { body, isBase64Encoded } = parsed.data;
   // Check the encoded length first, assuming base64.
-  if (body.length > Math.ceil(maxBytes / 3) * 4) throw invalidBody('the body is too long');
+  if (body.length > Math.ceil(maxBytes / 3) * 4)
+    throw invalidBody('the body is too long', maxBytes);
   const bytes = Buffer.from(body, isBase64Encoded === true ? 'base64' : 'utf8');
-  if (bytes.length > maxBytes) throw invalidBody('the body is too long');
+  if (bytes.length > maxBytes) throw invalidBody('the body is too long', maxBytes);
   return bytes;
 };
 
 /** @throws BatonError InputInvalid. */
-export const parseJsonBody = (event: unknown): unknown => {
-  const bytes = readBodyBytes(event, maxBodyBytes);
+export const parseJsonBody = (event: unknown, maxBytes = maxBodyBytes): unknown => {
+  const bytes = readBodyBytes(event, maxBytes);
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch (cause) {
-    throw invalidBody('the body is not JSON', cause);
+    throw invalidBody('the body is not JSON', maxBytes, cause);
   }
 };
 
@@ -146,8 +150,12 @@ export const parseJsonBody = (event: unknown): unknown => {
  * Parses the body and validates it against `schema`.
  * @throws BatonError InputInvalid naming the field.
  */
-export const parseBody = <S extends z.ZodType>(event: unknown, schema: S): z.output<S> =>
-  parseWith(schema, parseJsonBody(event), { what: 'body', code: 'InputInvalid' });
+export const parseBody = <S extends z.ZodType>(
+  event: unknown,
+  schema: S,
+  maxBytes?: number,
+): z.output<S> =>
+  parseWith(schema, parseJsonBody(event, maxBytes), { what: 'body', code: 'InputInvalid' });
 
 /** The default response body: the result without `sentence`, which is only for the log. */
 const omitSentence = (result: unknown): unknown => {

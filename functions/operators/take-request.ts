@@ -1,10 +1,11 @@
 import type * as z from 'zod';
 import { executeRequest } from '../../adapters/aws/execute-request.ts';
-import { operatorRequest } from '../../core/failover/request.ts';
+import { isDrainRequest, maxRequestBytes, operatorRequest } from '../../core/failover/request.ts';
 import { takeRequest as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
+import { executeDrainRequest } from './request-drain.ts';
 
 /**
  * Acts on behalf of a requester whom API Gateway identified. Operators cannot start executions or
@@ -12,15 +13,17 @@ import * as make from '../middleware/make.ts';
  */
 export const takeRequest: Task<
   typeof contract,
-  'clock' | 'randomHex' | 'records' | 'workflow' | 'alertTests' | 'notify'
+  'clock' | 'randomHex' | 'settings' | 'records' | 'lease' | 'workflow' | 'alertTests' | 'notify'
 > = async ({ by, request }, deps, signal) => ({
-  ...(await executeRequest(by, request, deps, signal)),
+  ...(await (isDrainRequest(request)
+    ? executeDrainRequest(by, request, deps, signal)
+    : executeRequest(by, request, deps, signal))),
   sentence: `${by} asked for ${request.want === 'move' ? request.execution : request.want}.`,
 });
 
 export const parseEvent = (event: unknown): z.input<typeof contract.input> => ({
   by: getCaller(event),
-  request: parseBody(event, operatorRequest),
+  request: parseBody(event, operatorRequest, maxRequestBytes),
 });
 
 export const handler = createHttpHandler(
@@ -30,7 +33,9 @@ export const handler = createHttpHandler(
   {
     clock: make.clock,
     randomHex: make.randomHex,
-    records: make.records,
+    settings: make.settings,
+    records: make.fleetRecords,
+    lease: make.fleetLease,
     workflow: make.workflow,
     alertTests: make.alertTests,
     notify: make.notify,

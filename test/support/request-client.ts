@@ -1,12 +1,29 @@
 import { executeRequest, type RequestDeps } from '../../adapters/aws/execute-request.ts';
-import { operatorRequest, type RequestClient } from '../../core/failover/request.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
+import {
+  isDrainRequest,
+  operatorRequest,
+  type RequestClient,
+} from '../../core/failover/request.ts';
+import {
+  executeDrainRequest,
+  type DrainRequestDeps,
+} from '../../functions/operators/request-drain.ts';
+
+type ClientDeps = Omit<RequestDeps & DrainRequestDeps, 'randomHex' | 'settings' | 'lease'> &
+  Partial<Pick<DrainRequestDeps, 'settings' | 'lease'>>;
 
 /** Calls the request endpoint's logic in-process. */
 export const createRequestClient = (
   getCaller: () => Promise<string>,
-  deps: () => Omit<RequestDeps, 'randomHex'>,
+  getDeps: () => ClientDeps,
 ): RequestClient => ({
-  request: async (request) =>
-    executeRequest(await getCaller(), operatorRequest.parse(request), { ...deps(), randomHex }),
+  request: async (unparsed) => {
+    const by = await getCaller();
+    const request = operatorRequest.parse(unparsed);
+    const deps = { settings: { dryRun: false, approvalRequired: false }, ...getDeps(), randomHex };
+    return isDrainRequest(request)
+      ? executeDrainRequest(by, request, deps as DrainRequestDeps, new AbortController().signal)
+      : executeRequest(by, request, deps);
+  },
 });

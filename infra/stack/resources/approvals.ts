@@ -8,7 +8,7 @@ import {
   stackName,
   type Resources,
 } from '../helpers/cloudformation.ts';
-import { allow } from '../helpers/iam.ts';
+import { allow, allowItems } from '../helpers/iam.ts';
 import { lambda } from '../helpers/lambda.ts';
 import {
   beginAlertTest,
@@ -73,10 +73,16 @@ export const approvals = {
     entry: 'operators/take-request.ts',
     description: 'Starts a move or sends a notice for a person whom API Gateway has identified.',
     timeoutSeconds: 15,
-    memoryMb: 256,
+    // A drain parses every configuration of the fleet, and CPU comes with memory.
+    memoryMb: 1024,
     route: { Path: '/requests' },
     statements: [
-      readItems(['breaker#suspicions', 'breaker#clearance']),
+      allowItems(
+        'ReadItems',
+        ['dynamodb:GetItem', 'dynamodb:BatchGetItem'],
+        ['breaker#suspicions', 'breaker#clearance', 'fleet', 'config#*', 'lease#*', 'batch#*'],
+      ),
+      putItems('Drain', ['config##drains', 'batch#*']),
       beginAlertTest,
       startFailover,
       // Sends an alert test, or reports that an operator has stopped all failovers.

@@ -28,6 +28,7 @@ export const dashboard = {
         'breaker#*',
         'quarantine#*',
         'approvals#*',
+        'batch#*',
         'history#*',
         'watch#*',
         'watcher#*',

@@ -43,6 +43,7 @@ export const statusKeys = [
   'breaker#*',
   'quarantine#*',
   'planned#*',
+  'batch#*',
   'approvals#*',
   'history#*',
   'watch#*',

@@ -39,6 +39,7 @@ export const survey = {
         'breaker#*',
         'quarantine#*',
         'approvals#*',
+        'batch#*',
         'history#*',
         'watch#*',
         'watcher#*',

@@ -1,0 +1,188 @@
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import { isSettledByMove, listMoveProgress, type MoveFacts } from '../../core/drain/moves.ts';
+import { needsDetails, type MachineFacts, type Tenant } from '../../core/drain/obstacles.ts';
+import {
+  getDrainProgress,
+  isUnfinishedMove,
+  type DrainFacts,
+  type DrainProgress,
+} from '../../core/drain/progress.ts';
+import {
+  findDrain,
+  listExcludedMachines,
+  type Drain,
+  type DrainRecord,
+} from '../../core/drain/record.ts';
+import { BatonError } from '../../core/errors.ts';
+import { getMoveExecution, type Batch, type BatchMove } from '../../core/failover/batch.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import { estimateReportAge, getGuardLiveness } from '../../core/guard/report-age.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import { findQuarantined } from './quarantine.ts';
+import { readReports } from './reports.ts';
+import type { Sources } from './sources.ts';
+import { readNodesConfig, type NodesConfig } from './validator.ts';
+
+/** Reads the inputs of core/drain/. */
+
+export type DrainSources = Pick<
+  Sources,
+  'clock' | 'records' | 'lease' | 'approvals' | 'tableCheck'
+>;
+
+/** The size of one BatchGetItem request. */
+export const maxConcurrentReads = 100;
+
+/** @returns the results, and the validators for which `read` found a malformed item. */
+const readEach = async <T>(
+  validators: readonly ValidatorId[],
+  read: (validator: ValidatorId) => Promise<T | undefined>,
+): Promise<{ found: T[]; unreadable: ValidatorId[] }> => {
+  const unreadable: ValidatorId[] = [];
+  const results = await mapConcurrently(validators, maxConcurrentReads, (validator) =>
+    read(validator).catch((error: unknown) => {
+      if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
+      logFailure(`Reading ${validator}`, error);
+      unreadable.push(validator);
+      return undefined;
+    }),
+  );
+  return { found: results.filter((result) => result !== undefined), unreadable };
+};
+
+/** Every enrolled and every prepared validator. */
+export const readFleetConfigs = async (
+  { records }: Pick<Sources, 'records'>,
+  signal: AbortSignal,
+): Promise<{ found: NodesConfig[]; unreadable: ValidatorId[] }> => {
+  const lists = await Promise.all([records.readFleet(signal), records.monitored.list(signal)]);
+  return readEach([...new Set(lists.flat())], (id) => readNodesConfig({ records }, id, signal));
+};
+
+const readDetails = async (
+  { records, clock }: Pick<Sources, 'records' | 'clock'>,
+  { config }: Tenant,
+  signal: AbortSignal,
+): Promise<Pick<Tenant, 'pause' | 'reports' | 'silent' | 'quarantined'>> => {
+  const nodes = config.nodes.map(({ id }) => id);
+  const [pause, reports, quarantined, notes] = await Promise.all([
+    records.readPause(config.id, signal),
+    readReports({ records }, config.id, nodes, signal),
+    findQuarantined({ records }, config.id, nodes, signal),
+    records.journal
+      .readSurvey([config.id], signal)
+      .catch(logAndReturn("Reading the survey's notes", undefined)),
+  ]);
+  const nowMs = clock.epochMs();
+  const note = notes?.get(config.id)?.reports;
+  const silent = nodes.filter((node) => {
+    const age = reports[node] && note && estimateReportAge(reports[node], [note], nowMs);
+    return age !== undefined && getGuardLiveness(age, false) === 'silent';
+  });
+  return { pause: getActivePause(pause, nowMs), reports, silent, quarantined };
+};
+
+/** Reads every configuration of the fleet, and the leases of those that name one of the machines. */
+export const readMachineFacts = async (
+  sources: Pick<Sources, 'clock' | 'records' | 'lease' | 'tableCheck'>,
+  drain: Pick<Drain, 'kind' | 'machines'>,
+  signal: AbortSignal,
+): Promise<MachineFacts> => {
+  const [fleet, table] = await Promise.all([
+    readFleetConfigs(sources, signal),
+    sources.tableCheck.safety(signal),
+  ]);
+  const machines = new Set(drain.machines.map(({ id }) => id));
+  const concerned = new Map(
+    fleet.found
+      .filter(({ config }) => config.nodes.some(({ id }) => machines.has(id)))
+      .map((entry) => [entry.config.id, entry]),
+  );
+  const tenants = await readEach([...concerned.keys()], async (validator) => {
+    const entry = concerned.get(validator) as NodesConfig;
+    const tenant = { ...entry, lease: await sources.lease.read(validator, signal) };
+    if (!needsDetails(drain, tenant)) return tenant;
+    return { ...tenant, ...(await readDetails(sources, tenant, signal)) };
+  });
+  return {
+    tenants: tenants.found,
+    unreadable: [...fleet.unreadable, ...tenants.unreadable].toSorted(),
+    restoredTable: table.next === undefined ? null : { message: table.sentence, next: table.next },
+  };
+};
+
+const readMoveFacts = async (
+  { records, lease: leases }: Pick<Sources, 'records' | 'lease'>,
+  { batch, move }: { readonly batch: Batch; readonly move: BatchMove },
+  signal: AbortSignal,
+): Promise<MoveFacts> => {
+  const { validator } = move;
+  const execution = getMoveExecution(batch, move);
+  const first = await leases.read(validator, signal);
+  if (isSettledByMove(first, move, execution)) return { lease: first };
+  const isOvertaken = first?.term !== move.term && first?.claim !== execution;
+  const [attempts, history] = await Promise.all([
+    records.journal.readAttempts(validator, signal),
+    isOvertaken ? records.readHistory(validator, signal) : [],
+  ]);
+  const attempt = attempts.find((entry) => entry.execution === execution);
+  // The execution may have settled and ended between the two reads.
+  const lease = attempt?.end ? await leases.read(validator, signal) : first;
+  return { lease, attempt, wasSettled: history.some((entry) => entry.execution === execution) };
+};
+
+/** @throws BatonError LeaseInvalid if the list is missing. */
+export const requireBatch = async (
+  { records }: Pick<Sources, 'records'>,
+  drain: Drain,
+  signal: AbortSignal,
+): Promise<Batch> => {
+  const batch = await records.batches.read(drain.id, signal);
+  if (batch) return batch;
+  throw new BatonError('LeaseInvalid', `the list of moves ${drain.id} is not in the table`, {
+    fix: 'baton status',
+  });
+};
+
+/**
+ * Reads only the moves that have had their turn, and the rest of the fleet only after the last.
+ * @throws BatonError LeaseUnreachable or LeaseInvalid.
+ */
+export const readDrainFacts = async (
+  sources: DrainSources,
+  { record, drain }: { readonly record: DrainRecord; readonly drain: Drain },
+  signal: AbortSignal,
+): Promise<DrainFacts> => {
+  const batch = await requireBatch(sources, drain, signal);
+  const moves = new Map<string, MoveFacts>();
+  await mapConcurrently(batch.moves.slice(0, drain.started), maxConcurrentReads, async (move) => {
+    moves.set(move.validator, await readMoveFacts(sources, { batch, move }, signal));
+  });
+  const [lead] = batch.moves;
+  const mayBeAsking =
+    lead !== undefined &&
+    batch.policies.length > 0 &&
+    moves.get(lead.validator)?.lease?.term === lead.term;
+  const approval = mayBeAsking
+    ? await sources.approvals.waiting(lead.validator, signal)
+    : undefined;
+  const nowMs = sources.clock.epochMs();
+  const hasMovesLeft =
+    !drain.end && listMoveProgress({ drain, batch, facts: moves, nowMs }).some(isUnfinishedMove);
+  const scope = { ...drain, machines: listExcludedMachines(record, drain) };
+  const isChecked = scope.machines.length > 0 && !hasMovesLeft;
+  const machines = isChecked ? await readMachineFacts(sources, scope, signal) : null;
+  return { record, drain, batch, moves, approval, machines, nowMs };
+};
+
+/** Undefined if no such list is stored, or if it ended long ago and excludes no machine. */
+export const readDrainProgress = async (
+  sources: DrainSources,
+  id: string,
+  signal: AbortSignal,
+): Promise<DrainProgress | undefined> => {
+  const record = await sources.records.drains.read(signal);
+  const drain = findDrain(record, id);
+  return drain && getDrainProgress(await readDrainFacts(sources, { record, drain }, signal));
+};
