@@ -6,6 +6,7 @@ import { isThrowaway, reservedIdMessage } from '../self-test/ids.ts';
 import { dayWindow } from './daily-window.ts';
 import { health } from './health.ts';
 import { kmsKeyArn } from './kms-key.ts';
+import { capacity, labels, priority } from './placement.ts';
 import { power } from './power.ts';
 import { accountId, regionName } from './site.ts';
 import { vantageAuth } from './vantage.ts';
@@ -41,6 +42,12 @@ export const node = z.strictObject({
   power: power.prefault(false),
   /** The node's own chain endpoint, where Watch reads its height. */
   url: url.optional(),
+  /** A move prefers the ready node with the highest priority. A node without one counts as 0. */
+  priority: priority.optional(),
+  /** For `--label KEY=VALUE`. Among equal priorities, a move prefers another `site`. */
+  labels: labels.optional(),
+  /** The max number of validators whose key this machine holds at once. */
+  capacity: capacity.optional(),
 });
 export type NodeConfig = z.infer<typeof node>;
 

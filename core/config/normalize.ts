@@ -83,6 +83,7 @@ const optionalSections: readonly string[] = [
   'assumptions',
   'drill',
   'power',
+  'labels',
   'approvers',
 ];
 

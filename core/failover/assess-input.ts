@@ -10,6 +10,7 @@ import type { WaitsFor } from '../watch/halted-chain.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { Attempt } from './attempts.ts';
 import type { Frozen } from './breaker.ts';
+import type { PlacementFacts } from './placement.ts';
 import type { Cause, Plan } from './plan.ts';
 import type { Obstacle } from './stuck-standby.ts';
 
@@ -21,7 +22,7 @@ export interface OnwardMove {
 }
 
 /** Everything that Assess bases its decision on. */
-export interface AssessInput {
+export interface AssessInput extends PlacementFacts {
   readonly config: ValidatorConfig;
   readonly configHash: string;
   readonly lease: Lease | undefined;

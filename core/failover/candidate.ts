@@ -1,8 +1,9 @@
 import { reportsDistress } from '../compat/legacy-text.ts';
-import { nodeName } from '../config/config.ts';
+import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { isAlreadyApproved } from '../safety/resumption.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { isAlreadyApproved, isMidMove } from '../safety/resumption.ts';
 import { formatDuty } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
 import { needsOwnFence, needsTermToHold } from './holder-term.ts';
@@ -13,6 +14,7 @@ import {
   type FailBackAdvice,
   type LoweredWatermark,
 } from './lower-floor.ts';
+import { compareNodes, findUnavailability } from './placement.ts';
 import {
   truncateField,
   toResult,
@@ -37,17 +39,61 @@ const noCandidate = (name: string, seen: string, required: string, refusal: Refu
   candidate: null,
 });
 
-/**
- * A move that was interrupted goes to its candidate or back to the holder, because neither needs
- * another approval. Otherwise the highest node wins, and a node that has failed is the last choice.
- */
-const rankNode = (input: AssessInput, lease: Lease, node: NodeId): number => {
-  if (isAlreadyApproved(lease, node)) {
-    return node === lease.candidate ? Infinity : Number.MAX_SAFE_INTEGER;
-  }
-  const hasFailed = node === lease.holder || node === input.request.onward?.first;
-  return hasFailed ? -1 : (input.reports[node]?.height ?? 0);
+/** ReleaseKey would refuse too, but only after a fence has stopped the one signer. */
+export const findOwnKeyRefusal = (
+  config: ValidatorConfig,
+  lease: Lease,
+  report: NodeReport | undefined,
+): Refusal | null => {
+  if (!reportsDistress(report, 'OwnKey')) return null;
+  const holder = nodeName(config, lease.holder);
+  return refuse(
+    'NoCandidate',
+    `The validator on ${holder} has its own key, so a move would make two signers.`,
+    `On ${holder}: install.sh --hand-over (docs/hand-over.md)`,
+  );
 };
+
+/**
+ * Best first. A move that was interrupted goes to its candidate or back to the holder, because
+ * neither needs another approval. Placement orders the nodes within a tier.
+ */
+const tiers = [
+  'approved-candidate',
+  'approved-holder',
+  'approved-draining',
+  'standby',
+  'holder',
+  'draining',
+  'failed',
+] as const;
+
+const getTier = (input: AssessInput, lease: Lease, node: NodeId): (typeof tiers)[number] => {
+  const isApproved = isAlreadyApproved(lease, node);
+  if (node === lease.holder) return isApproved ? 'approved-holder' : 'holder';
+  const isDraining = input.drains?.[node] !== undefined;
+  if (isApproved) return isDraining ? 'approved-draining' : 'approved-candidate';
+  if (node === input.request.onward?.first) return 'failed';
+  return isDraining ? 'draining' : 'standby';
+};
+
+const compareCandidates = (
+  input: AssessInput,
+  lease: Lease,
+): ((a: NodeId, b: NodeId) => number) => {
+  const { config, reports, request } = input;
+  const failedFirst = request.kind === 'failover' ? request.onward?.first : undefined;
+  const leaving = failedFirst === undefined ? [lease.holder] : [lease.holder, failedFirst];
+  const compare = compareNodes(config, { leaving, reports });
+  const rank = (node: NodeId): number => tiers.indexOf(getTier(input, lease, node));
+  return (a, b) => rank(a) - rank(b) || compare(a, b);
+};
+
+/** An operator may also request a failover of a validator that signs. */
+const isValidatorDown = ({ request, verdict }: AssessInput, lease: Lease): boolean =>
+  request.onward !== undefined ||
+  isMidMove(lease) ||
+  (request.kind === 'failover' && verdict !== 'healthy');
 
 /**
  * Chooses the node that takes over, and lists the preconditions of every node that was considered.
@@ -56,16 +102,8 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
   const { config, request } = input;
   const { to, onward } = request;
   const statusCommand = `baton status ${config.id}`;
-  // ReleaseKey would refuse too, but only after a fence has stopped the one signer.
-  if (reportsDistress(input.reports[lease.holder], 'OwnKey')) {
-    const holder = nodeName(config, lease.holder);
-    const refusal = refuse(
-      'NoCandidate',
-      `The validator on ${holder} has its own key, so a move would make two signers.`,
-      `On ${holder}: install.sh --hand-over (docs/hand-over.md)`,
-    );
-    return noCandidate('candidate', 'the holder has its own key', 'a hand-over', refusal);
-  }
+  const ownKey = findOwnKeyRefusal(config, lease, input.reports[lease.holder]);
+  if (ownKey) return noCandidate('candidate', 'the holder has its own key', 'a hand-over', ownKey);
   // An upgrade across several releases uses an operator's switchover, so builds need not be
   // compatible then.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
@@ -122,7 +160,9 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     );
     return noCandidate('candidate', 'no standby', 'a standby', refusal);
   }
+  const isDown = isValidatorDown(input, lease);
   const standbys = considered.map((node) => {
+    const unavailable = findUnavailability(input, lease, node, { isDown });
     const preconditions = checkStandby({
       config,
       node,
@@ -135,17 +175,16 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       isHolder: node === lease.holder,
       isPlanned: request.kind === 'switchover' && node !== lease.holder,
       obstacle: input.obstacle ?? null,
+      unavailable,
     });
-    return {
-      node,
-      preconditions,
-      reason: findNotReadyReason(preconditions),
-      rank: rankNode(input, lease, node),
-    };
+    return { node, preconditions, unavailable, reason: findNotReadyReason(preconditions) };
   });
   const restriction = findRestriction(input, lease);
   const allowed = standbys.filter(({ node }) => restriction?.allows(node) ?? true);
-  const [ready] = allowed.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
+  const compare = compareCandidates(input, lease);
+  const [ready] = allowed
+    .filter(({ reason }) => reason === null)
+    .sort((a, b) => compare(a.node, b.node));
   // The last resort is a holder whose guard runs. Its daemon may not start without the key.
   const isGuardRunning =
     isHolderUnproven ||
@@ -169,8 +208,8 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       };
     }),
   );
-  const refusal =
-    restriction?.refusal ?? refuse('CandidateNotReady', notReadyMessage, statusCommand);
+  const next = standbys.find(({ unavailable }) => unavailable)?.unavailable?.next ?? statusCommand;
+  const refusal = restriction?.refusal ?? refuse('CandidateNotReady', notReadyMessage, next);
   const chosen = toResult(
     'candidate',
     best?.node ?? 'none is ready',

@@ -23,7 +23,7 @@ const getWebhookUrl = (node: NodeConfig): string | undefined => {
  * Two nodes that share one of these are on one machine. A webhook that serves two nodes of one
  * validator must tell machines apart by node id, so its URL identifies none.
  */
-const listMachineKeys = ({ nodes }: Fleet[number], node: NodeConfig): string[] => {
+export const listMachineKeys = ({ nodes }: Fleet[number], node: NodeConfig): string[] => {
   const url = getWebhookUrl(node);
   const isOwnUrl =
     url !== undefined && !nodes.some((other) => other !== node && getWebhookUrl(other) === url);

@@ -4,6 +4,7 @@ import { describeDifferentSettings, listDifferentSettings } from '../guard/setti
 import { reportsDistress } from '../compat/legacy-text.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
+import type { Unavailability } from './placement.ts';
 import { explainStuck, type Obstacle } from './stuck-standby.ts';
 
 /** Checks whether a node is ready to take over. */
@@ -23,6 +24,8 @@ interface Candidate {
   /** True if the holder signs, so that the move can wait until the node is exactly as configured. */
   readonly isPlanned?: boolean;
   readonly obstacle?: Obstacle | null;
+  /** Set if its machine is drained or full. */
+  readonly unavailable?: Unavailability | null;
 }
 
 interface StandbyPrecondition {
@@ -43,7 +46,16 @@ export const checkStandby = ({
   isHolder = false,
   isPlanned = false,
   obstacle = null,
+  unavailable = null,
 }: Candidate): StandbyPrecondition[] => {
+  if (unavailable) {
+    const { code, reason } = unavailable;
+    const check =
+      code === 'Drained'
+        ? { gate: 'drain', required: 'not drained' }
+        : { gate: 'capacity', required: 'a free place' };
+    return [{ ...check, seen: reason, why: reason }];
+  }
   if (!report) {
     return [
       {
