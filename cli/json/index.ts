@@ -23,6 +23,15 @@ import { applyJson, costJson, initJson, planJson } from './setup.ts';
 import { upkeepJson } from './upkeep.ts';
 import { watchJson } from './watch.ts';
 
+const pausedJson = z.object({
+  validator,
+  paused: z.literal(true),
+  by: text,
+  reason: text,
+  untilMs: ms.nullable(),
+});
+const resumedJson = z.object({ validator, paused: z.literal(false) });
+
 /**
  * What `--json` prints, by command; `error` is what any command prints when it fails. Published as
  * docs/cli.schema.json, so fields may be added but never renamed. Commands import only the types,
@@ -94,14 +103,15 @@ export const cliJson = {
   report: reportJson,
   bundle: bundleJson,
   'verify-bundle': verifyBundleJson,
-  pause: z.object({
-    validator,
-    paused: z.literal(true),
-    by: text,
-    reason: text,
-    untilMs: ms.nullable(),
-  }),
-  resume: z.object({ validator, paused: z.literal(false) }),
+  /** The second form is for several validators, a label or --all. */
+  pause: z.union([
+    pausedJson,
+    z.object({ validators: z.array(pausedJson.extend({ kept: z.boolean() })) }),
+  ]),
+  resume: z.union([
+    resumedJson,
+    z.object({ validators: z.array(resumedJson.extend({ wasPaused: z.boolean() })) }),
+  ]),
   ...alertsJson,
   ...upkeepJson,
   'fence-test': fenceTestJson,

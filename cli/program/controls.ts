@@ -1,29 +1,41 @@
 import type { DecisionOptions } from '../approve.ts';
 import type { Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
-import type { Program, Run } from './action.ts';
+import { collect, type Program, type Run } from './action.ts';
 
 /** Commands that approve, deny or hold back failovers, and manage active-active members. */
 
 const registerPauses = (program: Program, run: Run): void => {
   program
-    .command('pause <validator>')
-    .description('suspend failovers of a validator')
+    .command('pause [validator...]')
+    .description('suspend failovers of validators')
+    .option(
+      '--label <key=value>',
+      'pause every validator that has a node with this label; may be repeated',
+      collect,
+    )
+    .option('--all', 'pause every validator')
     .option('--reason <text>', 'the reason to record', 'paused by hand')
     .option('--for <length>', 'how long, such as 15m or 2h, at most 30d (default: until resume)')
     .action(
-      run(async (context, validator, options) => {
+      run(async (context, names, options) => {
         const { pause } = await import('../pause.ts');
-        return pause(context, validator, options);
+        return pause(context, names, options);
       }),
     );
   program
-    .command('resume <validator>')
+    .command('resume [validator...]')
     .description('end a pause')
+    .option(
+      '--label <key=value>',
+      'resume every validator that has a node with this label; may be repeated',
+      collect,
+    )
+    .option('--all', 'resume every validator')
     .action(
-      run(async (context, name) => {
+      run(async (context, names, options) => {
         const { resume } = await import('../pause.ts');
-        return resume(context, name);
+        return resume(context, names, options);
       }),
     );
 };

@@ -68,8 +68,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   bundle: ['baton bundle hub-1.t5.by-hand-1a2b3c4d --out incident.jsonl'],
   'verify-bundle': ['baton verify-bundle incident.jsonl'],
   history: ['baton history hub-1 --last 10'],
-  pause: ['baton pause hub-1 --for 2h --reason "kernel upgrade"'],
-  resume: ['baton resume hub-1'],
+  pause: [
+    'baton pause hub-1 --for 2h --reason "kernel upgrade"',
+    'baton pause --all --for 30m --reason "provider maintenance"',
+  ],
+  resume: ['baton resume hub-1', 'baton resume --all'],
   breaker: [
     'baton breaker',
     'baton breaker --trip --reason "the vantages report wrong data"',

@@ -33,7 +33,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     failover: 'move signing away from a failed node',
     switchover: 'move signing from a healthy node to another',
     cancel: 'cancel a planned move',
-    pause: 'suspend failovers of a validator',
+    pause: 'suspend failovers of validators',
     resume: 'end a pause',
     breaker: 'stop all failovers, or allow them again',
   },

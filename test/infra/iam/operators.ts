@@ -368,8 +368,10 @@ export const recordOperatorCalls = async (
   await breaker(requester, { lift: validator, reason: 'The view was right.' });
   await status(requester, undefined);
   await status(requester, validator);
-  await pause(requester, validator, { reason: 'Upgrade.', for: '2h' });
-  await resume(requester, validator);
+  await pause(requester, [validator], { reason: 'Upgrade.', for: '2h' });
+  await resume(requester, [validator], {});
+  await pause(requester, [], { all: true, reason: 'Upgrade.' });
+  await resume(requester, [], { all: true });
   // Both as requester and as custodian. The command recognises the role by the name that the stack
   // gives it.
   const dana: Context = {

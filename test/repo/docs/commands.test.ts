@@ -190,7 +190,7 @@ describe('the check itself', () => {
     ['baton fly hub-1', 'there is no command fly'],
     ['baton status --now', 'status has no option --now'],
     ['baton seal', 'seal needs 1 arguments'],
-    ['npm run baton -- resume hub-1 hub-2', 'resume takes no argument hub-2'],
+    ['npm run baton -- undo hub-1 hub-2', 'undo takes no argument hub-2'],
   ])('%s', (line, reason) => {
     expect(findUsageError(parseBatonArgs(line) ?? [])).toBe(reason);
   });

@@ -254,7 +254,7 @@ const createContext = ({
 
 const call = (context: Context, { command, name, words, plan, to }: Input): Promise<unknown> => {
   if (command === 'pause') {
-    return pause(context, name, { reason: words, ...(to === '' ? {} : { for: to }) });
+    return pause(context, [name], { reason: words, ...(to === '' ? {} : { for: to }) });
   }
   if (command === 'failover') {
     return failover(context, name, {

@@ -276,13 +276,13 @@ export const commands: readonly Command[] = [
     name: 'pause',
     weight: 0.15,
     fits: isEnrolled,
-    prepare: ({ id }) => ({ run: (context) => pause(context, id, { reason }) }),
+    prepare: ({ id }) => ({ run: (context) => pause(context, [id], { reason }) }),
   },
   {
     name: 'resume',
     weight: 2,
     fits: isPaused,
-    prepare: ({ id }) => ({ run: (context) => resume(context, id) }),
+    prepare: ({ id }) => ({ run: (context) => resume(context, [id], {}) }),
   },
   {
     name: 'readmit',
