@@ -54,6 +54,8 @@ export interface ChainOptions {
   readonly forkChance: number;
   /** The chance that a node requests a duty seconds late. The default is 0.03. */
   readonly lateDutyChance?: number | undefined;
+  /** False for a chain whose duties leave no gap that a switchover could wait for. */
+  readonly hasQuietTimes?: boolean | undefined;
   /** The public key whose signatures a validator's probes count. Defaults to the enrolled key. */
   readonly watchedKey?: (config: MonitoredConfig) => string;
 }
@@ -422,6 +424,7 @@ export class Chain {
       findAwaitedDuty: async () => this.awaitedDuty,
       // At every third height, duties are due for the next six seconds.
       getQuietDelay: async (config, _within, signal) => {
+        if (this.#options.hasQuietTimes === false) return null;
         try {
           const { head } = await observe(config, config.vantages[0]?.name ?? '', signal);
           return head % 3 === 0 ? 6_000 : 0;

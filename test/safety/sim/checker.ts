@@ -1,13 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../adapters/aws/items.ts';
-import { type ApprovalRecord, getPrincipalName } from '../../../core/safety/approval.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { endClaim, type Lease } from '../../../core/safety/lease.ts';
 import { compareWatermarks, type Watermark } from '../../../core/safety/watermark.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import type { RunResult } from '../../../local/asl/interpreter.ts';
+import type { ApprovalLedger } from './approval-ledger.ts';
 import { Freeze } from './breaker.ts';
 import type { Machine } from './machine.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -20,6 +21,7 @@ export interface CheckerOptions {
   readonly scheduler: Scheduler;
   readonly config: () => ValidatorConfig;
   readonly machines: ReadonlyMap<string, Machine>;
+  readonly approvals: ApprovalLedger;
   readonly endStates: ReadonlySet<string>;
   readonly secrets: readonly string[];
   /** Shared by the checkers of all validators. `prefix` begins each entry of this one. */
@@ -66,9 +68,6 @@ export class InvariantChecker {
   readonly #watermarks = new Map<string, Watermark>();
   readonly #freeze = new Freeze();
   readonly #usedApprovals = new Map<string, string>();
-  /** The operators who really approved each record. */
-  readonly #approvers = new Map<string, Set<string>>();
-  readonly #records = new Map<string, ApprovalRecord>();
   #overlapped = false;
   /** The holder. `#fenced` is whether it is currently proven fenced. */
   #holder = '';
@@ -192,7 +191,6 @@ export class InvariantChecker {
   }
 
   onWrite(write: TableWrite): void {
-    if (write.pk.startsWith('approval#')) this.#onApproval(write);
     this.#freeze.onWrite(write, this.#options.scheduler.nowMs);
     if (write.pk !== itemKeys.lease(this.#options.config().id)) return;
     const before = write.before && (unmarshall(write.before) as Lease);
@@ -236,28 +234,6 @@ export class InvariantChecker {
     return this.#options.machines.get(id)?.name ?? id;
   }
 
-  #onApproval({ before, after }: TableWrite): void {
-    const [old, now] = [
-      before && (unmarshall(before) as ApprovalRecord),
-      after && (unmarshall(after) as ApprovalRecord),
-    ];
-    if (!now) return;
-    this.#records.set(now.id, now);
-    if (old && old.state !== 'pending' && JSON.stringify(old) !== JSON.stringify(now)) {
-      this.violate(`an answered ${now.purpose} was changed`);
-    }
-    for (const { by, answer } of now.decisions) {
-      if (answer !== 'approve') continue;
-      if (getPrincipalName(by) === getPrincipalName(now.requester)) {
-        this.violate(`${by} approved what they asked for`);
-      }
-      this.#approvers.set(
-        now.id,
-        (this.#approvers.get(now.id) ?? new Set()).add(getPrincipalName(by)),
-      );
-    }
-  }
-
   /**
    * No term is taken and no key released while the fleet is frozen, except by a function that read
    * the breaker earlier.
@@ -278,16 +254,15 @@ export class InvariantChecker {
 
   /** Only the move in progress, or the way back to its holder, needs no approval of its own. */
   #requireApproval(previous: Lease, after: Lease): void {
-    const { policy } = this.#options.config();
+    const { approvals } = this.#options;
+    const config = this.#options.config();
+    const { policy } = config;
     if (policy.mode === 'auto') return;
     const isMidMove = ['FENCING', 'FENCED'].includes(previous.phase) && previous.claim !== endClaim;
     if (isMidMove && [previous.candidate, previous.holder].includes(after.candidate)) return;
     // An execution that moves on to another node requests approval again.
-    const used = [...this.#records.values()].findLast(
-      ({ purpose, execution, state }) =>
-        purpose === 'approval' && execution === after.claim && state === 'approved',
-    );
-    if (!used || (this.#approvers.get(used.id)?.size ?? 0) < policy.quorum) {
+    const used = approvals.findApproval(previous, after, hashJson(config));
+    if (!used || approvals.countApprovers(used) < policy.quorum) {
       this.violate(`term ${after.term} was taken by ${after.claim} without approval`);
       return;
     }
@@ -320,15 +295,9 @@ export class InvariantChecker {
   }
 
   #onAttested(after: Lease): void {
-    const found = [...this.#records.values()].find(
-      ({ purpose, validator, term, node, state }) =>
-        purpose === 'attestation' &&
-        validator === after.validator &&
-        term === after.term &&
-        node === after.holder &&
-        state === 'approved',
-    );
-    if (!found || (this.#approvers.get(found.id)?.size ?? 0) < found.quorum) {
+    const { approvals } = this.#options;
+    const found = approvals.findAttestation(after);
+    if (!found || approvals.countApprovers(found) < found.quorum) {
       this.violate('attested, but no quorum of others attested this term and node');
     }
   }

@@ -26,6 +26,8 @@ export interface FleetOptions
   readonly isOneChain?: boolean;
   /** Fields of `policy` in validators.yaml. */
   readonly policy?: Readonly<Record<string, unknown>>;
+  /** Changes the entry of the validator with this index in validators.yaml. */
+  readonly configure?: (entry: Record<string, unknown>, index: number) => void;
   /** Replaces the simulator's short timing. `{}` is Baton's default. */
   readonly timing?: Readonly<Record<string, number>>;
 }
@@ -46,7 +48,7 @@ const buildConfigs = (options: FleetOptions): readonly ValidatorConfig[] => {
   const validators = Array.from({ length: options.validators }, (_, index) => {
     const id = `hub-${index + 1}`;
     const nodes = (options.nodes?.(index) ?? ['amber', 'birch']).map(formatNode);
-    return {
+    const entry = {
       id,
       chain: {
         kind: 'cometbft',
@@ -56,7 +58,7 @@ const buildConfigs = (options: FleetOptions): readonly ValidatorConfig[] => {
       holder: nodes[0]?.name,
       nodes,
       vantages: ['east', 'west'].map((name) => ({ name, url: `https://${name}.example` })),
-      timing: options.timing ?? timing,
+      timing: { ...(options.timing ?? timing) },
       policy: {
         mode: options.mode ?? 'approve',
         approvers: ['role/approver'],
@@ -65,6 +67,8 @@ const buildConfigs = (options: FleetOptions): readonly ValidatorConfig[] => {
         ...options.policy,
       },
     };
+    options.configure?.(entry, index);
+    return entry;
   });
   return validatorsFile.parse({ version: 1, validators }).validators;
 };

@@ -42,6 +42,7 @@ import type { TaskReply } from '../../../local/asl/tokens.ts';
 import { publicHosts } from '../../../adapters/alerts/index.ts';
 import { createClients, type Services } from './clients.ts';
 import type { Chain } from './chain.ts';
+import type { CloudTiming } from './cloud-timing.ts';
 import { tableName } from './guard-run.ts';
 import { functionArn } from './permissions.ts';
 import { Proc } from './proc.ts';
@@ -113,6 +114,7 @@ export interface LambdaOptions {
   readonly rate: () => number;
   /** A planted bug, for negative controls. */
   readonly plant?: ((name: string, action: AnyAction) => AnyAction) | undefined;
+  readonly timing?: CloudTiming | undefined;
   /** Receives everything that would be logged. */
   readonly onLogged: (text: string) => void;
 }
@@ -216,6 +218,12 @@ export class Lambda {
 
   /** One invocation. `planned` is one of `taskFaults` in faults.ts. */
   invoke(name: string, payload: unknown, planned: string | undefined): Promise<TaskReply> {
+    const { timing } = this.#options;
+    const run = (): Promise<TaskReply> => this.#invoke(name, payload, planned);
+    return timing ? timing.invoke(name, run) : run();
+  }
+
+  #invoke(name: string, payload: unknown, planned: string | undefined): Promise<TaskReply> {
     const outage = this.#options.wire.outages.draw('lambda');
     const fault = outage === undefined ? planned : outageFaults[outage];
     const failed = (error: string): TaskReply => ({

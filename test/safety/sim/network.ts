@@ -1,4 +1,5 @@
 import { ServiceError } from '../../../local/aws/server.ts';
+import type { CloudTiming } from './cloud-timing.ts';
 import type { Faults, SiteKind } from './faults.ts';
 import type { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
@@ -44,16 +45,19 @@ export class Wire {
   readonly #scheduler: Scheduler;
   readonly #random: Prng;
   readonly #faults: Faults;
+  readonly #timing: CloudTiming | undefined;
 
-  constructor(options: { scheduler: Scheduler; random: Prng; faults: Faults }) {
+  constructor(options: {
+    scheduler: Scheduler;
+    random: Prng;
+    faults: Faults;
+    timing?: CloudTiming | undefined;
+  }) {
+    this.#timing = options.timing;
     this.#scheduler = options.scheduler;
     this.#random = options.random;
     this.#faults = options.faults;
     this.outages = new ServiceOutages(options.scheduler, options.random);
-  }
-
-  #hop(): number {
-    return this.#random.between(1, 25);
   }
 
   #later(lengthMs: number, label: string, action: () => void): void {
@@ -62,6 +66,13 @@ export class Wire {
 
   /** Sends one request. It settles in the caller's process, or never if that process is dead. */
   call(caller: Caller, request: Request): Promise<unknown> {
+    const send = (): Promise<unknown> => this.#send(caller, request);
+    return this.#timing ? this.#timing.request(caller, request, send) : send();
+  }
+
+  #send(caller: Caller, request: Request): Promise<unknown> {
+    const hop = (): number =>
+      this.#timing?.getHopMs(request.service) ?? this.#random.between(1, 25);
     const site = `${caller.actor} ${request.site}`;
     const drawn = this.#faults.draw(site, request.kind)[0];
     const fault = this.outages.draw(request.service) ?? drawn;
@@ -96,7 +107,7 @@ export class Wire {
           });
         });
       };
-      const happen = (afterMs: number, responds: boolean, backMs = this.#hop()): void => {
+      const happen = (afterMs: number, responds: boolean, backMs = hop()): void => {
         this.#later(afterMs, site, () => {
           this.#serve(request.effect, fault === 'stale' ? staleMs : 0, (result) => {
             if (!responds) return;
@@ -114,25 +125,25 @@ export class Wire {
         });
       };
       if (!out || fault === 'drop') fail(caller.timeoutMs, 'TimeoutError');
-      else if (fault === 'refuse') fail(this.#hop(), 'InternalServerError');
-      else if (fault === 'throttle') fail(this.#hop(), 'ThrottlingException');
+      else if (fault === 'refuse') fail(hop(), 'InternalServerError');
+      else if (fault === 'throttle') fail(hop(), 'ThrottlingException');
       else if (fault === 'lose' || !back) {
-        happen(this.#hop(), false);
+        happen(hop(), false);
         fail(caller.timeoutMs, 'TimeoutError');
       } else if (fault === 'late') {
         happen(this.#random.between(caller.timeoutMs, 30_000), false);
         fail(caller.timeoutMs, 'TimeoutError');
       } else if (fault === 'twice') {
-        happen(this.#hop(), false);
-        happen(200 + this.#hop(), true);
+        happen(hop(), false);
+        happen(200 + hop(), true);
       } else if (fault === 'echo') {
-        happen(this.#hop(), true);
+        happen(hop(), true);
         happen(this.#random.between(500, 30_000), false);
       } else if (fault === 'slow') {
         const lengthMs = this.#random.between(0.3, 1.3) * caller.timeoutMs;
         if (this.#random.chance(0.5)) happen(lengthMs, true);
-        else happen(this.#hop(), true, lengthMs);
-      } else happen(this.#hop(), true);
+        else happen(hop(), true, lengthMs);
+      } else happen(hop(), true);
     });
   }
 

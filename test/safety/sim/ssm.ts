@@ -39,13 +39,17 @@ export class SimSsm {
   readonly #scheduler: Scheduler;
   readonly #machines: ReadonlyMap<string, Machine>;
   readonly #drawFault: () => AgentFault | null;
+  readonly #beginsMs: number | undefined;
 
   /** @param options `strike` returns the fault for the next command. The default is no faults. */
   constructor(options: {
     scheduler: Scheduler;
     machines: ReadonlyMap<string, Machine>;
     strike?: () => AgentFault | null;
+    /** How long a command takes to reach the agent. By default it arrives at once. */
+    beginsMs?: number | undefined;
   }) {
+    this.#beginsMs = options.beginsMs;
     this.#commands = new CommandLog(() => options.scheduler.nowMs, visibleAfterMs);
     this.#scheduler = options.scheduler;
     this.#machines = options.machines;
@@ -105,6 +109,7 @@ export class SimSsm {
     else if (fault === 'late') {
       commands.end(command, 'ExecutionTimedOut');
       scheduler.after(lateMs, 'ssm agent, late', runUnreported);
-    } else deliver();
+    } else if (this.#beginsMs === undefined) deliver();
+    else scheduler.after(this.#beginsMs, 'ssm delivery', deliver);
   }
 }

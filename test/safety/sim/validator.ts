@@ -35,6 +35,7 @@ export class SimValidator {
       scheduler: world.scheduler,
       config: () => this.config,
       machines: this.machines,
+      approvals: world.approvals,
       endStates,
       secrets: this.key.secrets,
       violations: world.violations,

@@ -43,7 +43,7 @@ export const alertingEnds: ReadonlySet<string> = new Set(
 export const runTask = async (
   { faults, lambda }: { readonly faults: Faults; readonly lambda: Lambda },
   call: TaskCall,
-  publish: (subject: string, message: string) => unknown,
+  publish: (input: Readonly<Record<string, unknown>>) => unknown,
 ): Promise<TaskReply> => {
   const fault = faults.draw(`task ${call.state}`, 'task')[0];
   const args = call.args as Record<string, unknown>;
@@ -51,7 +51,7 @@ export const runTask = async (
     if (fault !== undefined && fault !== 'slow' && fault !== 'twice') {
       return { ok: false, error: 'SNS.InternalErrorException', cause: 'down' };
     }
-    return { ok: true, result: publish(String(args['Subject']), String(args['Message'])) };
+    return { ok: true, result: publish(args) };
   }
   const name = String(args['FunctionName']).split(':').at(-1) ?? '';
   return lambda.invoke(name, args['Payload'], fault);

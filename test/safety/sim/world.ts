@@ -6,8 +6,10 @@ import type { Lease } from '../../../core/safety/lease.ts';
 import type { TaskCall } from '../../../local/asl/interpreter.ts';
 import type { TaskReply } from '../../../local/asl/tokens.ts';
 import { homeVantage } from '../../../core/watch/shard.ts';
+import { ApprovalLedger } from './approval-ledger.ts';
 import { Chain } from './chain.ts';
-import { observeServices, type OnCall, type Services } from './clients.ts';
+import type { CloudTiming } from './cloud-timing.ts';
+import { observeServices, type Input, type OnCall, type Services } from './clients.ts';
 import { enrolFleet, getFirstHolder, publicKey, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
 import type { Deployment } from './exemptions.ts';
@@ -28,7 +30,7 @@ import type { SignatureLog } from './signature-log.ts';
 import { createFaultDrawer, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './step-functions.ts';
 import { injectHostFault } from './host-faults.ts';
-import { Table } from './table.ts';
+import { Table, type TableWrite } from './table.ts';
 import { SimValidator } from './validator.ts';
 import { Wire } from './network.ts';
 import { alertingEnds, definition, runTask } from './workflow.ts';
@@ -74,9 +76,18 @@ export interface WorldOptions {
   readonly switches?: Partial<Switches>;
   readonly plant?: LambdaOptions['plant'];
   readonly onCall?: OnCall | undefined;
+  readonly createTiming?: (scheduler: Scheduler, random: Prng) => CloudTiming;
+  readonly hasQuietTimes?: boolean;
 }
 
-const maxLines = 4_000;
+/** A message to the topic. Its attributes are those of core/approvals/notice.ts. */
+export interface Published {
+  readonly atMs: number;
+  readonly subject: string;
+  readonly attributes: Readonly<Record<string, string | undefined>>;
+}
+
+const maxLinesPerValidator = 4_000;
 /** A different stream from the run's own. */
 const agentStream = 0xa6e7;
 
@@ -104,7 +115,12 @@ export class World {
   readonly switches: Switches;
   readonly signatures: SignatureLog;
   readonly lines: string[] = [];
-  readonly notices: string[] = [];
+  readonly published: Published[] = [];
+  readonly approvals = new ApprovalLedger((description) => {
+    this.checker.violate(description);
+  });
+  /** Each is called after every write to the table. */
+  readonly writeListeners: ((write: TableWrite) => void)[] = [];
   readonly ec2: SimEc2;
   /** The vantages whose Watch runs on its schedule. */
   readonly watchers = new Set<string>();
@@ -113,6 +129,7 @@ export class World {
   /** An operator has stepped in. */
   repairing = false;
   #starts = 0;
+  readonly #timing: CloudTiming | undefined;
   /** Step Functions itself. While it is paused, no execution makes progress. */
   readonly #engine = new Proc(this.scheduler, 'states', { rate: 1, aheadMs: 0 });
   readonly #writableKeys = new Map<string, readonly string[] | null>();
@@ -129,7 +146,9 @@ export class World {
       chances: options.chances ?? {},
       random,
     });
-    this.wire = new Wire({ scheduler, random, faults: this.faults });
+    const timing = options.createTiming?.(scheduler, random);
+    this.#timing = timing;
+    this.wire = new Wire({ scheduler, random, faults: this.faults, timing });
     const first = new SimValidator(this, this.config);
     const others = (options.scenario.others ?? []).map((config) => new SimValidator(this, config));
     this.validators = [first, ...others];
@@ -137,7 +156,9 @@ export class World {
     this.checker = first.checker;
     this.signatures = first.signatures;
     this.table = new Table((write) => {
+      this.approvals.onWrite(write);
       for (const { checker } of this.validators) checker.onWrite(write);
+      for (const listener of this.writeListeners) listener(write);
       if (write.pk.startsWith('approval#') && !write.before && write.after) {
         this.operators.onPendingRequest(unmarshall(write.after) as ApprovalRecord);
       }
@@ -147,6 +168,7 @@ export class World {
     const ssm = new SimSsm({
       scheduler,
       machines: this.hosts,
+      beginsMs: timing?.commandBeginsMs,
       ...(draws
         ? {
             strike: createFaultDrawer(
@@ -190,7 +212,7 @@ export class World {
         if (action === 'SendTaskSuccess' && caller.actor !== 'Answer') throw denied(caller, action);
         return this.states.serve(action, input, staleMs);
       },
-      sns: (_action, input) => this.#publish(String(input['Subject']), String(input['Message'])),
+      sns: (_action, input) => this.#publish(input),
     };
     this.services = observeServices(services, options.onCall);
     this.chain = new Chain({
@@ -201,6 +223,7 @@ export class World {
       watchedKey: ({ id }) => this.validator(id).key.publicKey,
       maxViewLag: this.switches.maxViewLag,
       forkChance: 0.2,
+      hasQuietTimes: options.hasQuietTimes,
       lateDutyChance: this.switches.lateDutyChance,
     });
     this.lambda = new Lambda({
@@ -215,6 +238,7 @@ export class World {
           ? 1 + this.switches.drift
           : 1 + random.between(-this.switches.drift, this.switches.drift),
       plant: options.plant,
+      timing,
       onLogged: (text) => {
         this.#checkOutput(text);
       },
@@ -257,6 +281,11 @@ export class World {
     return this.validators.flatMap(({ machines }) => [...machines.values()]);
   }
 
+  /** The subjects of all messages to the topic. */
+  get notices(): string[] {
+    return this.published.map(({ subject }) => subject);
+  }
+
   validator(id: string): SimValidator {
     const found = this.validators.find((entry) => entry.id === id);
     if (!found) throw new Error(`there is no validator ${id}`);
@@ -279,7 +308,7 @@ export class World {
 
   log(message: string): void {
     this.scheduler.mix(message);
-    if (this.lines.length < maxLines) {
+    if (this.lines.length < maxLinesPerValidator * this.validators.length) {
       this.lines.push(`${(this.scheduler.nowMs / 1_000).toFixed(3)} s  ${message}`);
     }
   }
@@ -347,10 +376,15 @@ export class World {
     return keys;
   }
 
-  #publish(subject: string, message: string): unknown {
+  #publish(input: Input): unknown {
+    const subject = String(input['Subject']);
     this.#checkOutput(subject);
-    this.#checkOutput(message);
-    this.notices.push(subject);
+    this.#checkOutput(String(input['Message']));
+    const typed = input['MessageAttributes'] as Record<string, { StringValue: string }>;
+    const attributes = Object.fromEntries(
+      Object.entries(typed).map(([name, { StringValue }]) => [name, StringValue]),
+    );
+    this.published.push({ atMs: this.scheduler.nowMs, subject, attributes });
     this.log(`People are told: ${subject}.`);
     return { MessageId: '1' };
   }
@@ -386,7 +420,8 @@ export class World {
   async #invoke(execution: Execution, call: TaskCall): Promise<TaskReply> {
     this.#onState(execution, call.state);
     if (this.#engine.paused) await this.#awaitEngine();
-    const reply = await runTask(this, call, (subject, message) => this.#publish(subject, message));
+    if (this.#timing) await this.#timing.awaitTransition();
+    const reply = await runTask(this, call, (input) => this.#publish(input));
     if (this.#engine.paused) await this.#awaitEngine();
     return reply;
   }
