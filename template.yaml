@@ -4972,14 +4972,27 @@ Resources:
             Action: dynamodb:GetItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringEquals:
+              ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  - lease#${aws:PrincipalTag/baton-validator}
-                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator: 'false'
-                aws:PrincipalTag/baton-node: 'false'
+                  - lease#${aws:PrincipalTag/baton-validator, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-2, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-3, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-4, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-5, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-6, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-7, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-8, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-9, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-10, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-11, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-12, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-13, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-14, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-15, '!'}
+                  - lease#${aws:PrincipalTag/baton-validator-16, '!'}
+                  - node#*#${aws:PrincipalTag/baton-node}
+              ForAllValues:StringNotLike: { dynamodb:LeadingKeys: '*#!*' }
+              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-node: 'false' }
           - Sid: Report
             Effect: Allow
             Action: dynamodb:PutItem
@@ -4987,83 +5000,41 @@ Resources:
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-2, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-2, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-3, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-3, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-4, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-4, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-5, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-5, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-6, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-6, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-7, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-7, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-8, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-8, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-9, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-9, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-10, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-10, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-11, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-11, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-12, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-12, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-13, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-13, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-14, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-14, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-15, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-15, '!'}#${aws:PrincipalTag/baton-node}#*
+                  - node#${aws:PrincipalTag/baton-validator-16, '!'}#${aws:PrincipalTag/baton-node}
+                  - node#${aws:PrincipalTag/baton-validator-16, '!'}#${aws:PrincipalTag/baton-node}#*
                   - bell
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Read2
-            Effect: Allow
-            Action: dynamodb:GetItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringEquals:
-                dynamodb:LeadingKeys:
-                  - lease#${aws:PrincipalTag/baton-validator-2}
-                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator-2: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Report2
-            Effect: Allow
-            Action: dynamodb:PutItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys:
-                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#*
-              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          - Sid: Read3
-            Effect: Allow
-            Action: dynamodb:GetItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringEquals:
-                dynamodb:LeadingKeys:
-                  - lease#${aws:PrincipalTag/baton-validator-3}
-                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator-3: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Report3
-            Effect: Allow
-            Action: dynamodb:PutItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys:
-                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#*
-              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          - Sid: Read4
-            Effect: Allow
-            Action: dynamodb:GetItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringEquals:
-                dynamodb:LeadingKeys:
-                  - lease#${aws:PrincipalTag/baton-validator-4}
-                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator-4: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Report4
-            Effect: Allow
-            Action: dynamodb:PutItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys:
-                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
-                  - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#*
-              'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              ForAllValues:StringNotLike: { dynamodb:LeadingKeys: '*#!*' }
+              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-node: 'false', dynamodb:Attributes: 'false' }
 
   GateNodePolicy:
     Type: AWS::IAM::ManagedPolicy
@@ -5074,6 +5045,17 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
+          - Sid: OnlyClaimFields
+            Effect: Deny
+            Action: dynamodb:UpdateItem
+            Resource: !GetAtt LeaseTable.Arn
+            Condition:
+              ForAnyValue:StringNotEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
+          - Sid: NeedFields
+            Effect: Deny
+            Action: dynamodb:UpdateItem
+            Resource: !GetAtt LeaseTable.Arn
+            Condition: { 'Null': { dynamodb:Attributes: 'true' } }
           - Sid: Member
             Effect: Allow
             Action: dynamodb:GetItem
@@ -5081,111 +5063,81 @@ Resources:
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  - member#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
-                  - member#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
-                  - arbiter#${aws:PrincipalTag/baton-validator}
-                  - arbiter#${aws:PrincipalTag/baton-validator}#*
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator: 'false'
-                aws:PrincipalTag/baton-node: 'false'
+                  - member#${aws:PrincipalTag/baton-validator, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-2, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-2, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-3, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-3, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-4, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-4, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-5, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-5, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-6, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-6, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-7, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-7, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-8, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-8, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-9, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-9, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-10, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-10, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-11, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-11, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-12, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-12, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-13, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-13, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-14, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-14, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-15, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-15, '!'}#${aws:PrincipalTag/baton-node}#table
+                  - member#${aws:PrincipalTag/baton-validator-16, '!'}#${aws:PrincipalTag/baton-node}
+                  - member#${aws:PrincipalTag/baton-validator-16, '!'}#${aws:PrincipalTag/baton-node}#table
+              ForAllValues:StringNotLike: { dynamodb:LeadingKeys: '*#!*' }
+              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-node: 'false' }
           - Sid: Claim
             Effect: Allow
-            Action: dynamodb:UpdateItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator}', 'arbiter#${aws:PrincipalTag/baton-validator}#*' ]
-              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Member2
-            Effect: Allow
-            Action: dynamodb:GetItem
+            Action: [ dynamodb:GetItem, dynamodb:UpdateItem ]
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  - member#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
-                  - member#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
-                  - arbiter#${aws:PrincipalTag/baton-validator-2}
-                  - arbiter#${aws:PrincipalTag/baton-validator-2}#*
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator-2: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Claim2
-            Effect: Allow
-            Action: dynamodb:UpdateItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator-2}', 'arbiter#${aws:PrincipalTag/baton-validator-2}#*' ]
-              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator-2: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Member3
-            Effect: Allow
-            Action: dynamodb:GetItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys:
-                  - member#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
-                  - member#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
-                  - arbiter#${aws:PrincipalTag/baton-validator-3}
-                  - arbiter#${aws:PrincipalTag/baton-validator-3}#*
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator-3: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Claim3
-            Effect: Allow
-            Action: dynamodb:UpdateItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator-3}', 'arbiter#${aws:PrincipalTag/baton-validator-3}#*' ]
-              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator-3: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Member4
-            Effect: Allow
-            Action: dynamodb:GetItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys:
-                  - member#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
-                  - member#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
-                  - arbiter#${aws:PrincipalTag/baton-validator-4}
-                  - arbiter#${aws:PrincipalTag/baton-validator-4}#*
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                aws:PrincipalTag/baton-validator-4: 'false'
-                aws:PrincipalTag/baton-node: 'false'
-          - Sid: Claim4
-            Effect: Allow
-            Action: dynamodb:UpdateItem
-            Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike:
-                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator-4}', 'arbiter#${aws:PrincipalTag/baton-validator-4}#*' ]
-              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
-              'Null':
-                dynamodb:LeadingKeys: 'false'
-                dynamodb:Attributes: 'false'
-                aws:PrincipalTag/baton-validator-4: 'false'
-                aws:PrincipalTag/baton-node: 'false'
+                  - arbiter#${aws:PrincipalTag/baton-validator, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-2, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-2, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-3, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-3, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-4, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-4, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-5, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-5, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-6, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-6, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-7, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-7, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-8, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-8, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-9, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-9, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-10, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-10, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-11, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-11, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-12, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-12, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-13, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-13, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-14, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-14, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-15, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-15, '!'}#*
+                  - arbiter#${aws:PrincipalTag/baton-validator-16, '!'}
+                  - arbiter#${aws:PrincipalTag/baton-validator-16, '!'}#*
+              ForAllValues:StringNotLike: { dynamodb:LeadingKeys: '*#!*' }
+              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-node: 'false' }
 
   SigningNodePolicy:
     Type: AWS::IAM::ManagedPolicy
@@ -5206,40 +5158,27 @@ Resources:
             Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
             Condition:
               StringEquals:
-                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator}
+                aws:ResourceTag/baton-validator:
+                  - ${aws:PrincipalTag/baton-validator, '!'}
+                  - ${aws:PrincipalTag/baton-validator-2, '!'}
+                  - ${aws:PrincipalTag/baton-validator-3, '!'}
+                  - ${aws:PrincipalTag/baton-validator-4, '!'}
+                  - ${aws:PrincipalTag/baton-validator-5, '!'}
+                  - ${aws:PrincipalTag/baton-validator-6, '!'}
+                  - ${aws:PrincipalTag/baton-validator-7, '!'}
+                  - ${aws:PrincipalTag/baton-validator-8, '!'}
+                  - ${aws:PrincipalTag/baton-validator-9, '!'}
+                  - ${aws:PrincipalTag/baton-validator-10, '!'}
+                  - ${aws:PrincipalTag/baton-validator-11, '!'}
+                  - ${aws:PrincipalTag/baton-validator-12, '!'}
+                  - ${aws:PrincipalTag/baton-validator-13, '!'}
+                  - ${aws:PrincipalTag/baton-validator-14, '!'}
+                  - ${aws:PrincipalTag/baton-validator-15, '!'}
+                  - ${aws:PrincipalTag/baton-validator-16, '!'}
                 kms:SigningAlgorithm: ED25519_SHA_512
                 kms:MessageType: RAW
-              'Null': { aws:PrincipalTag/baton-validator: 'false', aws:PrincipalTag/baton-node: 'false' }
-          - Sid: Sign2
-            Effect: Allow
-            Action: kms:Sign
-            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
-            Condition:
-              StringEquals:
-                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator-2}
-                kms:SigningAlgorithm: ED25519_SHA_512
-                kms:MessageType: RAW
-              'Null': { aws:PrincipalTag/baton-validator-2: 'false', aws:PrincipalTag/baton-node: 'false' }
-          - Sid: Sign3
-            Effect: Allow
-            Action: kms:Sign
-            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
-            Condition:
-              StringEquals:
-                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator-3}
-                kms:SigningAlgorithm: ED25519_SHA_512
-                kms:MessageType: RAW
-              'Null': { aws:PrincipalTag/baton-validator-3: 'false', aws:PrincipalTag/baton-node: 'false' }
-          - Sid: Sign4
-            Effect: Allow
-            Action: kms:Sign
-            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
-            Condition:
-              StringEquals:
-                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator-4}
-                kms:SigningAlgorithm: ED25519_SHA_512
-                kms:MessageType: RAW
-              'Null': { aws:PrincipalTag/baton-validator-4: 'false', aws:PrincipalTag/baton-node: 'false' }
+              StringNotEquals: { aws:ResourceTag/baton-validator: '!' }
+              'Null': { aws:PrincipalTag/baton-node: 'false' }
 
   InstallBucket:
     Type: AWS::S3::Bucket
@@ -6905,6 +6844,7 @@ Outputs:
     Condition: Home
     Description: Attach it to the role of each node, and tag that role with baton-node and baton-validator.
     Value: !Ref NodePolicy
+  ValidatorsPerMachine: { Condition: Home, Description: How many validators the tags of one node role can name., Value: '16' }
   GateNodePolicyArn:
     Condition: Home
     Description: Attach it, in addition to NodePolicy, to the role of each node of a validator with custody gate.

@@ -21,7 +21,13 @@ import { listChainDifferences } from './chain-differences.ts';
 import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } from './entries.ts';
 import { type GuardFile, readGuardFile } from './guard-file.ts';
 import { buildGuardJob, uploadFile, runJob } from './installer.ts';
-import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from './node-role.ts';
+import {
+  addToRole,
+  hasOwnRole,
+  getPolicyArns,
+  getNodeRole,
+  requireRoomInRoles,
+} from './node-role.ts';
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
 import { setupFailed, pollUntil, runStep } from './step.ts';
 import type { JsonOutput } from '../json/index.ts';
@@ -236,6 +242,9 @@ export const addNodes = async (
   );
   const plan = sites.map((site) => describeSite(admin, site));
   for (const entry of entries) plan.push(await describePlan(admin, entry));
+  await runStep(admin, 'Counting the validators of each machine', () =>
+    requireRoomInRoles(admin, entries),
+  );
   for (const line of plan) context.output.progress(`+ ${line}`);
   for (const entry of entries) {
     const fields = listChainDifferences(entry.config, entry.guard['chain']);

@@ -1,6 +1,7 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { hasPrincipal } from '../../core/config/draft.ts';
+import { hasId, hasPrincipal } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
+import { maxValidatorsPerMachine } from '../../core/guard/machine-limit.ts';
 import { listPolicyOutputs } from '../init/next-steps.ts';
 import { type Admin, splitCommas } from './admin.ts';
 import { loadTemplate } from './ejected.ts';
@@ -11,8 +12,8 @@ import { setupFailed } from './step.ts';
  * Manages a node's role in the home account. Each machine has its own stack of the `node` template.
  */
 
-/** NodePolicy supports this many validator tags. */
-const maxValidators = 4;
+/** The policies of a stack without the output ValidatorsPerMachine read this many tags. */
+const maxValidatorsOfOlderStack = 4;
 
 const stackName = ({ home }: Admin, { id }: NodeConfig): string => `${home.stack}-node-${id}`;
 
@@ -45,18 +46,45 @@ export const getPolicyArns = ({ stack }: Admin, config: ValidatorConfig): string
     );
   });
 
+const requireWithinLimit = (
+  { stack, home }: Admin,
+  node: NodeConfig,
+  validators: ReadonlySet<string>,
+): void => {
+  const max = Number(stack.outputs['ValidatorsPerMachine'] ?? maxValidatorsOfOlderStack);
+  if (validators.size <= max) return;
+  throw setupFailed(
+    `${node.name} would serve ${validators.size} validators (${[...validators].join(', ')}), but stack ${home.stack} allows at most ${max} on one machine`,
+    validators.size <= maxValidatorsPerMachine
+      ? `Raise the limit to ${maxValidatorsPerMachine} with: baton upgrade.`
+      : 'Use another machine, or take a validator off this one with baton node remove.',
+  );
+};
+
+/**
+ * Checks every machine before the first one is changed.
+ * @throws BatonError SetupFailed if a role cannot name all of its machine's validators.
+ */
+export const requireRoomInRoles = async (
+  admin: Admin,
+  entries: readonly NodeEntry[],
+): Promise<void> => {
+  const managed = entries.filter(({ node }) => hasId(node) && !hasOwnRole(admin, node));
+  for (const [id, { node }] of new Map(managed.map((entry) => [entry.node.id, entry]))) {
+    const deployed = await admin.at().stacks.read(stackName(admin, node));
+    const added = managed.filter((entry) => entry.node.id === id).map(({ config }) => config.id);
+    const present = splitCommas(deployed?.parameters['Validators']);
+    requireWithinLimit(admin, node, new Set([...present, ...added]));
+  }
+};
+
 export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Promise<void> => {
   const { stacks } = admin.at();
   const { account, region } = admin.at(node);
   const { NodeRolePrefix, PermissionsBoundaryArn } = admin.stack.parameters;
   const before = (await stacks.read(stackName(admin, node)))?.parameters ?? {};
   const validators = new Set([...splitCommas(before['Validators']), config.id]);
-  if (validators.size > maxValidators) {
-    throw setupFailed(
-      `${node.name} serves ${before['Validators']} already, and at most ${maxValidators} fit`,
-      'Name another machine.',
-    );
-  }
+  requireWithinLimit(admin, node, validators);
   const policies = new Set([...splitCommas(before['PolicyArns']), ...getPolicyArns(admin, config)]);
   await stacks.deploy(stackName(admin, node), loadTemplate(admin.ejected.folder, 'node'), {
     NodeId: node.id,

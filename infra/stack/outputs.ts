@@ -1,11 +1,12 @@
+import { maxValidatorsPerMachine } from '../../core/guard/machine-limit.ts';
 import type { ConditionName } from './conditions.ts';
 import { getArn, ref, sub } from './helpers/cloudformation.ts';
-import type { Intrinsic } from './helpers/values.ts';
+import type { Intrinsic, Text } from './helpers/values.ts';
 
 type Output = {
   readonly Condition?: ConditionName;
   readonly Description: string;
-  readonly Value: Intrinsic;
+  readonly Value: Text;
 };
 
 const approvalsUrl = 'https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}';
@@ -86,6 +87,11 @@ export const outputs: Readonly<Record<string, Output>> = {
       'Attach it to the role of each node, and tag that role with baton-node and ' +
       'baton-validator.',
     Value: ref('NodePolicy'),
+  },
+  ValidatorsPerMachine: {
+    Condition: 'Home',
+    Description: 'How many validators the tags of one node role can name.',
+    Value: String(maxValidatorsPerMachine),
   },
   GateNodePolicyArn: {
     Condition: 'Home',

@@ -17,8 +17,8 @@ Parameters:
     AllowedPattern: '^[a-z]{2}(-[a-z]+){1,2}-\d$'
   Validators:
     Type: String
-    Description: One to four validators that the node serves, separated by commas.
-    AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,3}$'
+    Description: One to 16 validators that the node serves, separated by commas.
+    AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,15}$'
   PolicyArns:
     Type: CommaDelimitedList
     Description: NodePolicyArn of the home stack; with custody gate also GateNodePolicyArn, and SigningNodePolicyArn for a key in KMS.
@@ -38,9 +38,21 @@ Parameters:
 Conditions:
   HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, '']]
   IsHybrid: !Equals [!Select [0, !Split ['-', !Ref NodeId]], mi]
-  HasValidator2: !Not [!Equals [!Select [1, !Split [',', !Sub '${Validators},,,']], '']]
-  HasValidator3: !Not [!Equals [!Select [2, !Split [',', !Sub '${Validators},,,']], '']]
-  HasValidator4: !Not [!Equals [!Select [3, !Split [',', !Sub '${Validators},,,']], '']]
+  HasValidator2: !Not [!Equals [!Select [1, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator3: !Not [!Equals [!Select [2, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator4: !Not [!Equals [!Select [3, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator5: !Not [!Equals [!Select [4, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator6: !Not [!Equals [!Select [5, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator7: !Not [!Equals [!Select [6, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator8: !Not [!Equals [!Select [7, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator9: !Not [!Equals [!Select [8, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator10: !Not [!Equals [!Select [9, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator11: !Not [!Equals [!Select [10, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator12: !Not [!Equals [!Select [11, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator13: !Not [!Equals [!Select [12, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator14: !Not [!Equals [!Select [13, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator15: !Not [!Equals [!Select [14, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
+  HasValidator16: !Not [!Equals [!Select [15, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']], '']]
 
 Resources:
   NodeRole:
@@ -65,7 +77,19 @@ Resources:
       # The tags determine which table items the node may read and write. The machine's own account cannot change them.
       Tags:
         - { Key: baton-node, Value: !Ref NodeId }
-        - { Key: baton-validator, Value: !Select [0, !Split [',', !Sub '${Validators},,,']] }
-        - !If [HasValidator2, { Key: baton-validator-2, Value: !Select [1, !Split [',', !Sub '${Validators},,,']] }, !Ref AWS::NoValue]
-        - !If [HasValidator3, { Key: baton-validator-3, Value: !Select [2, !Split [',', !Sub '${Validators},,,']] }, !Ref AWS::NoValue]
-        - !If [HasValidator4, { Key: baton-validator-4, Value: !Select [3, !Split [',', !Sub '${Validators},,,']] }, !Ref AWS::NoValue]
+        - { Key: baton-validator, Value: !Select [0, !Split [',', !Ref Validators]] }
+        - !If [HasValidator2, { Key: baton-validator-2, Value: !Select [1, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator3, { Key: baton-validator-3, Value: !Select [2, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator4, { Key: baton-validator-4, Value: !Select [3, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator5, { Key: baton-validator-5, Value: !Select [4, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator6, { Key: baton-validator-6, Value: !Select [5, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator7, { Key: baton-validator-7, Value: !Select [6, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator8, { Key: baton-validator-8, Value: !Select [7, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator9, { Key: baton-validator-9, Value: !Select [8, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator10, { Key: baton-validator-10, Value: !Select [9, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator11, { Key: baton-validator-11, Value: !Select [10, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator12, { Key: baton-validator-12, Value: !Select [11, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator13, { Key: baton-validator-13, Value: !Select [12, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator14, { Key: baton-validator-14, Value: !Select [13, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator15, { Key: baton-validator-15, Value: !Select [14, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]
+        - !If [HasValidator16, { Key: baton-validator-16, Value: !Select [15, !Split [',', !Sub '${Validators},,,,,,,,,,,,,,,']] }, !Ref AWS::NoValue]

@@ -1,58 +1,52 @@
 /**
  * The policies for a node's own role, and the bucket from which nodes install their guard. The role
- * carries the tags `baton-node` (its i-… or mi-… id) and `baton-validator`.
+ * carries the tags `baton-node` (its i-… or mi-… id), `baton-validator`, `baton-validator-2` and
+ * so on.
  */
+import { maxValidatorsPerMachine } from '../../../core/guard/machine-limit.ts';
 import { arn, getArn, partitionArn, stack, type Resources } from '../helpers/cloudformation.ts';
-import { allow, deny, managedPolicy, present, type Statement } from '../helpers/iam.ts';
+import { allow, deny, managedPolicy, present, type PolicyCondition } from '../helpers/iam.ts';
 import { describeTable, parameterArnInAnyRegion, signingKeyArns } from '../helpers/statements.ts';
 
 const nodeTag = 'aws:PrincipalTag/baton-node';
 const node = '${' + nodeTag + '}';
 
-/** One of the up to four validators that a node can serve. */
-interface Slot {
-  readonly sidSuffix: string;
-  /** The condition key of the tag that names the validator. */
-  readonly tag: string;
-  /** That tag's value, as a policy variable. */
-  readonly validator: string;
-}
-
 /**
- * Each slot needs its own statements, because a missing tag disables every statement that uses it.
+ * The default for a missing tag. Without one, IAM may ignore the whole statement, and a statement for
+ * each tag would not fit. No tag's value and no validator's id can contain this character.
  */
-const slots = ['', '2', '3', '4'].map((sidSuffix): Slot => {
-  const tag = `aws:PrincipalTag/baton-validator${sidSuffix && `-${sidSuffix}`}`;
-  return { sidSuffix, tag, validator: '${' + tag + '}' };
+const unset = '!';
+
+/** The validators that a role's tags name, as policy variables. */
+const validators = Array.from({ length: maxValidatorsPerMachine }, (_, index) => {
+  const suffix = index === 0 ? '' : `-${index + 1}`;
+  return '${' + `aws:PrincipalTag/baton-validator${suffix}, '${unset}'` + '}';
 });
 
 const leaseTable = getArn('LeaseTable');
 
-const readLease = ({ sidSuffix, tag, validator }: Slot): Statement =>
-  allow(`Read${sidSuffix}`, 'dynamodb:GetItem', leaseTable, {
-    'ForAllValues:StringEquals': {
-      'dynamodb:LeadingKeys': [`lease#${validator}`, `node#${validator}#${node}`],
-    },
-    Null: present('dynamodb:LeadingKeys', tag, nodeTag),
-  });
+const leaseKeys = validators.map((validator) => `lease#${validator}`);
+/** A report, and its side items such as #table and #client. */
+const reportKeys = validators.flatMap((validator) => [
+  `node#${validator}#${node}`,
+  `node#${validator}#${node}#*`,
+]);
+const memberKeys = validators.map((validator) => `member#${validator}#${node}`);
+const arbiterKeys = validators.flatMap((validator) => [
+  `arbiter#${validator}`,
+  `arbiter#${validator}#*`,
+]);
 
-const writeReport = ({ sidSuffix, tag, validator }: Slot): Statement => {
-  const report = `node#${validator}#${node}`;
-  // The items #table, #client and #keys, which would not fit into the policy by name.
-  const keys = [report, `${report}#*`];
-  const required = ['dynamodb:LeadingKeys', 'dynamodb:Attributes'];
-  // Only the first slot checks that the tags exist; more checks would not fit into the policy. In
-  // the other slots every key contains both tags, so a role that lacks one matches no key.
-  if (sidSuffix === '') {
-    required.push(tag, nodeTag);
-    // The wake-up signal, shared by all nodes. Writing it only makes Watch probe sooner.
-    keys.push('bell');
-  }
-  return allow(`Report${sidSuffix}`, 'dynamodb:PutItem', leaseTable, {
-    'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': keys },
-    Null: present(...required),
-  });
-};
+/** Matches only these items, and none that a missing tag's default names. */
+const onlyItems = (keys: readonly string[], ...required: readonly string[]): PolicyCondition => ({
+  'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': keys },
+  'ForAllValues:StringNotLike': { 'dynamodb:LeadingKeys': `*#${unset}*` },
+  Null: present('dynamodb:LeadingKeys', nodeTag, ...required),
+});
+
+const withOtherAttributes = (attributes: readonly string[]): PolicyCondition => ({
+  'ForAnyValue:StringNotEquals': { 'dynamodb:Attributes': attributes },
+});
 
 const reportAttributes = [
   'pk',
@@ -81,36 +75,7 @@ const reportAttributes = [
   'client',
 ];
 
-const useArbiter = ({ sidSuffix, tag, validator }: Slot): Statement[] => {
-  const member = `member#${validator}#${node}`;
-  const arbiterKeys = [`arbiter#${validator}`, `arbiter#${validator}#*`];
-  return [
-    allow(`Member${sidSuffix}`, 'dynamodb:GetItem', leaseTable, {
-      'ForAllValues:StringLike': {
-        'dynamodb:LeadingKeys': [member, `${member}#table`, ...arbiterKeys],
-      },
-      Null: present('dynamodb:LeadingKeys', tag, nodeTag),
-    }),
-    allow(`Claim${sidSuffix}`, 'dynamodb:UpdateItem', leaseTable, {
-      'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': arbiterKeys },
-      'ForAllValues:StringEquals': {
-        'dynamodb:Attributes': ['pk', 'phase', 'watermark', 'claimed', 'attempt', 'version'],
-      },
-      Null: present('dynamodb:LeadingKeys', 'dynamodb:Attributes', tag, nodeTag),
-    }),
-  ];
-};
-
-/** A key signs only for the validator that its tag names, and only raw Ed25519 messages. */
-const signWithKms = ({ sidSuffix, tag, validator }: Slot): Statement =>
-  allow(`Sign${sidSuffix}`, 'kms:Sign', signingKeyArns, {
-    StringEquals: {
-      'aws:ResourceTag/baton-validator': validator,
-      'kms:SigningAlgorithm': 'ED25519_SHA_512',
-      'kms:MessageType': 'RAW',
-    },
-    Null: present(tag, nodeTag),
-  });
+const claimAttributes = ['pk', 'phase', 'watermark', 'claimed', 'attempt', 'version'];
 
 export const nodes = {
   // A node can write only its own report, so a compromised node can lie only about itself. The
@@ -132,12 +97,22 @@ export const nodes = {
       deny('NeverMeasure', 'cloudwatch:PutMetricData', '*', {
         StringEquals: { 'cloudwatch:namespace': 'Baton' },
       }),
-      // One list for all four Report statements, because four copies would not fit into the policy.
-      deny('OnlyGuardFields', 'dynamodb:PutItem', leaseTable, {
-        'ForAnyValue:StringNotEquals': { 'dynamodb:Attributes': reportAttributes },
-      }),
+      deny(
+        'OnlyGuardFields',
+        'dynamodb:PutItem',
+        leaseTable,
+        withOtherAttributes(reportAttributes),
+      ),
       describeTable,
-      ...slots.flatMap((slot) => [readLease(slot), writeReport(slot)]),
+      // A second list of the reports would not fit. The wildcard adds only what this node wrote itself.
+      allow('Read', 'dynamodb:GetItem', leaseTable, onlyItems([...leaseKeys, `node#*#${node}`])),
+      // `bell` is the wake-up signal that all nodes share. Writing it only makes Watch probe sooner.
+      allow(
+        'Report',
+        'dynamodb:PutItem',
+        leaseTable,
+        onlyItems([...reportKeys, 'bell'], 'dynamodb:Attributes'),
+      ),
     ],
   }),
   // For active-active signing (`custody: gate`), in addition to NodePolicy.
@@ -145,7 +120,30 @@ export const nodes = {
     condition: 'Home',
     name: 'gate-node',
     description: 'A node of Baton whose signer asks the arbiter before each signature.',
-    statements: slots.flatMap(useArbiter),
+    statements: [
+      // The arbiters' keys fit only once, so reads and claims share them, and denials limit a claim.
+      deny(
+        'OnlyClaimFields',
+        'dynamodb:UpdateItem',
+        leaseTable,
+        withOtherAttributes(claimAttributes),
+      ),
+      deny('NeedFields', 'dynamodb:UpdateItem', leaseTable, {
+        Null: { 'dynamodb:Attributes': 'true' },
+      }),
+      allow(
+        'Member',
+        'dynamodb:GetItem',
+        leaseTable,
+        onlyItems(memberKeys.flatMap((key) => [key, `${key}#table`])),
+      ),
+      allow(
+        'Claim',
+        ['dynamodb:GetItem', 'dynamodb:UpdateItem'],
+        leaseTable,
+        onlyItems(arbiterKeys),
+      ),
+    ],
   }),
   // For a validator whose key is in KMS, in addition to both policies above.
   SigningNodePolicy: managedPolicy({
@@ -154,7 +152,16 @@ export const nodes = {
     description: 'A node of Baton whose signer signs with a key in KMS.',
     statements: [
       allow('SeeSigningKeys', 'kms:GetPublicKey', signingKeyArns),
-      ...slots.map(signWithKms),
+      // A key signs only for the validator that its tag names, and only raw Ed25519 messages.
+      allow('Sign', 'kms:Sign', signingKeyArns, {
+        StringEquals: {
+          'aws:ResourceTag/baton-validator': validators,
+          'kms:SigningAlgorithm': 'ED25519_SHA_512',
+          'kms:MessageType': 'RAW',
+        },
+        StringNotEquals: { 'aws:ResourceTag/baton-validator': unset },
+        Null: present(nodeTag),
+      }),
     ],
   }),
 

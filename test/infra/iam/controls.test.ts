@@ -190,7 +190,7 @@ test('every kind of condition in the template has a control', () => {
   );
   const held = new Set(controls.map(([, { removed }]) => removed.replace('Null of ', '')));
   // A missing tag already disables its statement, so the Null check only makes that explicit.
-  const redundantNullChecks = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
+  const redundantNullChecks = /^aws:PrincipalTag\/baton-node$/;
   expect([...kinds].filter((key) => !held.has(key) && !redundantNullChecks.test(key))).toEqual([]);
-  expect(kinds.size).toBe(38);
+  expect(kinds.size).toBe(34);
 });

@@ -12,8 +12,10 @@ import { Command } from '../../../adapters/aws/ssm-command.ts';
 import { Stacks } from '../../../adapters/aws/stacks.ts';
 import { setUpNodes } from '../../../cli/node/add.ts';
 import type { Admin, AdminSite } from '../../../cli/node/admin.ts';
-import { chooseNodes } from '../../../cli/node/entries.ts';
+import { chooseNodes, type NodeEntry } from '../../../cli/node/entries.ts';
+import { addToRole, removeFromRole, requireRoomInRoles } from '../../../cli/node/node-role.ts';
 import { deploySite, machineRole } from '../../../cli/node/sites.ts';
+import { validatorId } from '../../../core/safety/ids.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';
 import { type Call, rootArn, ServiceError, startAwsServer } from '../../../local/aws/server.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
@@ -97,7 +99,10 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
     home: { ...homeSite, stack: 'baton', partition: 'aws', externalId: 'id' },
     stack: {
       parameters: { NodeRolePrefix: 'baton-node-', PermissionsBoundaryArn: '' },
-      outputs: { NodePolicyArn: `arn:aws:iam::${homeSite.account}:policy/node` },
+      outputs: {
+        NodePolicyArn: `arn:aws:iam::${homeSite.account}:policy/node`,
+        ValidatorsPerMachine: '16',
+      },
     },
     table: { table: 'baton' },
     ejected: { folder: infra, release: 'new', guardArchive: async () => Buffer.from('guard') },
@@ -126,7 +131,15 @@ const setUp = async (onCall: (call: Call, nowMs: number) => void = () => undefin
     );
   };
   const getMinute = (id: string): number => Math.floor((installedAtMs.get(id) ?? NaN) / minuteMs);
-  return { add, admin, site, clock, lines, inventory, unreachable, getMinute };
+  /** Amber as a node of hub-1 to hub-COUNT. */
+  const listEntries = async (count: number): Promise<NodeEntry[]> => {
+    const [entry] = (await chooseNodes(['amber'], { file })) as [NodeEntry];
+    return Array.from({ length: count }, (_, index) => ({
+      ...entry,
+      config: { ...entry.config, id: validatorId.parse(`hub-${index + 1}`) },
+    }));
+  };
+  return { add, listEntries, admin, site, clock, lines, inventory, unreachable, getMinute };
 };
 
 test('agents that sleep for 30 minutes are awaited together, after the restart command is shown', async () => {
@@ -153,6 +166,35 @@ test('a restarted agent gets its guard at once, although an earlier machine neve
   });
   expect(getMinute(birch)).toBe(0);
   expect(Math.floor(clock.monotonicMs() / minuteMs)).toBe(31);
+});
+
+test('a machine takes 16 validators, and a 17th only after one has left', async () => {
+  const { admin, listEntries } = await setUp();
+  const entries = await listEntries(17);
+  const first = entries[0] as NodeEntry;
+  const last = entries.pop() as NodeEntry;
+  await requireRoomInRoles(admin, entries);
+  for (const entry of entries) await addToRole(admin, entry);
+  await requireRoomInRoles(admin, entries);
+  const refusal = {
+    code: 'SetupFailed',
+    message: expect.stringMatching(/^amber would serve 17 validators .* at most 16 on/) as string,
+    fix: expect.stringContaining('Use another machine') as string,
+  };
+  await expect(requireRoomInRoles(admin, [last])).rejects.toMatchObject(refusal);
+  await expect(addToRole(admin, last)).rejects.toMatchObject(refusal);
+  expect(await removeFromRole(admin, first)).toHaveLength(15);
+  await addToRole(admin, last);
+});
+
+test('a stack whose policies read four tags refuses a fifth validator, and names the upgrade', async () => {
+  const { admin, listEntries } = await setUp();
+  const older = { ...admin, stack: { ...admin.stack, outputs: {} } };
+  await requireRoomInRoles(older, await listEntries(4));
+  await expect(requireRoomInRoles(older, await listEntries(5))).rejects.toMatchObject({
+    message: expect.stringContaining('at most 4 on one machine') as string,
+    fix: expect.stringContaining('baton upgrade') as string,
+  });
 });
 
 test('an activation waits until SSM knows the new role', async () => {
