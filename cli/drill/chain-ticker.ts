@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { programFile } from '../../adapters/os/installation.ts';
 import { Ledger } from '../../local/ticker/ledger.ts';
@@ -10,8 +11,6 @@ import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
 
 /** The ticker chain under the generic systemd driver. It needs only Node. */
 
-const tickerDir = join(import.meta.dirname, '..', '..', 'local', 'ticker');
-const unitName = 'tickd.service';
 const evidenceHeights = 8;
 const pollMs = durationMs(50);
 const maxPolls = 2_000;
@@ -44,12 +43,16 @@ const collectFindings = (
 
 export interface TickerView {
   readonly view: ChainView;
+  readonly ledger: Ledger;
   readonly seed: Buffer;
   /** The endpoint that the nodes' daemons query and send their signatures to. */
   readonly url: string;
 }
 
-export const createTickerView = async (clock: Clock): Promise<TickerView> => {
+export const createTickerView = async (
+  clock: Clock,
+  unitName = 'tickd.service',
+): Promise<TickerView> => {
   const ledger = new Ledger({ clock });
   const urls = await ledger.start(3);
   const seed = createHash('sha256').update(randomHex(32)).digest();
@@ -85,12 +88,29 @@ export const createTickerView = async (clock: Clock): Promise<TickerView> => {
     },
     close: () => ledger.close(),
   };
-  return { view, seed, url: urls[2] ?? '' };
+  return { view, ledger, seed, url: urls[2] ?? '' };
 };
 
-export const createTickerChain = async (clock: Clock): Promise<DrillChain> => {
-  const { view, seed, url } = await createTickerView(clock);
-  const getDataDir = (node: DrillNode): string => join(node.sandbox.root, 'var', 'tick');
+/** Lets a node follow the chain: `file` always holds what its health command prints. */
+const followChain = (ledger: Ledger, file: string): void => {
+  const write = (): void => {
+    try {
+      writeFileSync(`${file}.new`, JSON.stringify({ synced: true, height: ledger.height }));
+      renameSync(`${file}.new`, file);
+    } catch (error) {
+      logFailure('Writing a node’s height', error);
+    }
+  };
+  write();
+  ledger.events.on('height', write);
+};
+
+/** @param unitName must differ between validators that share a machine. */
+export const createTickerChain = async (clock: Clock, unitName?: string): Promise<DrillChain> => {
+  const { view, ledger, seed, url } = await createTickerView(clock, unitName);
+  const getDataDir = (node: DrillNode): string =>
+    join(node.sandbox.root, 'var', 'tick', node.validator);
+  const getDataFile = (node: DrillNode, name: string): string => join(getDataDir(node), name);
   return {
     ...view,
     setUp: async (node, { withKey }) => {
@@ -108,12 +128,7 @@ export const createTickerChain = async (clock: Clock): Promise<DrillChain> => {
         TICK_KEY_DIR: keyDir,
         TICK_DIR: getDataDir(node),
       };
-      const tickctl = [
-        'env',
-        ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
-        process.execPath,
-        join(tickerDir, 'tickctl.mjs'),
-      ];
+      followChain(ledger, getDataFile(node, 'health'));
       return {
         unit: {
           argv: [process.execPath, programFile('local/ticker/tickd.ts')],
@@ -123,20 +138,21 @@ export const createTickerChain = async (clock: Clock): Promise<DrillChain> => {
         },
         guardChain: {
           kind: 'systemd',
-          healthCommand: [...tickctl, 'health'],
-          readinessCommand: [...tickctl, 'ready'],
-          watermarkCommand: [...tickctl, 'slot'],
+          // Not Node: each guard runs these twice a second or more, and there may be dozens.
+          healthCommand: ['cat', getDataFile(node, 'health')],
+          readinessCommand: ['sh', '-c', 'kill -0 "$(cat "$0")"', getDataFile(node, 'ready')],
+          watermarkCommand: ['cat', getDataFile(node, 'slot')],
           stateCheckCommand: null,
         },
         alwaysRuns: false,
       };
     },
     breakProcess: async (node) => {
-      node.sandbox.write('var/tick/broken', '');
-      await node.sandbox.killUnit(unitName);
+      writeFileSync(getDataFile(node, 'broken'), '');
+      await node.sandbox.killUnit(view.unitName);
     },
     repair: (node) => {
-      rmSync(join(getDataDir(node), 'broken'), { force: true });
+      rmSync(getDataFile(node, 'broken'), { force: true });
     },
   };
 };

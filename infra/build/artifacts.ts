@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { isPackage, root } from '../../adapters/os/installation.ts';
+import { isPackage, programFile, root } from '../../adapters/os/installation.ts';
 import { loadDeployment, type Artifacts, type Deployment } from '../../local/deployment.ts';
 import { findBundles, templateFile } from './built.ts';
 
@@ -36,6 +36,18 @@ export const buildArtifacts = async (
   const { bundleFunctions } = await import('./bundle.ts');
   const deployment = loadDeployment(templateFile, toStackParameters(options));
   return { deployment, bundles: await bundleFunctions(deployment.functions) };
+};
+
+/**
+ * The guard's entry file for a local fleet. A checkout bundles it into `dir`, because a guard that
+ * runs from source needs twice the memory and starts several times slower.
+ */
+export const buildLocalGuard = async (dir: string): Promise<string> => {
+  if (isPackage) return programFile('guard/main.ts');
+  const { bundleGuardScript } = await import('./bundle-guard.ts');
+  const file = join(dir, 'guard.mjs');
+  await bundleGuardScript(file);
+  return file;
 };
 
 /**

@@ -1,4 +1,4 @@
-import { build, type Plugin } from 'esbuild';
+import { build, stop, type Plugin } from 'esbuild';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -105,6 +105,13 @@ const bundle = async (
       : {}),
     logLevel: 'warning',
   });
+};
+
+/** Builds only the JavaScript file, which cannot sign for Ethereum. */
+export const bundleGuardScript = async (outfile: string): Promise<void> => {
+  await bundle(outfile, 'esm', formatVersion());
+  // An idle esbuild keeps its memory, over a gigabyte after the functions, until this process ends.
+  await stop();
 };
 
 /**

@@ -11,7 +11,7 @@ import { oldestNode } from './libraries.ts';
  */
 
 /** These modules need esbuild. The package contains their output and never loads them. */
-const checkoutOnly = /\/infra\/build\/(bundle|build-stack)\.ts$/;
+const checkoutOnly = /\/infra\/build\/(bundle|bundle-guard|build-stack)\.ts$/;
 
 const commonOptions = {
   absWorkingDir: root,
@@ -62,8 +62,10 @@ const bundleSources: Plugin = {
       contents: rewriteSource(path),
       loader: 'ts',
     }));
-    bundler.onResolve({ filter: /\/(bundle|build-stack)\.ts$/ }, ({ path, resolveDir }) =>
-      checkoutOnly.test(join(resolveDir, path)) ? { path, external: true } : undefined,
+    bundler.onResolve(
+      { filter: /\/(bundle|bundle-guard|build-stack)\.ts$/ },
+      ({ path, resolveDir }) =>
+        checkoutOnly.test(join(resolveDir, path)) ? { path, external: true } : undefined,
     );
   },
 };

@@ -49,7 +49,8 @@ interface Sandbox {
   job: Job | null;
 }
 
-const maxSandboxes = 8;
+/** Enough to fence 16 validators of a lost machine at once. */
+const maxSandboxes = 16;
 const maxQueue = 100;
 
 const readJson = async (request: IncomingMessage): Promise<unknown> => {

@@ -43,6 +43,33 @@ const here = import.meta.dirname;
 const readyMs = durationMs(30_000);
 const maxOutput = 100_000;
 
+/**
+ * Guards poll their units twice a second, and starting Node for that would take a core for every
+ * dozen of them. So the shell answers `show` if the supervisor has published all its properties.
+ */
+const systemctlScript = `#!/bin/sh
+show_published() {
+  . "$BATON_ROOT/run/units/$2"
+  if [ -e "$BATON_ROOT/etc/systemd/$2.masked" ]; then LoadState=masked
+  elif [ -e "$BATON_ROOT/etc/systemd/$2.json" ]; then LoadState=loaded
+  else LoadState=not-found; fi
+  IFS=, lines=
+  for name in $1; do
+    case $name in
+      ActiveState | SubState | NRestarts | LoadState) eval "value=\\$$name" ;;
+      Job | Result | ExecMainStatus) value= ;;
+      *) return 1 ;;
+    esac
+    lines="$lines$name=$value,"
+  done
+  printf '%s\\n' $lines
+}
+if [ "$# $1 $2" = '4 show -p' ] && [ -f "$BATON_ROOT/run/units/$4" ] && show_published "$3" "$4"; then
+  exit 0
+fi
+exec "${process.execPath}" "${join(here, 'systemctl.mjs')}" "$@"
+`;
+
 export class NodeSandbox implements LocalMachine {
   readonly root: string;
   readonly #options: SandboxOptions;
@@ -50,6 +77,7 @@ export class NodeSandbox implements LocalMachine {
   #supervisor: ChildProcess | null = null;
   /** The units that were started from outside, which start at boot. */
   readonly #enabled = new Set<string>();
+  #isPrepared = false;
   #powered = false;
   #destroyed = false;
   #frozen = false;
@@ -73,15 +101,15 @@ export class NodeSandbox implements LocalMachine {
     };
   }
 
+  /** Does nothing the second time, so each validator of a shared machine may call it. */
   async prepare(): Promise<void> {
+    if (this.#isPrepared) return;
+    this.#isPrepared = true;
     for (const folder of ['bin', 'etc/baton', 'etc/systemd', 'run/baton', 'var/lib/baton', 'log']) {
       mkdirSync(join(this.root, folder), { recursive: true, mode: 0o755 });
     }
     const shim = join(this.root, 'bin', 'systemctl');
-    writeFileSync(
-      shim,
-      `#!/bin/sh\nexec "${process.execPath}" "${join(here, 'systemctl.mjs')}" "$@"\n`,
-    );
+    writeFileSync(shim, systemctlScript);
     chmodSync(shim, 0o755);
     for (const [name, target] of Object.entries(this.#options.endpoints)) {
       const link = new Link(target);
@@ -219,6 +247,7 @@ export class NodeSandbox implements LocalMachine {
     if (child === null) return;
     this.#signalAll('SIGKILL');
     if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
+    rmSync(join(this.root, 'run', 'units'), { recursive: true, force: true });
     this.#supervisor = null;
     this.#powered = false;
     this.#frozen = false;

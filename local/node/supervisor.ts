@@ -1,5 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import {
+  closeSync,
   existsSync,
   mkdirSync,
   openSync,
@@ -91,11 +92,22 @@ const savePids = (): void => {
   renameSync(`${pidFile}.new`, pidFile);
 };
 
+/** Also publishes the state as shell variables, for the sandbox's `systemctl`. */
+const setState = (unit: Unit, state: Unit['active']): void => {
+  unit.active = state;
+  const file = join(root, 'run', 'units', unit.name);
+  writeFileSync(
+    `${file}.new`,
+    `ActiveState=${state} SubState=${subStates[state]} NRestarts=${unit.restarts}\n`,
+  );
+  renameSync(`${file}.new`, file);
+};
+
 const onExit = async (unit: Unit, code: number | null): Promise<void> => {
   unit.child = null;
   const shouldRestart = (): boolean => unit.wanted && readUnitFile(unit.name)?.restart === 'always';
   const finalState = unit.wanted && code !== 0 ? 'failed' : 'inactive';
-  unit.active = shouldRestart() ? 'activating' : finalState;
+  setState(unit, shouldRestart() ? 'activating' : finalState);
   for (const other of units.values()) {
     if (other.wanted && readUnitFile(other.name)?.bindsTo === unit.name) await stop(other);
   }
@@ -103,7 +115,7 @@ const onExit = async (unit: Unit, code: number | null): Promise<void> => {
   await systemClock.sleep(restartMs);
   if (!unit.wanted || unit.child !== null) return;
   unit.restarts += 1;
-  if (!launch(unit)) unit.active = finalState;
+  if (!launch(unit)) setState(unit, finalState);
 };
 
 const launch = (unit: Unit): boolean => {
@@ -117,9 +129,10 @@ const launch = (unit: Unit): boolean => {
     stdio: ['ignore', log, log],
     detached: true,
   });
+  closeSync(log);
   unit.child = child;
   unit.pgid = child.pid ?? null;
-  unit.active = 'active';
+  setState(unit, 'active');
   savePids();
   child.once('error', () => {
     void onExit(unit, 127);
@@ -149,7 +162,7 @@ const stop = async (unit: Unit): Promise<void> => {
   for (let poll = 0; poll < 100 && isGroupAlive(unit.pgid); poll += 1) {
     await systemClock.sleep(pollMs);
   }
-  unit.active = 'inactive';
+  setState(unit, 'inactive');
 };
 
 /** Like `try-restart`: a stopped unit stays down, and a masked one is refused. */
@@ -209,6 +222,8 @@ const request = z.strictObject({
 /** Returns the exit code and output that systemctl would. */
 const serve = async (command: z.infer<typeof request>): Promise<{ code: number; out: string }> => {
   const unit = getUnit(command.unit);
+  // Publishes a unit that has never run, too.
+  setState(unit, unit.active);
   switch (command.verb) {
     case 'start':
       return { code: (await start(unit)) ? 0 : 1, out: '' };
@@ -241,7 +256,8 @@ const endAll = async (): Promise<void> => {
   process.exit(0);
 };
 
-for (const name of ['etc/systemd', 'log', 'run']) mkdirSync(join(root, name), { recursive: true });
+for (const name of ['etc/systemd', 'log', 'run/units'])
+  mkdirSync(join(root, name), { recursive: true });
 savePids();
 createServer((socket) => {
   let text = '';

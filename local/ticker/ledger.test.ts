@@ -37,6 +37,16 @@ beforeEach(async () => {
 afterEach(() => ledger.close());
 
 describe('the ledger', () => {
+  test('holds a request for a higher head until the chain has one', async () => {
+    const running = new Ledger({ clock: systemClock });
+    const [base = ''] = await running.start(1, 100);
+    const known = running.height;
+    const { height } = (await (await fetch(`${base}/head-above/${known}`)).json()) as Ledger;
+    await running.close();
+    expect(height).toBeGreaterThan(known);
+    expect(await (await fetch(`${url}/head-above/0`)).json()).toEqual({ height: 1 });
+  });
+
   test('accepts one duty per height, and publishes it', async () => {
     expect(await progress()).toEqual({ lastSigned: 0 });
     expect(await duty(1, 'amber')).toBe(200);

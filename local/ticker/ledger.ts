@@ -1,4 +1,5 @@
 import { verify } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
 import { durationMs, type Clock, type MonotonicMs } from '../../core/safety/time.ts';
@@ -51,6 +52,8 @@ export class Ledger {
   readonly #servers: ReturnType<typeof createServer>[] = [];
   readonly #stop = new AbortController();
   readonly #signed = new Map<string, TickerDuty>();
+  /** Emits `height` when the chain advances. */
+  readonly events = new EventEmitter<{ height: [] }>().setMaxListeners(0);
   readonly equivocations: Equivocation[] = [];
   readonly landed: LandedDuty[] = [];
   #height = 1;
@@ -86,6 +89,7 @@ export class Ledger {
       await this.#clock.sleep(durationMs(tickMs), this.#stop.signal).catch(() => undefined);
       if (this.#needed === null || this.#signed.has(`${this.#needed}/${this.#height}`)) {
         this.#height += 1;
+        this.events.emit('height');
       }
     }
   }
@@ -123,7 +127,11 @@ export class Ledger {
     };
     const [, first = '', second = ''] = (request.url ?? '').split('/');
     if (request.method === 'GET' && first === 'head') json({ height: this.#height });
-    else if (request.method === 'GET' && first === 'progress') {
+    else if (request.method === 'GET' && first === 'head-above') {
+      // A long poll, so that dozens of daemons fit on one computer.
+      if (this.#height <= Number(second)) await once(this.events, 'height');
+      json({ height: this.#height });
+    } else if (request.method === 'GET' && first === 'progress') {
       json({ lastSigned: this.#lastSigned(Buffer.from(second, 'hex').toString('base64')) });
     } else if (request.method === 'POST' && first === 'duty') {
       response.writeHead(this.#accept(duty.parse(JSON.parse(await readBody(request))))).end();

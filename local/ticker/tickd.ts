@@ -74,7 +74,7 @@ for (;;) {
   try {
     const { height } = z
       .object({ height: z.number().int() })
-      .parse(await (await fetch(`${settings.TICK_URL}/head`)).json());
+      .parse(await (await fetch(`${settings.TICK_URL}/head-above/${slot}`)).json());
     if (height > slot) {
       saveSlot(height);
       const signature = sign(null, dutyMessage({ height, node: settings.TICK_NODE }), key).toString(
