@@ -1,13 +1,14 @@
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { toAddress } from '../../chains/cometbft/identity.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
-import { active, standby, Testnet } from '../../local/testnet/testnet.ts';
+import { Testnet, type TestedValidator } from '../../local/testnet/testnet.ts';
 import type { ChainView, DrillChain, DrillNode, Findings } from './chain.ts';
 
 /** A real CometBFT chain, on which the guard is the signer of both nodes. */
 
-const unitName = 'cometbft.service';
+const defaultUnitName = 'cometbft.service';
 /**
  * Four equal validators propose in turn. This covers two full rotations, plus the blocks that
  * evidence needs to be included.
@@ -29,13 +30,14 @@ const collectFindings = async (
   net: Testnet,
   range: Parameters<ChainView['findings']>[0],
   oldHolderLastSigned: number,
+  address: string,
 ): Promise<Findings> => {
   const head = await net.head();
   const after = Math.max(0, head - range.switchedAt);
   return {
-    doubleSigned: await net.evidence(1, head),
+    doubleSigned: await net.evidence(1, head, address),
     late: range.newNode !== null && oldHolderLastSigned > range.switchedAt ? 1 : 0,
-    missed: await net.missed(range.from + 1, head - 1),
+    missed: await net.missed(range.from + 1, head - 1, address),
     how: `the evidence of every block from 1 to ${head} was read from a peer; ${after} heights with each validator proposing in turn lie after the switch`,
   };
 };
@@ -45,14 +47,15 @@ export const createCometbftView = (
   net: Testnet,
   clock: Clock,
   lastSignedBy: (node: DrillNode['name']) => number,
+  { publicKey, key }: Pick<TestedValidator, 'publicKey' | 'key'> = net,
 ): ChainView => ({
-  config: { kind: 'cometbft', chainId: net.chainId, publicKey: net.publicKey },
+  config: { kind: 'cometbft', chainId: net.chainId, publicKey },
   vantages: [
     { name: 'peer-1', url: net.getRpcUrl(1) },
     { name: 'peer-2', url: net.getRpcUrl(2) },
   ],
-  keyFile: net.key,
-  unitName,
+  keyFile: key,
+  unitName: defaultUnitName,
   start: async () => {
     net.startPeers();
     await net.waitHeight(2);
@@ -60,7 +63,8 @@ export const createCometbftView = (
   head: () => net.head(),
   firstSignedAbove: async (height) => {
     for (let next = height + 1; next <= (await net.head()); next += 1) {
-      if (await net.signedAt(next)) return { height: next, atMs: clock.monotonicMs() };
+      if (await net.signedAt(next, toAddress(publicKey)))
+        return { height: next, atMs: clock.monotonicMs() };
     }
     return null;
   },
@@ -73,7 +77,8 @@ export const createCometbftView = (
       await clock.sleep(pollMs);
     }
   },
-  findings: (range) => collectFindings(net, range, lastSignedBy(range.oldNode)),
+  findings: (range) =>
+    collectFindings(net, range, lastSignedBy(range.oldNode), toAddress(publicKey)),
   makeValidatorEssential: async () => {
     await net.stopPeer(3);
     return 'One of the four validators is down: without this one, the others are no two thirds.';
@@ -81,27 +86,51 @@ export const createCometbftView = (
   close: () => net.close(),
 });
 
-export const createCometbftChain = async (options: {
-  dir: string;
-  clock: Clock;
-  guarded: boolean;
-  progress: (line: string) => void;
-}): Promise<DrillChain> => {
-  const { clock } = options;
+interface NetworkOptions {
+  readonly dir: string;
+  readonly clock: Clock;
+  readonly guarded: boolean;
+  readonly progress: (line: string) => void;
+  readonly tested?: number;
+  readonly commitMs?: number;
+}
+
+export const prepareTestnet = async (options: NetworkOptions): Promise<Testnet> => {
   const binary = await cometbftBinary(options.progress);
   const dir = join(options.dir, 'c');
   mkdirSync(dir, { recursive: true });
-  const net = new Testnet({ dir, binary, clock });
-  await net.prepare({ guarded: options.guarded });
+  const net = new Testnet({ ...options, dir, binary });
+  await net.prepare(options);
+  return net;
+};
 
-  const brokenFile = (node: DrillNode): string => join(node.sandbox.root, 'broken');
+/**
+ * The chain as one of its validators under test sees it.
+ * @param options.unitName must differ between validators that share a machine.
+ */
+export const joinTestnet = (
+  net: Testnet,
+  options: { clock: Clock; index: number; unitName: string },
+): DrillChain => {
+  const { clock, index, unitName } = options;
+  const tested = net.tested[index];
+  if (!tested) throw new Error(`the test chain has no validator ${index}`);
+  const brokenFile = ({ sandbox, validator }: DrillNode): string =>
+    join(sandbox.root, `${validator}.broken`);
   const stateFile = ({ sandbox, validator }: DrillNode): string =>
     join(sandbox.root, 'var', 'lib', 'baton', validator, 'watermark.json');
   const stateFiles = new Map<string, string>();
   return {
-    ...createCometbftView(net, clock, (name) => readLastSignedHeight(stateFiles.get(name) ?? '')),
+    ...createCometbftView(
+      net,
+      clock,
+      (name) => readLastSignedHeight(stateFiles.get(name) ?? ''),
+      tested,
+    ),
+    unitName,
     setUp: async (node) => {
-      const homeIndex = stateFiles.size === 0 ? active : standby;
+      const homeIndex = tested.homes[stateFiles.size];
+      if (homeIndex === undefined) throw new Error(`the test chain has no home for ${node.name}`);
       stateFiles.set(node.name, stateFile(node));
       const home = net.homes[homeIndex];
       return {
@@ -121,7 +150,7 @@ export const createCometbftChain = async (options: {
         guardChain: {
           kind: 'cometbft',
           chainId: net.chainId,
-          publicKey: net.publicKey,
+          publicKey: tested.publicKey,
           socket: `unix://${home?.socket ?? ''}`,
           rpc: home?.rpc ?? '',
         },
@@ -129,7 +158,7 @@ export const createCometbftChain = async (options: {
       };
     },
     breakProcess: async (node) => {
-      node.sandbox.write('broken', '');
+      writeFileSync(brokenFile(node), '');
       await node.sandbox.killUnit(unitName);
     },
     repair: (node) => {
@@ -137,3 +166,10 @@ export const createCometbftChain = async (options: {
     },
   };
 };
+
+export const createCometbftChain = async (options: NetworkOptions): Promise<DrillChain> =>
+  joinTestnet(await prepareTestnet(options), {
+    clock: options.clock,
+    index: 0,
+    unitName: defaultUnitName,
+  });

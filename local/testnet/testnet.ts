@@ -1,6 +1,6 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -11,11 +11,13 @@ import { freePort } from '../loopback.ts';
 
 /**
  * A real CometBFT chain on loopback, with four validators and at least one full node. Node 0 and
- * the full nodes are the homes of the validator under test.
+ * the full nodes are the homes of the validator under test. If several validators are under
+ * test, they share that one's voting power, so the chain continues without all of them.
  */
 
 const run = promisify(execFile);
-const validators = 4;
+const peers: readonly number[] = [1, 2, 3];
+const peerPower = 10;
 export const active = 0;
 export const standby = 4;
 /** Runs a program until standard input closes, then kills it. */
@@ -76,7 +78,9 @@ const blockEvidence = z.object({
 const commitSigners = z.object({
   result: z.object({
     signed_header: z.object({
+      header: z.object({ time: z.string() }),
       commit: z.object({
+        round: z.number(),
         signatures: z.array(z.object({ validator_address: z.string(), block_id_flag: z.number() })),
       }),
     }),
@@ -93,14 +97,33 @@ export interface Places {
   readonly socket: (node: number) => string;
 }
 
+/** A validator under test. */
+export interface TestedValidator {
+  readonly publicKey: string;
+  /** Its priv_validator_key.json. */
+  readonly key: string;
+  /** Its nodes. The first is the one that has the key in the genesis. */
+  readonly homes: readonly number[];
+}
+
+/** A final commit. A vote for nil counts as signed, as it does for slashing. */
+export interface Commit {
+  readonly timeMs: number;
+  /** Above 0 if the first proposal of the height failed. */
+  readonly round: number;
+  readonly signers: readonly string[];
+}
+
 export class Testnet {
   readonly #places: Places;
   readonly #dir: string;
   readonly #binary: string;
   readonly #clock: Clock;
   readonly #nodes: readonly number[];
-  /** The homes of the validator under test. */
+  /** The homes of the first validator under test. */
   readonly own: readonly number[];
+  readonly #homesByValidator: readonly (readonly number[])[];
+  readonly tested: TestedValidator[] = [];
   readonly homes: NodeHome[] = [];
   readonly #peers: ChildProcess[] = [];
   chainId = '';
@@ -108,20 +131,30 @@ export class Testnet {
   /** The validator's priv_validator_key.json. */
   key = '';
 
-  /** @param options.standbys the validator's homes besides the first. Defaults to one. */
+  /**
+   * @param options.standbys each validator's homes besides the first. Defaults to one.
+   * @param options.tested the number of validators under test. Defaults to one.
+   */
   constructor(options: {
     dir: string;
     binary: string;
     clock: Clock;
     standbys?: number;
+    tested?: number;
     places?: Places;
   }) {
     this.#dir = options.dir;
     this.#binary = options.binary;
     this.#clock = options.clock;
-    const full = Array.from({ length: options.standbys ?? 1 }, (_, index) => standby + index);
-    this.#nodes = [0, 1, 2, 3, ...full];
-    this.own = [active, ...full];
+    const { standbys = 1, tested = 1 } = options;
+    // `cometbft testnet` numbers the validators first, and then the full nodes.
+    const firstFull = peers.length + tested;
+    this.#homesByValidator = Array.from({ length: tested }, (_, index) => [
+      index === 0 ? active : peers.length + index,
+      ...Array.from({ length: standbys }, (_, full) => firstFull + index * standbys + full),
+    ]);
+    this.#nodes = Array.from({ length: firstFull + tested * standbys }, (_, node) => node);
+    this.own = this.#homesByValidator[0] ?? [];
     this.#places = options.places ?? {
       host: () => '127.0.0.1',
       socket: (node) => join(options.dir, `n${node}.sock`),
@@ -146,12 +179,13 @@ export class Testnet {
    * @param options.commitMs the pause after each block.
    */
   async prepare(options: { guarded: boolean; commitMs?: number }): Promise<void> {
+    const validators = peers.length + this.#homesByValidator.length;
     await run(this.#binary, [
       'testnet',
       '--v',
       String(validators),
       '--n',
-      String(this.own.length - 1),
+      String(this.#nodes.length - validators),
       '--o',
       this.#dir,
       '--populate-persistent-peers=false',
@@ -163,14 +197,21 @@ export class Testnet {
         (await run(this.#binary, ['show-node-id', '--home', this.#getHome(node)])).stdout.trim(),
       ),
     );
-    const first = keyFile.parse(JSON.parse(readFileSync(this.#getKeyFile(active), 'utf8')));
-    this.publicKey = first.pub_key.value;
-    this.key = readFileSync(this.#getKeyFile(active), 'utf8');
+    for (const homes of this.#homesByValidator) {
+      const key = readFileSync(this.#getKeyFile(homes[0] ?? active), 'utf8');
+      this.tested.push({ publicKey: keyFile.parse(JSON.parse(key)).pub_key.value, key, homes });
+    }
+    this.publicKey = this.tested[0]?.publicKey ?? '';
+    this.key = this.tested[0]?.key ?? '';
     const shared = genesis.parse(
       JSON.parse(readFileSync(join(this.#getHome(0), 'config', 'genesis.json'), 'utf8')),
     );
     this.chainId = shared.chain_id;
-    for (const validator of shared.validators) validator.power = '10';
+    // Together, the validators under test have at most a quarter of the power.
+    const testedPower = Math.floor(peerPower / this.tested.length);
+    for (const [node, validator] of shared.validators.entries()) {
+      validator.power = String(peers.includes(node) ? peerPower : testedPower);
+    }
     for (const node of this.#nodes) {
       const port = ports[node] ?? { rpc: 0, p2p: 0 };
       const home: NodeHome = {
@@ -179,32 +220,33 @@ export class Testnet {
         socket: this.#places.socket(node),
       };
       this.homes.push(home);
-      const peers = this.#nodes
+      const addresses = this.#nodes
         .filter((other) => other !== node)
         .map((other) => `${ids[other] ?? ''}@${this.#places.host(other)}:${ports[other]?.p2p ?? 0}`)
         .join(',');
       const file = join(home.dir, 'config', 'config.toml');
-      const signer = options.guarded && this.own.includes(node) ? `unix://${home.socket}` : '';
+      const signer = options.guarded && !peers.includes(node) ? `unix://${home.socket}` : '';
       writeFileSync(
         file,
         editToml(readFileSync(file, 'utf8'), [
-          ...this.#edits(node, port, peers, signer),
+          ...this.#edits(node, port, addresses, signer),
           ['consensus', 'timeout_commit', quoted(`${options.commitMs ?? 500}ms`)],
         ]),
       );
       writeFileSync(join(home.dir, 'config', 'genesis.json'), JSON.stringify(shared));
     }
-    if (options.guarded)
-      for (const node of this.own) rmSync(this.#getKeyFile(node), { force: true });
-    else
-      for (const node of this.own.slice(1))
-        copyFileSync(this.#getKeyFile(active), this.#getKeyFile(node));
+    for (const { key, homes } of this.tested) {
+      for (const node of homes) {
+        if (options.guarded) rmSync(this.#getKeyFile(node), { force: true });
+        else writeFileSync(this.#getKeyFile(node), key);
+      }
+    }
   }
 
   #edits(
     node: number,
     port: { rpc: number; p2p: number },
-    peers: string,
+    addresses: string,
     signer: string,
   ): (readonly [string, string, string])[] {
     return [
@@ -212,7 +254,7 @@ export class Testnet {
       ['', 'priv_validator_laddr', quoted(signer)],
       ['rpc', 'laddr', quoted(`tcp://${this.#places.host(node)}:${port.rpc}`)],
       ['p2p', 'laddr', quoted(`tcp://${this.#places.host(node)}:${port.p2p}`)],
-      ['p2p', 'persistent_peers', quoted(peers)],
+      ['p2p', 'persistent_peers', quoted(addresses)],
       ['p2p', 'pex', 'false'],
       ['p2p', 'allow_duplicate_ip', 'true'],
       ['p2p', 'addr_book_strict', 'false'],
@@ -236,11 +278,12 @@ export class Testnet {
   }
 
   /**
-   * Starts the three other validators. Each runs under `keeper`, which kills it however this
+   * Starts the three other validators, once. Each runs under `keeper`, which kills it however this
    * process exits.
    */
   startPeers(): void {
-    for (const node of [1, 2, 3]) {
+    if (this.#peers.length > 0) return;
+    for (const node of peers) {
       const log = openSync(join(this.#dir, `node${node}.log`), 'a');
       const child = spawn('sh', ['-c', keeper, 'keeper', ...this.getArgv(node)], {
         stdio: ['pipe', log, log],
@@ -291,21 +334,30 @@ export class Testnet {
     throw new Error(`the chain did not reach height ${height} within ${limitMs / 1_000} s`);
   }
 
-  /** Addresses whose signature is in the final commit of a height. */
-  async signersAt(height: number): Promise<string[]> {
-    const { signatures } = commitSigners.parse(await this.#get(`/commit?height=${height}`)).result
-      .signed_header.commit;
-    return signatures
-      .filter((vote) => vote.block_id_flag === 2 || vote.block_id_flag === 3)
-      .map((vote) => vote.validator_address);
+  /** The commit of the newest height is not final yet. */
+  async commitAt(height: number): Promise<Commit> {
+    const { header, commit } = commitSigners.parse(await this.#get(`/commit?height=${height}`))
+      .result.signed_header;
+    return {
+      timeMs: Date.parse(header.time),
+      round: commit.round,
+      signers: commit.signatures
+        .filter((vote) => vote.block_id_flag === 2 || vote.block_id_flag === 3)
+        .map((vote) => vote.validator_address),
+    };
   }
 
-  async signedAt(height: number): Promise<boolean> {
-    return (await this.signersAt(height)).includes(this.address);
+  /** Addresses whose signature is in the final commit of a height. */
+  async signersAt(height: number): Promise<readonly string[]> {
+    return (await this.commitAt(height)).signers;
+  }
+
+  async signedAt(height: number, address = this.address): Promise<boolean> {
+    return (await this.signersAt(height)).includes(address);
   }
 
   /** Counts the double-sign evidence against the validator in blocks `from` to `to`. */
-  async evidence(from: number, to: number): Promise<number> {
+  async evidence(from: number, to: number, address = this.address): Promise<number> {
     let count = 0;
     for (let height = from; height <= to; height += 1) {
       const { evidence } = blockEvidence.parse(await this.#get(`/block?height=${height}`)).result
@@ -313,17 +365,17 @@ export class Testnet {
       count += evidence.filter(
         ({ type, value }) =>
           type === 'tendermint/DuplicateVoteEvidence' &&
-          value.vote_a?.validator_address === this.address,
+          value.vote_a?.validator_address === address,
       ).length;
     }
     return count;
   }
 
   /** Counts the heights from `from` to `to` whose final commit lacks the validator's signature. */
-  async missed(from: number, to: number): Promise<number> {
+  async missed(from: number, to: number, address = this.address): Promise<number> {
     let count = 0;
     for (let height = from; height <= to; height += 1) {
-      if (!(await this.signedAt(height))) count += 1;
+      if (!(await this.signedAt(height, address))) count += 1;
     }
     return count;
   }
