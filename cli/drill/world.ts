@@ -101,7 +101,7 @@ export const setUpNode = async (
     ...unit,
     ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
   });
-  await sandbox.powerOn();
+  if (sandbox.state() !== 'running') await sandbox.powerOn();
   if (!guarded) return [];
   const keyDir = `/run/baton/${validator}`;
   const stateDir = `/var/lib/baton/${validator}`;

@@ -9,7 +9,7 @@ export const registerLocal = (program: Program, runOffline: RunOffline): void =>
       'run a simulated cloud and fleet until Ctrl-C; `env` points another terminal at it',
     )
     .addArgument(new Argument('[what]', 'what to do').choices(['up', ...subcommands]).default('up'))
-    .argument('[node]', 'which node to break or mend')
+    .argument('[node]', 'which machine to break or mend: a node’s name or id')
     .option(
       '--file <file>',
       'take validators, nodes and policies from this validators.yaml; no real machine is touched',
@@ -29,7 +29,7 @@ export const registerLocal = (program: Program, runOffline: RunOffline): void =>
     )
     .option(
       '--validator <validator>',
-      'with break and mend: the node’s validator, if its name is ambiguous',
+      'with break and mend: the node’s validator, if its name is ambiguous; a crash then hits only this one',
     )
     .action(
       runOffline(async (output, verb, node, flags) => {

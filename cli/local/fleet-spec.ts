@@ -1,30 +1,37 @@
 import { readValidatorsText } from '../shared/yaml.ts';
-import type { Policy } from '../../core/config/config.ts';
+import type { NodeConfig, Policy } from '../../core/config/config.ts';
+import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
 import { approverEntries } from '../../local/slack/people.ts';
 import { parseDraftText } from '../shared/validators-text.ts';
 
 /**
- * What the local cloud takes from an operator's file. Addresses, keys and machine ids are left out,
- * so it can reach nothing real.
+ * What the local cloud takes from an operator's file. Addresses and keys are left out, and machine
+ * ids only group the nodes, so it can reach nothing real.
  */
+
+export interface NodeSpec extends Pick<NodeConfig, 'name' | 'priority' | 'labels' | 'capacity'> {
+  readonly power: boolean;
+  /** Nodes with the same value share a machine. A node without one has a machine to itself. */
+  readonly machine?: string | undefined;
+}
 
 export interface ValidatorSpec {
   readonly id: string;
   readonly chain: 'ticker' | 'cometbft';
   readonly custody: 'release' | 'gate';
   readonly holder: string;
-  readonly nodes: readonly { readonly name: string; readonly power: boolean }[];
+  readonly nodes: readonly NodeSpec[];
   readonly policy: Partial<Policy>;
 }
 
-/** Each node is three processes. */
-const maxNodes = 12;
+/** Each node has a guard, which takes about 100 MB. */
+const maxNodes = 64;
 /** The local cloud has two approvers, alex and sam. */
 const maxQuorum = 2;
 const assumption = 'Machines, people and Slack are all on this one computer.';
 
-const buildLocalPolicy = (
+export const buildLocalPolicy = (
   settings: Pick<Policy, 'mode' | 'quorum' | 'evidence' | 'approvalMs'>,
 ): Partial<Policy> => ({
   ...settings,
@@ -34,6 +41,15 @@ const buildLocalPolicy = (
   maxPerDay: 100,
   minDiskFreeBytes: 1_000_000,
   haltAfterMs: 10_000,
+});
+
+const toNodeSpec = (node: NodeConfig): NodeSpec => ({
+  name: node.name,
+  power: node.power !== false,
+  priority: node.priority,
+  labels: node.labels,
+  capacity: node.capacity,
+  machine: hasId(node) ? node.id : undefined,
 });
 
 /** hub-2's nodes have no power fence, so a frozen one needs an attestation. */
@@ -92,7 +108,7 @@ export const loadFleetSpec = async (
     });
   const count = validators.flatMap(({ nodes }) => nodes).length;
   if (count > maxNodes) {
-    throw tooMany(`${file} has ${count} nodes, and one machine runs at most ${maxNodes}`);
+    throw tooMany(`${file} has ${count} nodes, and the local cloud runs at most ${maxNodes}`);
   }
 
   return validators.map(({ id, custody, holder, nodes, policy }, index) => {
@@ -117,7 +133,7 @@ export const loadFleetSpec = async (
       chain,
       holder,
       custody: override('custody', custody, chain === 'cometbft' ? custody : 'release'),
-      nodes: nodes.map(({ name, power }) => ({ name, power: power !== false })),
+      nodes: nodes.map(toNodeSpec),
       policy: buildLocalPolicy({ mode, quorum, evidence, approvalMs: policy.approvalMs }),
     };
   });

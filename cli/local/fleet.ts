@@ -8,20 +8,21 @@ import { seal } from '../seal/seal.ts';
 import type { Context } from '../shared/context.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import { buildArtifacts } from '../../infra/build/artifacts.ts';
+import { buildArtifacts, buildLocalGuard } from '../../infra/build/artifacts.ts';
 import { nodePrincipal, operatorArns, startCloud, type Cloud } from '../../local/cloud.ts';
-import type { DrillChain } from '../drill/chain.ts';
-import { createCometbftChain } from '../drill/chain-cometbft.ts';
+import type { DrillChain, DrillNode } from '../drill/chain.ts';
+import { joinTestnet, prepareTestnet } from '../drill/chain-cometbft.ts';
 import { createTickerChain } from '../drill/chain-ticker.ts';
 import { drillTiming, createSilentOutput, validatorsFilePath } from '../drill/enrol.ts';
 import { startDrillSlack } from '../drill/slack.ts';
+import type { Testnet } from '../../local/testnet/testnet.ts';
 import { until } from '../../local/until.ts';
 import { createSandbox, setUpNode } from '../drill/world.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
 import { toConsoleDeps } from './web/deps.ts';
 import { startWeb } from './web/server.ts';
-import { PracticeNode } from './node.ts';
-import type { ValidatorSpec } from './fleet-spec.ts';
+import { PracticeMachine } from './machine.ts';
+import type { NodeSpec, ValidatorSpec } from './fleet-spec.ts';
 
 /**
  * Starts the cloud, the chains and the nodes, and enrols the fleet with the same commands that an
@@ -31,7 +32,7 @@ import type { ValidatorSpec } from './fleet-spec.ts';
 export interface RunningValidator {
   readonly spec: ValidatorSpec;
   readonly chain: DrillChain;
-  readonly nodes: readonly PracticeNode[];
+  readonly nodes: readonly DrillNode[];
 }
 
 export interface RunningFleet {
@@ -40,7 +41,12 @@ export interface RunningFleet {
   readonly page: string;
   readonly slack: string;
   readonly validators: readonly RunningValidator[];
+  readonly machines: readonly PracticeMachine[];
+  /** The real chain that all validators on CometBFT share, if there are any. */
+  readonly testnet: Testnet | null;
 }
+
+type FleetTiming = Readonly<Record<string, number>>;
 
 interface FleetOptions {
   readonly dir: string;
@@ -48,10 +54,14 @@ interface FleetOptions {
   readonly progress: (line: string) => void;
   /** Receives the cleanup function of each part, as soon as that part exists. */
   readonly addCleanup: (end: () => Promise<void>) => void;
+  /** CometBFT's pause after each block. */
+  readonly commitMs?: number;
+  /** Replaces the local cloud's own timing. Omitted fields have Baton's defaults. */
+  readonly timing?: FleetTiming;
 }
 
 /** Longer timeouts than in a drill, because the user keeps working on this machine. */
-const timing = {
+const smallFleetTiming = {
   ...drillTiming,
   probeMs: 2_000,
   readTimeoutMs: 2_000,
@@ -62,13 +72,33 @@ const timing = {
   powerOffAfterMs: 10_000,
   fenceDeadlineMs: 25_000,
 };
+/** Dozens of guards that poll as fast as in a drill would keep two cores busy. */
+const largeFleetTiming = {
+  ...smallFleetTiming,
+  pollMs: 3_000,
+  movingPollMs: 500,
+  readTimeoutMs: 5_000,
+  stopMs: 5_000,
+  leaseMs: 30_000,
+  fencePollMs: 500,
+  softFenceMs: 10_000,
+  powerOffAfterMs: 20_000,
+  fenceDeadlineMs: 60_000,
+};
+const maxSmallFleetNodes = 12;
 const readyMs = 120_000;
+/** Guards that all start at once slow each other past their timeouts. */
+const maxConcurrentStarts = 3;
 
-const toFileEntry = ({ spec, chain, nodes }: RunningValidator): Record<string, unknown> => ({
+const toFileEntry = (
+  { spec, chain, nodes }: RunningValidator,
+  timing: FleetTiming,
+): Record<string, unknown> => ({
   ...spec,
   chain: chain.config,
-  nodes: nodes.slice(0, spec.nodes.length).map(({ node: { id } }, index) => ({
+  nodes: nodes.slice(0, spec.nodes.length).map(({ id }, index) => ({
     ...spec.nodes[index],
+    machine: undefined,
     id,
     principal: nodePrincipal(id),
   })),
@@ -79,13 +109,13 @@ const toFileEntry = ({ spec, chain, nodes }: RunningValidator): Record<string, u
 const enrolAll = async (
   custodian: Context,
   validators: readonly RunningValidator[],
-  dir: string,
+  { dir, timing }: { dir: string; timing: FleetTiming },
 ): Promise<void> => {
   const file = validatorsFilePath(dir);
   writeFileSync(
     file,
     stringify(
-      { version: 1, validators: validators.map(toFileEntry) },
+      { version: 1, validators: validators.map((validator) => toFileEntry(validator, timing)) },
       { aliasDuplicateObjects: false },
     ),
   );
@@ -99,10 +129,11 @@ const enrolAll = async (
     yes: true,
     attest: 'These keys were made for the local cloud; no other copy exists.',
   });
-  for (const { spec } of validators.filter((validator) => validator.spec.custody === 'gate')) {
-    for (const { name } of spec.nodes) {
-      await gate(custodian, { subcommand: 'add', validator: spec.id, node: name }, { yes: true });
-    }
+};
+
+const addMembers = async (custodian: Context, { id, nodes }: ValidatorSpec): Promise<void> => {
+  for (const { name } of nodes) {
+    await gate(custodian, { subcommand: 'add', validator: id, node: name }, { yes: true });
   }
 };
 
@@ -114,7 +145,7 @@ const untilSigning = async (
   await until(clock, readyMs, `the first signature of ${spec.id}`, () =>
     chain.firstSignedAbove(head),
   );
-  for (const { node } of nodes) {
+  for (const node of nodes) {
     await until(
       clock,
       readyMs,
@@ -124,17 +155,24 @@ const untilSigning = async (
   }
 };
 
+/** A validator with one node also gets a spare machine, for `baton recover`. */
+const listNodes = ({ nodes }: ValidatorSpec): readonly NodeSpec[] =>
+  nodes.length === 1
+    ? [...nodes, { name: nodes[0]?.name === 'spare' ? 'fresh' : 'spare', power: true }]
+    : nodes;
+
 export const startFleet = async (
   fleet: readonly ValidatorSpec[],
-  { dir, clock, progress, addCleanup }: FleetOptions,
+  options: FleetOptions,
 ): Promise<RunningFleet> => {
+  const { dir, clock, progress, addCleanup } = options;
   const slack = await startDrillSlack(clock);
   addCleanup(() => slack.server.close());
-  const machines = new Map<string, NodeSandbox>();
+  const sandboxes = new Map<string, NodeSandbox>();
   const cloud = await startCloud({
     dir,
     clock,
-    machines,
+    machines: sandboxes,
     artifacts: await buildArtifacts({ slack: true }),
     slack: { url: slack.server.url, parameter: slack.parameter },
     onPublish: ({ subject, message }) => progress(`\n${subject}\n${message}`),
@@ -142,38 +180,64 @@ export const startFleet = async (
   addCleanup(() => cloud.close());
   slack.sendTo(`${cloud.approvalsUrl}/slack`);
 
+  const machines = new Map<string, PracticeMachine>();
+  const getMachine = (node: NodeSpec): PracticeMachine => {
+    const existing = node.machine === undefined ? undefined : machines.get(node.machine);
+    if (existing) return existing;
+    const id = nodeId.parse(`i-${String(sandboxes.size + 1).padStart(8, '0')}`);
+    const sandbox = createSandbox(cloud, { id, root: join(dir, id), clock });
+    sandboxes.set(id, sandbox);
+    addCleanup(() => sandbox.close());
+    const machine = new PracticeMachine(id, sandbox);
+    machines.set(node.machine ?? id, machine);
+    return machine;
+  };
+
+  const onCometbft = fleet.filter(({ chain }) => chain === 'cometbft');
+  const testnet =
+    onCometbft.length === 0
+      ? null
+      : await prepareTestnet({ ...options, guarded: true, tested: onCometbft.length });
   const validators: RunningValidator[] = [];
   for (const spec of fleet) {
-    const chain = await (spec.chain === 'ticker'
-      ? createTickerChain(clock)
-      : createCometbftChain({ dir, clock, guarded: true, progress }));
+    const unitName = `${spec.chain}-${spec.id}.service`;
+    const chain =
+      testnet && spec.chain === 'cometbft'
+        ? joinTestnet(testnet, { clock, index: onCometbft.indexOf(spec), unitName })
+        : await createTickerChain(clock, unitName);
     addCleanup(() => chain.close());
-    const names = spec.nodes.map(({ name }) => name);
-    // A spare machine for `baton recover`.
-    if (names.length === 1) names.push(names[0] === 'spare' ? 'fresh' : 'spare');
-    const nodes: PracticeNode[] = [];
-    for (const name of names) {
-      const number = String(machines.size + 1);
-      const id = nodeId.parse(`i-${number.padStart(8, '0')}`);
-      const sandbox = createSandbox(cloud, { id, root: join(dir, id), clock });
-      machines.set(id, sandbox);
-      addCleanup(() => sandbox.close());
-      const node = { validator: spec.id, name, id, sandbox };
-      const units = await setUpNode(chain, node, {
-        guarded: true,
-        deployment: cloud.deployment,
-        guard: { timing, custody: spec.custody },
-      });
-      nodes.push(new PracticeNode(node, chain, units));
-    }
     await chain.start();
+    const nodes = listNodes(spec).map((node) => {
+      const { id, sandbox } = getMachine(node);
+      return { validator: spec.id, name: node.name, id, sandbox };
+    });
     validators.push({ spec, chain, nodes });
   }
 
-  progress('The nodes are up. Enrolling the fleet.');
+  progress('Enrolling the fleet.');
+  const isSmall = fleet.flatMap(({ nodes }) => nodes).length <= maxSmallFleetNodes;
+  const timing = options.timing ?? (isSmall ? smallFleetTiming : largeFleetTiming);
   const custodian = cloudContext(cloud, operatorArns.custodian, createSilentOutput(progress));
-  await enrolAll(custodian, validators, dir);
-  for (const validator of validators) await untilSigning(custodian, validator);
+  await enrolAll(custodian, validators, { dir, timing });
+
+  progress('Starting the nodes.');
+  const main = await buildLocalGuard(dir);
+  for (let from = 0; from < validators.length; from += maxConcurrentStarts) {
+    const starting = validators.slice(from, from + maxConcurrentStarts);
+    for (const { spec, chain, nodes } of starting) {
+      for (const node of nodes) {
+        const units = await setUpNode(chain, node, {
+          guarded: true,
+          deployment: cloud.deployment,
+          main,
+          guard: { timing, custody: spec.custody },
+        });
+        [...machines.values()].find(({ id }) => id === node.id)?.add({ node, chain, units });
+      }
+      if (spec.custody === 'gate') await addMembers(custodian, spec);
+    }
+    for (const validator of starting) await untilSigning(custodian, validator);
+  }
   await cloud.startSchedules();
   const web = await startWeb(
     toConsoleDeps(
@@ -182,5 +246,13 @@ export const startFleet = async (
     ),
   );
   addCleanup(() => web.close());
-  return { cloud, dir, page: web.url, slack: `${slack.server.url}/`, validators };
+  return {
+    cloud,
+    dir,
+    page: web.url,
+    slack: `${slack.server.url}/`,
+    validators,
+    machines: [...machines.values()],
+    testnet,
+  };
 };

@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CommandResult, Output } from '../shared/output.ts';
-import { BatonError } from '../../core/errors.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { operatorArns } from '../../local/cloud.ts';
@@ -10,7 +9,7 @@ import { region, stack } from '../../local/deployment.ts';
 import { validatorsFilePath } from '../drill/enrol.ts';
 import { serveLocal, type LocalRequest } from './control.ts';
 import { startFleet, type RunningFleet } from './fleet.ts';
-import type { PracticeNode } from './node.ts';
+import { requireMachine } from './machine.ts';
 import { loadFleetSpec } from './fleet-spec.ts';
 
 /**
@@ -68,6 +67,7 @@ const readLocalStatus = async ({
   slack,
   dir,
   validators: running,
+  machines,
 }: RunningFleet): Promise<CommandResult<'local'>> => {
   const validators = await Promise.all(
     running.map(async ({ spec, chain, nodes }) => {
@@ -83,7 +83,11 @@ const readLocalStatus = async ({
         chain: spec.chain,
         head,
         doubleSigned,
-        nodes: nodes.map(({ node, state }) => ({ node: node.name, id: node.id, state })),
+        nodes: nodes.flatMap(({ name, id }) =>
+          machines
+            .filter((machine) => machine.id === id)
+            .map((machine) => ({ node: name, id, state: machine.getState(spec.id) })),
+        ),
       };
     }),
   );
@@ -97,39 +101,16 @@ const readLocalStatus = async ({
   };
 };
 
-const requireNode = (
-  { validators }: RunningFleet,
-  { verb, node: name, validator }: LocalRequest,
-): PracticeNode => {
-  const nodes = validators.flatMap(({ nodes }) => nodes);
-  const [found, other] = nodes.filter(
-    ({ node }) =>
-      (node.name === name || node.id === name) && (validator ?? node.validator) === node.validator,
-  );
-  if (!found) {
-    const known = nodes.map(({ node }) => `${node.name} of ${node.validator}`).join(', ');
-    throw new BatonError('InputInvalid', `NODE is ${name ?? 'missing'}: expected ${known}`, {
-      field: 'NODE',
-      fix: `baton local ${verb} ${nodes[0]?.node.name}`,
-    });
-  }
-  if (other) {
-    throw new BatonError('InputInvalid', `several validators have a node ${name}`, {
-      field: '--validator',
-      fix: `baton local ${verb} ${name} --validator ${found.node.validator}`,
-    });
-  }
-  return found;
-};
-
 const handleRequest = async (
   fleet: RunningFleet,
   request: LocalRequest,
 ): Promise<CommandResult<'local'>> => {
   if (request.verb === 'env') return buildEnvironment(fleet);
   if (request.verb === 'status') return readLocalStatus(fleet);
-  const node = requireNode(fleet, request);
-  return toMessageResult(await (request.verb === 'break' ? node.break(request.how) : node.mend()));
+  const { machine, name } = requireMachine(fleet.machines, request);
+  return toMessageResult(
+    await (request.verb === 'break' ? machine.break(name, request) : machine.mend(name)),
+  );
 };
 
 const formatWelcome = (holder: string | undefined): string[] => [
@@ -169,7 +150,9 @@ export const runLocalCloud = async (
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
   const cleanups: (() => Promise<void>)[] = [];
   try {
-    progress('Starting the local cloud; this takes about half a minute.');
+    progress(
+      'Starting the local cloud; this takes about half a minute, and longer with many nodes.',
+    );
     const starting = startFleet(specs, {
       dir,
       clock: systemClock,
