@@ -818,10 +818,40 @@ Resources:
                       - breaker#*
                       - quarantine#*
                       - planned#*
+                      - batch#*
                       - history#*
                       - watch#*
                       - table
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadApprovals
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes:
+                      - pk
+                      - id
+                      - purpose
+                      - validator
+                      - execution
+                      - planHash
+                      - term
+                      - node
+                      - requester
+                      - approvers
+                      - quorum
+                      - state
+                      - decisions
+                      - createdAtMs
+                      - expiresAtMs
+                      - sentence
+                      - accepts
+                      - batch
+                      - version
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               - Sid: ReadImportedVote
                 Effect: Allow
                 Action: dynamodb:GetItem
@@ -969,14 +999,14 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#*, lease#*, watch#*, history#*, approval#*, approvals#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#*, lease#*, watch#*, history#*, approval#*, approvals#*, batch#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreApproval
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, looks#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, looks#*, batch#*#approval ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - !If
@@ -1121,6 +1151,7 @@ Resources:
                       - pause#*
                       - breaker#*
                       - approval#*
+                      - batch#*
                       - quarantine#*
                       - watch#*
                       - fence-test#*
@@ -3895,7 +3926,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, batch#*#end ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CountAnswer
                 Effect: Allow
@@ -4440,7 +4471,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, slack#* ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, slack#*, batch#*#end ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CountAnswer
                 Effect: Allow
@@ -4592,6 +4623,7 @@ Resources:
                       - expiresAtMs
                       - sentence
                       - accepts
+                      - batch
                       - version
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
                   StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
@@ -5287,6 +5319,7 @@ Resources:
                   - createdAtMs
                   - expiresAtMs
                   - sentence
+                  - batch
                   - version
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
@@ -5468,6 +5501,7 @@ Resources:
                   - createdAtMs
                   - expiresAtMs
                   - sentence
+                  - batch
                   - version
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
@@ -5679,6 +5713,7 @@ Resources:
                   - createdAtMs
                   - expiresAtMs
                   - sentence
+                  - batch
                   - version
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }

@@ -17,7 +17,7 @@ const reply: DecisionResponse = {
 const plan = 'f'.repeat(12);
 const approval: DecisionOptions = { answer: 'approve', purpose: 'approval', plan };
 
-/** Records what was sent, and how often the pending request was read from the table. */
+/** Records what was sent, and how often the pending request was read before that. */
 const setUp = (
   options: {
     reply?: Partial<DecisionResponse>;
@@ -32,8 +32,9 @@ const setUp = (
   const context = {
     records: { readConfig: async () => ({ config, hash: hashJson(config) }) },
     approvals: {
+      readBatchRef: async () => undefined,
       waiting: async () => {
-        observed.waiting += 1;
+        if (sent.length === 0) observed.waiting += 1;
         return options.waiting === null ? undefined : (options.waiting ?? makeApproval());
       },
     },

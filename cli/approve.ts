@@ -1,5 +1,7 @@
+import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { BatonError } from '../core/errors.ts';
 import {
+  getDecisionCommands,
   isPending,
   isWithdrawn,
   withdrawalReasons,
@@ -8,15 +10,19 @@ import {
   type DecisionResponse,
   type DecisionRequest,
 } from '../core/approvals/decision.ts';
+import { describeMissingApprovals } from '../core/approvals/missing.ts';
 import { chainNotSeenPhrase, prefixNodeName } from '../core/approvals/statement.ts';
 import { parseAttestedNode } from '../core/compat/legacy-text.ts';
+import type { Batch } from '../core/failover/batch.ts';
 import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
+import { formatMoveCount, summarizeBatch } from '../core/view/batch.ts';
 import { falseAttestationWarning } from '../core/watch/still-signing.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
+import { formatWholeBatch, readPendingBatch } from './shared/pending-batch.ts';
 import { isYes } from './shared/terminal.ts';
 
 export interface DecisionOptions {
@@ -129,18 +135,77 @@ const submitWithRetries = async (
   }
 };
 
+const formatPlan = (
+  { planHash, validator, sentence, execution }: WaitingRecord,
+  batch: Batch | undefined,
+): string[] => [
+  `Plan ${planHash.slice(0, planPrefixLength)} of ${validator}: ${sentence}`,
+  ...(batch ? formatWholeBatch(batch) : []),
+  `Execution: ${execution}`,
+];
+
 /**
  * For an approver who did not give the plan's digits: shows the plan, and prompts if there is a
  * terminal.
+ * @throws BatonError ApprovalInvalid for a list of moves without a terminal, because a script that
+ * names one validator may expect one move.
  */
-const confirmPlan = async (
-  { output, ask }: Context,
-  { planHash, validator, sentence, execution, state }: WaitingRecord,
-): Promise<boolean> => {
-  output.progress(`Plan ${planHash.slice(0, planPrefixLength)} of ${validator}: ${sentence}`);
-  output.progress(`Execution: ${execution}`);
-  const typed = state === 'pending' ? await ask('Approve this plan? [y/N]') : null;
-  return typed === null || isYes(typed);
+const confirmPlan = async (context: Context, record: WaitingRecord): Promise<boolean> => {
+  const batch = await readPendingBatch(context, record);
+  for (const line of formatPlan(record, batch)) context.output.progress(line);
+  if (record.state !== 'pending') return true;
+  const subject = batch ? `this list of ${formatMoveCount(batch.moves.length)}` : 'this plan';
+  const typed = await context.ask(`Approve ${subject}? [y/N]`);
+  if (typed !== null) return isYes(typed);
+  if (!batch) return true;
+  throw new BatonError('ApprovalInvalid', `there is no terminal to confirm ${subject}`, {
+    reason: 'NotConfirmed',
+    field: '--plan',
+    fix: `Read the list, then type: ${getDecisionCommands(record).yes}`,
+  });
+};
+
+/** What an answer applied to, if it was a list of moves, and whose approval is still missing. */
+const describeAnsweredBatch = async (
+  context: Context,
+  validator: ValidatorId,
+  plan: string,
+): Promise<string[]> => {
+  const record = await context.approvals.waiting(validator);
+  if (!record?.planHash.startsWith(plan)) return [];
+  const batch = await readPendingBatch(context, record);
+  if (!batch) return [];
+  const missing =
+    record.state === 'pending' ? [describeMissingApprovals(record, batch.policies)] : [];
+  return [summarizeBatch(batch), ...missing];
+};
+
+/** `baton approve --show`: prints the pending plan with all its moves, and answers nothing. */
+export const showPlan = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'approve'>> => {
+  const { config } = await requireConfig(context, parseValidator(name));
+  const record = await context.approvals.waiting(config.id);
+  if (record?.purpose !== 'approval' || !isPending(record, context.clock.epochMs())) {
+    throw nothingPending(config.id, 'approval');
+  }
+  const batch = await readPendingBatch(context, record);
+  const { validator, state, decisions, quorum, execution } = record;
+  return {
+    lines: [
+      ...formatPlan(record, batch),
+      describeMissingApprovals(record, batch?.policies ?? [record]),
+      `  next: ${getDecisionCommands(record).yes}`,
+    ],
+    json: {
+      validator,
+      state,
+      counted: decisions.length,
+      quorum,
+      execution,
+    },
+  };
 };
 
 /**
@@ -195,9 +260,15 @@ export const submitDecision = async (
   if (!record) {
     context.output.progress(`Plan ${plan.slice(0, planPrefixLength)}, execution ${execution}.`);
   }
+  const batchLines =
+    options.purpose === 'approval'
+      ? await describeAnsweredBatch(context, config.id, plan).catch(
+          logAndReturn('Reading the list of moves', []),
+        )
+      : [];
   if (state === 'pending') {
     return {
-      lines: [`Counted: ${counted} of ${quorum}. Another person must answer too.`],
+      lines: [`Counted: ${counted} of ${quorum}. Another person must answer too.`, ...batchLines],
       json: { validator, state, counted, quorum },
     };
   }
@@ -207,7 +278,7 @@ export const submitDecision = async (
       state === 'approved'
         ? `${outcome}; your answer is counted.`
         : 'Denied; your answer is counted.',
-
+      ...batchLines,
       `  next: baton status ${validator}`,
     ],
     json: { validator, state, counted, quorum, execution },

@@ -162,6 +162,22 @@ export class Approvals {
   }
 
   /**
+   * The list of moves that a request is for. It is a separate read, because the roles of a stack
+   * from before lists may not name this attribute.
+   */
+  async readBatchRef(id: string, signal?: AbortSignal): Promise<ApprovalRecord['batch']> {
+    const pk = itemKeys.approval(id);
+    try {
+      const item = await readItem(this.#table, pk, signal, { only: ['batch'] });
+      return item && fromItem(item, approvalRecord.pick({ batch: true }), pk).batch;
+    } catch (error) {
+      if (((error as Error).cause as Error | undefined)?.name !== 'AccessDeniedException')
+        throw error;
+      return logAndReturn("Reading the request's list of moves", undefined)(error);
+    }
+  }
+
+  /**
    * The baseline probes for an attestation. They are in a separate item, because earlier versions
    * reject unknown fields in the record. Undefined if they are missing or unreadable.
    */

@@ -11,7 +11,8 @@ import { randomHex } from '../../adapters/os/clock.ts';
 import { version as versionHere } from '../../adapters/os/installation.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { formatBundle, maxBundleLength, maxRecords } from './format.ts';
-import { findApprovalIds, buildRecords, findInput } from './records.ts';
+import { readListContent } from './list.ts';
+import { findApprovalIds, findBatchId, buildRecords, findInput } from './records.ts';
 import type { Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
 
@@ -95,6 +96,7 @@ const readSources = async (context: Context, execution: ExecutionName) => {
   const reports = await mapConcurrently(stored?.config.nodes ?? [], maxConcurrency, ({ id }) =>
     context.records.readReport(validator, id),
   );
+  const batchId = findBatchId(events);
   return {
     validator,
     execution,
@@ -104,6 +106,7 @@ const readSources = async (context: Context, execution: ExecutionName) => {
     lease,
     stored,
     approvals,
+    list: batchId && (await readListContent(context, batchId)),
     reports: reports.filter((report) => report !== undefined),
   };
 };

@@ -5,10 +5,12 @@ import { redactUrls } from '../../core/config/vantage.ts';
 import { plan as planSchema } from '../../core/failover/plan.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
+import type { BatchId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { computeTimings } from '../report/timings.ts';
 import { withoutSecrets, type BundleRecord } from './format.ts';
+import type { ListContent } from './list.ts';
 
 /** Turns what is known about one execution into bundle records. Does no I/O. */
 
@@ -27,6 +29,8 @@ export interface BundleSources {
   readonly lease: Lease | undefined;
   readonly stored: { readonly config: ValidatorConfig; readonly hash: string } | undefined;
   readonly approvals: readonly WaitingRecord[];
+  /** Set if the plan is one move of a list. */
+  readonly list?: ListContent | undefined;
   readonly reports: readonly NodeReport[];
 }
 
@@ -69,6 +73,10 @@ const planRecords = (events: readonly FullEvent[]): BundleRecord[] => {
     ? [{ kind: 'plan', content: { plan: plan.data, planHash: found?.['planHash'] } }]
     : [];
 };
+
+/** The list of moves that the execution's plan names. */
+export const findBatchId = (events: readonly FullEvent[]): BatchId | undefined =>
+  planSchema.safeParse(planRecords(events)[0]?.content['plan']).data?.batch?.id;
 
 /** The verdict of a state is in a different field of its output, depending on the state. */
 const findVerdict = (output: Record<string, unknown>): string => {
@@ -179,7 +187,7 @@ const leaseRecord = (lease: Lease): BundleRecord => {
 };
 
 /** These records must still match their hashes, and hold no secret. */
-const unredactedKinds: readonly string[] = ['plan', 'config'];
+const unredactedKinds: readonly string[] = ['plan', 'config', 'list'];
 
 /** A URL may hold a credential. Without it, the configuration no longer matches its hash. */
 const configRecord = ({ config, hash }: NonNullable<BundleSources['stored']>): BundleRecord => {
@@ -217,6 +225,7 @@ export const buildRecords = (sources: BundleSources): BundleRecord[] => {
     ...(stored ? [configRecord(stored)] : []),
     ...preconditionRecords(events),
     ...sources.approvals.map((approval) => ({ kind: 'people', content: { ...approval } })),
+    ...(sources.list ? [{ kind: 'list', content: sources.list }] : []),
     ...evidenceRecords(sources),
     ...(lease ? [leaseRecord(lease)] : []),
     ...sources.reports.map((report) => ({ kind: 'node', content: { ...report } })),

@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import type { DecisionOptions } from '../approve.ts';
 import type { Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -94,10 +95,16 @@ const registerDecisions = (program: Program, run: Run): void => {
     .command('approve <validator>')
     .description('approve the pending plan')
     .option(...planOption)
-    .action(
-      run((context, validator, options) =>
-        decide(context, validator, { ...options, answer: 'approve', purpose: 'approval' }),
+    .addOption(
+      new Option('--show', 'print the plan with all its moves, and answer nothing').conflicts(
+        'plan',
       ),
+    )
+    .action(
+      run(async (context, validator, { show, ...options }) => {
+        if (show) return (await import('../approve.ts')).showPlan(context, validator);
+        return decide(context, validator, { ...options, answer: 'approve', purpose: 'approval' });
+      }),
     );
   program
     .command('deny <validator>')

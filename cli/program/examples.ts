@@ -55,7 +55,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   cancel: ['baton cancel hub-1.t7.by-hand-0a1b2c3d'],
   'export-state': ['baton export-state hub-1 --format tmkms'],
   readmit: ['baton readmit hub-1 amber --reason "its disk was replaced"'],
-  approve: ['baton approve hub-1 --plan 0123456789ab'],
+  approve: ['baton approve hub-1 --plan 0123456789ab', 'baton approve hub-1 --show'],
   deny: ['baton deny hub-1 --plan 0123456789ab', 'baton deny hub-1 --attestation'],
   attest: ['baton attest hub-1'],
   explain: [

@@ -2,7 +2,9 @@ import { z } from 'zod';
 import { hashJson } from '../../core/canonical.ts';
 import { plan as planSchema, type Plan } from '../../core/failover/plan.ts';
 import { getPrincipalName, maySelfApprove } from '../../core/safety/approval.ts';
+import { checkBatchApproval, checkListed } from '../../core/safety/batch-approval.ts';
 import type { BundleRecord } from '../bundle/format.ts';
+import { listContent } from '../bundle/list.ts';
 
 /**
  * Checks that the records of a bundle are consistent with each other. The hash chain (format.ts)
@@ -31,6 +33,7 @@ const singletonKinds = [
   'input',
   'plan',
   'config',
+  'list',
   'timings',
   'lease',
   'bundle',
@@ -181,6 +184,33 @@ const approvalContent = z.looseObject({
   decisions: z.array(z.looseObject({ by: z.string(), answer: z.string() })),
 });
 
+const isSelfApprovalAllowed = (records: readonly BundleRecord[]): boolean =>
+  findStateExits(records, 'TakeTerm').some(({ output }) => output['selfApproved'] === true);
+
+/** Null unless the bundle holds the approval of a list of moves that the plan names. */
+const checkListApproval = (records: readonly BundleRecord[], plan: Plan): Claim | null => {
+  const list = listContent.safeParse(findContents(records, 'list')[0]).data;
+  if (!plan.batch || !list?.record) return null;
+  const { batch, record } = list;
+  // The list may have ended or expired since the move began.
+  const stored = { batch, hash: hashJson(batch), hasEnded: false, record };
+  const failed = [
+    checkListed(stored, plan, batch.createdAtMs),
+    checkBatchApproval(stored, {
+      policy: plan.approval.required ? plan.approval : null,
+      singleOperator: isSelfApprovalAllowed(records),
+    }),
+  ].find((verdict) => !verdict.ok);
+  if (failed)
+    return broken('approval', `The list ${batch.id} does not cover it: ${failed.reason}.`);
+  const names = record.decisions.map(({ by }) => getPrincipalName(by)).join(', ');
+  const requester = getPrincipalName(batch.requester);
+  return holds(
+    'approval',
+    `The move is on the list ${batch.id}, which ${requester} requested and ${names} approved.`,
+  );
+};
+
 const checkApproval = (
   records: readonly BundleRecord[],
   recorded: RecordedPlan | undefined,
@@ -190,6 +220,8 @@ const checkApproval = (
     return holds(claim, 'Nothing was released, so nothing had to be approved.');
   }
   if (!recorded) return broken(claim, 'The key was released and there is no plan.');
+  const listed = checkListApproval(records, recorded.plan);
+  if (listed) return listed;
   const { approval, resumes } = recorded.plan;
   if (resumes && !approval.required) {
     return holds(
@@ -213,13 +245,10 @@ const checkApproval = (
   const independent = [...approvers].filter(
     (approver) => approver !== getPrincipalName(record.requester),
   );
-  const stackAllowed = findStateExits(records, 'TakeTerm').some(
-    ({ output }) => output['selfApproved'] === true,
-  );
   if (
     record.state === 'approved' &&
     independent.length < approvers.size &&
-    maySelfApprove(stackAllowed, approval.quorum)
+    maySelfApprove(isSelfApprovalAllowed(records), approval.quorum)
   ) {
     return holds(
       claim,

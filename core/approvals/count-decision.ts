@@ -1,13 +1,16 @@
 import { parseAttestedNode } from '../compat/legacy-text.ts';
 import {
+  countApprovals,
   type Decision,
   type ApprovalRecord,
   getPrincipalName,
   isApprover,
   isSelfApproval,
+  maxQuorum,
   maySelfApprove,
 } from '../safety/approval.ts';
 import { isWithdrawn, withdrawalReasons } from './decision.ts';
+import { listMissingApprovals } from './missing.ts';
 import { isSameStatement, checkStatement } from './statement.ts';
 
 /**
@@ -30,6 +33,21 @@ const refuse = (code: DecisionRefusal['code'], reason: string): DecisionRefusal 
 });
 
 /**
+ * True if this approval brings a list of moves closer to one of its quorums. So the requester may
+ * approve where one policy allows it, and one operator may approve in two roles for two policies.
+ */
+const countsForBatch = (
+  { batch, decisions, requester }: ApprovalRecord,
+  decision: Decision,
+  singleOperator: boolean,
+): boolean =>
+  batch?.policies.some(
+    (policy) =>
+      countApprovals([...decisions, decision], policy, requester, singleOperator) >
+      countApprovals(decisions, policy, requester, singleOperator),
+  ) ?? false;
+
+/**
  * Returns why this operator's decision cannot count now, regardless of their statement, or null.
  */
 export const findDecisionRefusal = (
@@ -47,6 +65,7 @@ export const findDecisionRefusal = (
   if (!isApprover(record.approvers, decision.by)) {
     return refuse('ApproverNotAllowed', `${decision.by} is not among the approvers`);
   }
+  if (countsForBatch(record, decision, singleOperator)) return null;
   if (
     isSelfApproval(decision, record.requester) &&
     !maySelfApprove(singleOperator, record.quorum)
@@ -77,6 +96,16 @@ const checkAttestationStatement = (
 };
 
 /**
+ * The number of approvals that the request takes. With several policies that depends on who
+ * approves, so the record holds the lowest total that is still possible.
+ */
+const findQuorum = (record: ApprovalRecord, approvals: number, singleOperator: boolean): number => {
+  if (!record.batch) return record.quorum;
+  const missing = listMissingApprovals(record, record.batch.policies, singleOperator);
+  return approvals + Math.max(0, ...missing.map(({ quorum }) => quorum));
+};
+
+/**
  * Adds one decision to the record. One denial denies the request. Approval takes `quorum` different
  * operators; the requester counts only where `maySelfApprove` allows it. To attest, each operator
  * must give their own statement about the node; a denial needs none. The caller stores the result
@@ -96,10 +125,17 @@ export const countDecision = (
   if (problem !== null) return refuse('ApprovalInvalid', problem);
   const decisions = [...record.decisions, decision];
   const approvals = decisions.filter(({ answer }) => answer === 'approve').length;
-  const byQuorum = approvals >= record.quorum ? 'approved' : 'pending';
+  const quorum = findQuorum({ ...record, decisions }, approvals, singleOperator);
+  const byQuorum = approvals >= quorum ? 'approved' : 'pending';
   const state = decision.answer === 'deny' ? 'denied' : byQuorum;
   return {
     outcome: 'counted',
-    record: { ...record, decisions, state, version: record.version + 1 },
+    record: {
+      ...record,
+      decisions,
+      state,
+      quorum: Math.min(quorum, maxQuorum),
+      version: record.version + 1,
+    },
   };
 };

@@ -114,6 +114,7 @@ export const refusalCodes = [
   'CandidateIsHolder',
   'CandidateNotReady',
   'FloorStays',
+  'NotListed',
   'DryRun',
 ] as const;
 export type RefusalCode = (typeof refusalCodes)[number];

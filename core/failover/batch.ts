@@ -1,15 +1,15 @@
 import * as z from 'zod';
-import { canonicalJson, hashJson } from '../canonical.ts';
+import { canonicalJson } from '../canonical.ts';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { BatonError } from '../errors.ts';
 import { parseWith } from '../parse.ts';
 import { approvalPolicy, maxBatchPolicies, type ApprovalPolicy } from '../safety/approval.ts';
+import { getMoveKind } from '../safety/batch-approval.ts';
 import {
   batchId,
   nodeId,
   term,
   validatorId,
-  type BatchId,
   type ExecutionName,
   type NodeId,
   type Term,
@@ -88,7 +88,7 @@ const hourMs = 3_600_000;
 const validityMs: Record<BatchKind, number> = {
   drain: 6 * hourMs,
   return: 6 * hourMs,
-  'lost-machine': hourMs / 4,
+  'lost-machine': hourMs,
 };
 
 export interface ProposedMove {
@@ -117,6 +117,11 @@ const listPolicies = (moves: readonly ProposedMove[]): ApprovalPolicy[] => {
   });
   return [...new Map(policies.map((policy) => [canonicalJson(policy), policy])).values()];
 };
+
+/** Everyone who may answer the batch's request. */
+export const listApprovers = (policies: readonly ApprovalPolicy[]): string[] => [
+  ...new Set(policies.flatMap(({ approvers }) => approvers)),
+];
 
 const listNodes = (moves: readonly ProposedMove[]): Batch['nodes'] => {
   const nodes = moves.flatMap(({ config, from, to }) =>
@@ -163,6 +168,11 @@ export const createBatch = (
     },
     { what: 'the list of moves', code: 'InputInvalid', fix },
   );
+  parseWith(approvalPolicy.shape.approvers, listApprovers(created.policies), {
+    what: 'the approvers of the list of moves',
+    code: 'InputInvalid',
+    fix,
+  });
   const bytes = Buffer.byteLength(JSON.stringify(created));
   if (bytes > maxBatchBytes) {
     const message = `the list of moves takes ${bytes} bytes, and at most ${maxBatchBytes} can be stored`;
@@ -171,28 +181,13 @@ export const createBatch = (
   return created;
 };
 
-/** What a plan and an approval record store to name exactly this batch. */
-export const getBatchRef = (stored: Batch): { id: BatchId; hash: string } => ({
-  id: stored.id,
-  hash: hashJson(stored),
-});
-
-export const getMoveKind = ({ kind }: Pick<Batch, 'kind'>): 'failover' | 'switchover' =>
-  kind === 'lost-machine' ? 'failover' : 'switchover';
-
 /** The name is derived from the batch, so that Step Functions refuses a second start of a move. */
 export const getMoveExecution = (
   { id, kind }: Pick<Batch, 'id' | 'kind'>,
   { validator, term }: Pick<BatchMove, 'validator' | 'term'>,
 ): ExecutionName => failoverName({ validator, term, episode: `${kind}-${id}` });
 
-const moveExecutionPattern = new RegExp(`\\.t\\d+\\.(?:${batchKinds.join('|')})-([^.]+)$`);
-
-/** The batch that an execution was started for, if any. */
-export const parseBatchId = (execution: string): BatchId | undefined =>
-  batchId.safeParse(moveExecutionPattern.exec(execution)?.[1]).data;
-
-/** True for the one execution that may request the batch's approval. */
+/** True for the one execution that may request the approval of a drain or a return. */
 export const isLead = (stored: Batch, execution: string): boolean =>
   stored.moves[0] !== undefined && getMoveExecution(stored, stored.moves[0]) === execution;
 

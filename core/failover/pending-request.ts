@@ -19,6 +19,8 @@ export const yieldsToPending = (
   }
   if (move?.basis !== hashPlanBasis(plan)) return false;
   if (plan.cause.kind !== 'operator') return true;
+  // No other request approves this plan's list of moves.
+  if (plan.batch) return false;
   // Watch withdraws its request if the validator recovers, but a switchover is wanted even then.
   if (plan.kind === 'switchover' && pending.requester === watchPrincipal) return false;
   return move.to === plan.candidate && move.lowersFloor === (plan.lower !== undefined);

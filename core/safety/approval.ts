@@ -17,10 +17,12 @@ export const decision = z.strictObject({
 });
 export type Decision = z.infer<typeof decision>;
 
+export const maxQuorum = 10;
+
 /** Who must approve the moves of one validator. */
 export const approvalPolicy = z.strictObject({
   approvers: z.array(z.string()).max(50),
-  quorum: z.number().int().min(1).max(10),
+  quorum: z.number().int().min(1).max(maxQuorum),
 });
 export type ApprovalPolicy = z.infer<typeof approvalPolicy>;
 
@@ -62,7 +64,10 @@ export const approvalRecord = z.strictObject({
    * and `approvers` and `quorum` only summarize them.
    */
   batch: batchRef
-    .extend({ policies: z.array(approvalPolicy).min(1).max(maxBatchPolicies) })
+    .extend({
+      moves: z.number().int().min(1),
+      policies: z.array(approvalPolicy).min(1).max(maxBatchPolicies),
+    })
     .optional(),
 });
 export type ApprovalRecord = z.infer<typeof approvalRecord>;
@@ -71,11 +76,11 @@ export type ApprovalRecord = z.infer<typeof approvalRecord>;
 export const noToken = 'none';
 
 /** The record without its task token. Messages may be built only from this. */
-export const displayRecord = approvalRecord.omit({ token: true, neighbours: true, batch: true });
+export const displayRecord = approvalRecord.omit({ token: true, neighbours: true });
 export type DisplayRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */
-export const waitingRecord = displayRecord.omit({ accepts: true });
+export const waitingRecord = displayRecord.omit({ accepts: true, batch: true });
 export type WaitingRecord = z.infer<typeof waitingRecord>;
 
 /**
@@ -134,6 +139,25 @@ export const isApprover = (approvers: readonly string[], arn: string): boolean =
     approvers.some((approver) => approver === name || stripRolePath(approver) === name),
   );
 
+/** The number of different operators whose approval counts towards this policy's quorum. */
+export const countApprovals = (
+  decisions: readonly Decision[],
+  policy: { readonly quorum: number; readonly approvers: readonly string[] },
+  requester: string,
+  singleOperator: boolean | undefined,
+): number => {
+  const requesterCounts = maySelfApprove(singleOperator, policy.quorum);
+  const names = decisions
+    .filter(
+      ({ answer, by }) =>
+        answer === 'approve' &&
+        (requesterCounts || getPrincipalName(by) !== getPrincipalName(requester)) &&
+        isApprover(policy.approvers, by),
+    )
+    .map(({ by }) => getPrincipalName(by));
+  return new Set(names).size;
+};
+
 /**
  * Checks that the record approves exactly this plan. TakeTerm calls this on the stored record,
  * because it does not trust the output of an earlier task.
@@ -158,19 +182,8 @@ export const checkApproval = (options: {
   if (record.validator !== plan.validator || record.execution !== plan.execution) {
     return reject('it was given to another execution');
   }
-  const requesterCounts = maySelfApprove(options.singleOperator, plan.approval.quorum);
-  const approvedBy = new Set(
-    record.decisions
-      .filter(
-        ({ answer, by }) =>
-          answer === 'approve' &&
-          (requesterCounts || getPrincipalName(by) !== getPrincipalName(plan.cause.by)) &&
-          isApprover(plan.approval.approvers, by),
-      )
-      .map(({ by }) => getPrincipalName(by)),
-  );
-  if (approvedBy.size < plan.approval.quorum) {
-    return reject(`${approvedBy.size} of ${plan.approval.quorum} people approved`);
-  }
+  const { approval, cause } = plan;
+  const count = countApprovals(record.decisions, approval, cause.by, options.singleOperator);
+  if (count < approval.quorum) return reject(`${count} of ${approval.quorum} people approved`);
   return { ok: true };
 };

@@ -14,6 +14,7 @@ import {
   isWithdrawn,
   withdrawalReasons,
 } from '../approvals/decision.ts';
+import { describeMissingApprovals } from '../approvals/missing.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import {
   getPrincipalName,
@@ -24,6 +25,7 @@ import {
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
+import { formatMoveCount } from '../view/batch.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
 import { approveAction, attestAction, encodeButtonValue, denyAction } from './request.ts';
 
@@ -80,6 +82,11 @@ const effects = {
   attestation:
     'Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
 };
+const batchEffect =
+  'Baton makes every move of this list, and no other, without asking again. For each one it fences the holder, ' +
+  'and gives the key to the listed node once it has proof that the holder cannot sign. In between that validator does not sign.';
+const batchRisk =
+  'A validator stays down until Baton has a proof that its policy accepts. Without proof, its key is not released. First make sure that no other machine has these keys.';
 const risks = {
   approval:
     'The validator stays down until Baton has one of these proofs. Without proof, no key is released. First make sure that no other machine has this key.',
@@ -123,8 +130,11 @@ const formatDecision =
     return `${answer === 'approve' ? agreed : 'Denied'} by ${escapeSlackText(getPrincipalName(by), 100)}, ${formatSlackDate(atMs)}`;
   };
 
+const formatSubject = ({ validator, batch }: DisplayRecord): string =>
+  batch ? `a list of ${formatMoveCount(batch.moves)}` : validator;
+
 const buildConfirmDialog = (record: DisplayRecord, action: string): ConfirmationDialog => ({
-  title: plainText(`${action} ${record.validator}?`, 100),
+  title: plainText(`${action} ${formatSubject(record)}?`, 100),
   text: plainText(
     `Plan ${record.planHash.slice(0, planPrefixLength)}. ${record.sentence}`,
     maxConfirmLength,
@@ -174,7 +184,7 @@ export interface MessageContext {
 }
 
 const formatHeader = (record: DisplayRecord, context: MessageContext): string => {
-  if (isWithdrawn(record)) return `Withdrawn: ${record.validator}`;
+  if (isWithdrawn(record)) return `Withdrawn: ${formatSubject(record)}`;
   const isLate = context.nowMs >= record.expiresAtMs;
   const label = labels[record.purpose];
   const inTime = context.over === true ? 'Withdrawn' : label.asked;
@@ -184,7 +194,7 @@ const formatHeader = (record: DisplayRecord, context: MessageContext): string =>
     approved: label.yes,
     denied: 'Denied',
   };
-  return `${headers[record.state]}: ${record.validator}`;
+  return `${headers[record.state]}: ${formatSubject(record)}`;
 };
 
 const minuteMs = 60_000;
@@ -192,11 +202,12 @@ const formatTimeLeft = (leftMs: number): string =>
   leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
 const buildPendingBlocks = (record: DisplayRecord, { nowMs }: MessageContext): KnownBlock[] => [
-  section(`*What will happen* ${effects[record.purpose]}`),
-  ...(record.purpose === 'approval' && record.accepts
+  section(`*What will happen* ${record.batch ? batchEffect : effects[record.purpose]}`),
+  // The validators of a list may accept different evidence.
+  ...(record.purpose === 'approval' && record.accepts && !record.batch
     ? [section(`*Accepted evidence* ${formatEvidence(record.accepts)}`)]
     : []),
-  section(`*What can go wrong* ${risks[record.purpose]}`),
+  section(`*What can go wrong* ${record.batch ? batchRisk : risks[record.purpose]}`),
   section(
     `*Until* ${formatSlackDate(record.expiresAtMs)}, ${formatTimeLeft(record.expiresAtMs - nowMs)}`,
   ),
@@ -223,6 +234,9 @@ export const buildSlackMessage = (record: DisplayRecord, context: MessageContext
       : [];
   const lines = [
     ...progress,
+    ...(open && record.batch && record.batch.policies.length > 1
+      ? [escapeSlackText(describeMissingApprovals(record, record.batch.policies), 1_000)]
+      : []),
     ...(isWithdrawn(record) ? [`${withdrawalReasons[record.purpose]}.`] : []),
     ...record.decisions.slice(-maxDecisionsShown).map(formatDecision(record)),
   ];

@@ -1,6 +1,7 @@
 import type { z } from 'zod';
 import { getChain, getDutyNumbering } from '../../chains/registry.ts';
 import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
+import { assessListedMove } from '../../core/failover/assess-listed.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { hashPlanBasis, createAttempt, type Attempt } from '../../core/failover/attempts.ts';
@@ -10,7 +11,7 @@ import { explainNotReady } from '../../core/failover/standby.ts';
 import { findObstacle } from '../../core/failover/stuck-standby.ts';
 import { findUnsettledMove } from '../../core/failover/unsettled.ts';
 import { reportsUnitDead } from '../../core/compat/legacy-text.ts';
-import type { NodeId } from '../../core/safety/ids.ts';
+import type { BatchId, NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
@@ -19,6 +20,7 @@ import { endWithPeriod } from '../../core/view/format.ts';
 import { isAwaitingDuty } from '../../core/watch/recovery.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
+import { readBatchState } from '../queries/batch.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { listSigningNeighbours } from '../queries/neighbours.ts';
@@ -139,6 +141,7 @@ type AssessDeps =
   | 'randomHex'
   | 'settings'
   | 'records'
+  | 'approvals'
   | 'lease'
   | 'limits'
   | 'chains'
@@ -281,14 +284,33 @@ const observe = async (
   };
 };
 
-/** Lets core decide, and applies the hourly limit. A refusal is a result, not an error. */
-const decide = async (
+/** A failover goes on without a list that cannot be read, because its validator is down. */
+const assessInBatch = async (
   state: AssessInput,
+  batch: BatchId,
   deps: Pick<Deps, AssessDeps>,
   signal: AbortSignal,
 ): Promise<Assessment> => {
-  const assessment = assessRequest(state);
+  const stored = await readBatchState(deps, batch, signal).catch((error: unknown) => {
+    if (state.request.kind === 'switchover') throw error;
+    return logAndReturn('Reading the list of moves', undefined)(error);
+  });
+  return assessListedMove(state, stored);
+};
+
+/** Lets core decide, and applies the hourly limit. A refusal is a result, not an error. */
+const decide = async (
+  state: AssessInput,
+  batch: BatchId | undefined,
+  deps: Pick<Deps, AssessDeps>,
+  signal: AbortSignal,
+): Promise<Assessment> => {
   const { config, request } = state;
+  // The move onward from a target that does not sign is on no list.
+  const assessment =
+    batch === undefined || request.onward
+      ? assessRequest(state)
+      : await assessInBatch(state, batch, deps, signal);
   // This execution has already moved the key, so it keeps its slot in the hourly limit.
   if (request.onward) return assessment;
   const startRequest = { config, execution: request.execution, cause: request.cause };
@@ -318,7 +340,7 @@ const journalTimeoutMs = durationMs(1_500);
 export const assess: Task<typeof contract, AssessDeps> = async (input, deps, signal) => {
   const startedMs = deps.clock.epochMs();
   const state = await observe(input, deps, signal);
-  const assessment = contract.output.parse(await decide(state, deps, signal));
+  const assessment = contract.output.parse(await decide(state, input.batch, deps, signal));
   if (assessment.decision === 'refused') return assessment;
   const { plan, approvalRequired, approvalSeconds } = assessment;
   const unsettled = state.lease && findUnsettledMove(state.lease);
@@ -351,6 +373,7 @@ export const handler = createStepHandler({ name: 'Assess', ...contract, warm: 'c
   randomHex: make.randomHex,
   settings: make.settings,
   records: make.records,
+  approvals: make.approvals,
   lease: make.lease,
   limits: make.limits,
   chains: make.chains,

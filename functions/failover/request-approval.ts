@@ -5,8 +5,10 @@ import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import { describeSharing } from '../../core/failover/neighbours.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { noToken, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
+import { describeBatch, formatMoveCount } from '../../core/view/batch.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
@@ -18,8 +20,14 @@ import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
+import { prepareBatchRequest } from './batch-approval.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+
+const maxSentenceLength = 2_000;
+
+const describeNeighbours = (config: ValidatorConfig, plan: Plan): string | undefined =>
+  plan.neighbours && describeSharing(getNodeName({ config }, plan.holder), plan.neighbours);
 
 /**
  * The text that approvers read, without the command to respond with.
@@ -86,7 +94,10 @@ export const requestApproval: Task<
   const { id, purpose } = identity;
   const seconds =
     input.purpose === 'power' ? Math.ceil(config.policy.approvalMs / 1_000) : input.seconds;
-  const approvers = purpose === 'approval' ? plan.approval.approvers : config.policy.approvers;
+  const listed =
+    input.purpose === 'approval' ? await prepareBatchRequest(deps, plan, signal) : undefined;
+  const { approvers, quorum } =
+    listed?.fields ?? (purpose === 'approval' ? plan.approval : config.policy);
   if (approvers.length === 0) {
     throw new BatonError(
       'ApproverNotAllowed',
@@ -97,9 +108,14 @@ export const requestApproval: Task<
       },
     );
   }
-  const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover';
+  const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover' && !listed;
   const missed = isPlanned ? await readMissedDuties(deps, config, signal) : null;
-  const description = describeRequest(config, input, missed);
+  const description = listed
+    ? describeBatch(listed.batch, {
+        maxLength: maxSentenceLength,
+        warning: describeNeighbours(config, plan),
+      })
+    : describeRequest(config, input, missed);
   const nowMs = deps.clock.epochMs();
   const record: ApprovalRecord = {
     ...identity,
@@ -107,13 +123,14 @@ export const requestApproval: Task<
     execution: plan.execution,
     requester: plan.cause.by,
     approvers: [...approvers],
-    quorum: purpose === 'approval' ? plan.approval.quorum : config.policy.quorum,
+    quorum,
+    ...(listed && { batch: listed.fields.batch }),
     state: 'pending',
     decisions: [],
     createdAtMs: nowMs,
     expiresAtMs: nowMs + seconds * 1_000,
     accepts: plan.accepts,
-    sentence: description.slice(0, 2_000),
+    sentence: description.slice(0, maxSentenceLength),
     version: 1,
   };
   const [isOpen, status] = await Promise.all([
@@ -121,6 +138,7 @@ export const requestApproval: Task<
     readStatusLine(deps, plan, signal),
   ]);
   if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
+  if (listed) await deps.records.batches.setApprovalId(listed.batch.id, id, signal);
 
   const { sentence, deadline, command, deny } = describePendingRequest({ config }, record, nowMs);
   const lines = [
@@ -131,11 +149,14 @@ export const requestApproval: Task<
     `Next: ${command}   (or: ${deny})`,
     'Runbook: docs/runbooks/ApprovalWaiting.md',
   ];
+  const subject = record.batch
+    ? `a list of ${formatMoveCount(record.batch.moves)}`
+    : plan.validator;
   const notice = {
     kind: 'waiting' as const,
     validator: plan.validator,
     execution: plan.execution,
-    subject: `Baton: ${purpose} needed for ${plan.validator}`,
+    subject: `Baton: ${purpose} needed for ${subject}`,
     page: id,
     message: lines.filter(Boolean).join('\n'),
   };

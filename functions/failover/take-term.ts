@@ -4,7 +4,14 @@ import { BatonError } from '../../core/errors.ts';
 import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { checkApproval, getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts';
+import {
+  checkApproval,
+  getPrincipalName,
+  isSelfApproval,
+  type ApprovalRecord,
+  type DisplayRecord,
+} from '../../core/safety/approval.ts';
+import { checkBatchApproval } from '../../core/safety/batch-approval.ts';
 import { attemptId, type AttemptId } from '../../core/safety/ids.ts';
 import {
   takeOver,
@@ -24,6 +31,7 @@ import { takeTerm as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { refuseUnlisted, requireListed } from './batch-approval.ts';
 import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
@@ -120,6 +128,49 @@ const finishesApprovedMove = (
 };
 
 /**
+ * Returns the record that approves the plan: its own, or that of its list of moves. Undefined if
+ * none is needed.
+ * @throws BatonError ApprovalInvalid.
+ */
+const requireApproval = async (
+  deps: Pick<Deps, 'records' | 'approvals' | 'clock' | 'settings' | 'singleOperator'>,
+  move: {
+    readonly config: ValidatorConfig;
+    readonly plan: Plan;
+    readonly planHash: string;
+    readonly record: ApprovalRecord | undefined;
+    readonly lease: Lease | undefined;
+    readonly isApproved: boolean;
+  },
+  signal: AbortSignal,
+): Promise<DisplayRecord | undefined> => {
+  const { config, plan, planHash, record, lease, isApproved } = move;
+  const { singleOperator } = deps;
+  const policyAsks = deps.settings.approvalRequired || config.policy.mode !== 'auto';
+  const isRequired = plan.approval.required || (policyAsks && !isApproved);
+  // The write is conditional on the plan's term and phase, but not on its holder.
+  const holder = lease?.term === plan.term ? lease.holder : plan.holder;
+  const listed = await requireListed(deps, { ...plan, holder }, signal);
+  // An earlier release's RequestApproval asks for the one move only, and that is all it approves.
+  const wasAskedAlone = record !== undefined && record.batch === undefined;
+  if (listed && !wasAskedAlone) {
+    const stored = { ...listed, record: record ?? listed.record };
+    const policy = isRequired ? config.policy : null;
+    const verdict = checkBatchApproval(stored, { policy, singleOperator });
+    if (!verdict.ok) throw refuseUnlisted(plan, verdict.reason);
+    return stored.record;
+  }
+  if (!isRequired && !listed) return record;
+  const verdict = checkApproval({ record, plan, planHash, singleOperator });
+  if (!verdict.ok) {
+    throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, {
+      fix: `baton failover ${plan.validator}`,
+    });
+  }
+  return record;
+};
+
+/**
  * The write is conditional on the plan's term and phase, not on what the item contains now.
  * @throws BatonError PlanChanged.
  */
@@ -168,15 +219,13 @@ export const takeTerm: Task<
   ]);
   const attempt = attemptId.parse(`${plan.execution}/TakeTerm/${plan.term}`);
   const isApproved = finishesApprovedMove(plan, lease, attempt);
-  const policyAsks = deps.settings.approvalRequired || config.policy.mode !== 'auto';
-  if (plan.approval.required || (policyAsks && !isApproved)) {
-    const verdict = checkApproval({ record, plan, planHash, singleOperator: deps.singleOperator });
-    if (!verdict.ok) {
-      throw new BatonError('ApprovalInvalid', `the plan is not approved: ${verdict.reason}`, {
-        fix: `baton failover ${plan.validator}`,
-      });
-    }
-  }
+  // A list may end between the write and a retry of this task. The retry can write nothing new, and
+  // must not abandon the term.
+  const isRepeated =
+    plan.batch !== undefined && lease?.attempt === attempt && lease.term > plan.term;
+  const approval = isRepeated
+    ? record
+    : await requireApproval(deps, { config, plan, planHash, record, lease, isApproved }, signal);
   await requireNotHeld(deps, plan, signal);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${plan.validator} has no lease`, {
@@ -208,9 +257,11 @@ export const takeTerm: Task<
   );
   const took = write.transition === 'TakeOver' ? 'Took over' : 'Took';
   const selfApproved =
-    deps.singleOperator && record?.decisions.some((given) => isSelfApproval(given, plan.cause.by));
+    deps.singleOperator &&
+    approval?.decisions.some((given) => isSelfApproval(given, plan.cause.by));
   const note = selfApproved ? ' The plan was self-approved.' : '';
-  const sentence = `${took} term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}${note}`;
+  const listed = plan.batch ? ` It is a move of the list ${plan.batch.id}.` : '';
+  const sentence = `${took} term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}${listed}${note}`;
   return {
     state: 'taken',
     validator,

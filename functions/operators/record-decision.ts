@@ -6,6 +6,7 @@ import {
   type DecisionRequest,
 } from '../../core/approvals/decision.ts';
 import { countDecision, findDecisionRefusal } from '../../core/approvals/count-decision.ts';
+import { describeMissingApprovals } from '../../core/approvals/missing.ts';
 import {
   type ApprovalRecord,
   type Decision,
@@ -13,6 +14,7 @@ import {
   isSelfApproval,
 } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
+import { formatMoveCount } from '../../core/view/batch.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { requireStopped } from './require-stopped.ts';
@@ -120,6 +122,11 @@ const findPendingDuplicate = (
 const isSelfApproved = ({ decisions, requester }: ApprovalRecord): boolean =>
   decisions.some((decision) => isSelfApproval(decision, requester));
 
+const describeSubject = ({ purpose, validator, batch }: ApprovalRecord): string =>
+  batch
+    ? `${purpose} of the list of ${formatMoveCount(batch.moves)}`
+    : `${purpose} of ${validator}`;
+
 const resumeExecution = async (
   { decisionSender }: DecisionDeps,
   record: ApprovalRecord,
@@ -154,8 +161,8 @@ const notifyApprovers = async (
   sentence: string,
   signal: AbortSignal,
 ): Promise<void> => {
-  const { validator, execution, purpose } = record;
-  const subject = `Baton: ${purpose} of ${validator} is ${record.state}`;
+  const { validator, execution } = record;
+  const subject = `Baton: ${describeSubject(record)} is ${record.state}`;
   await deps.notify.send(
     {
       kind: 'answered',
@@ -200,6 +207,24 @@ const validateAttestation = async (
 };
 
 /**
+ * A list of moves may have been cancelled before its request was withdrawn.
+ * @throws BatonError ApprovalExpired.
+ */
+const requireBatchInForce = async (
+  { records }: DecisionDeps,
+  { batch }: ApprovalRecord,
+  { answer }: Decision,
+  signal: AbortSignal,
+): Promise<void> => {
+  if (!batch || answer !== 'approve') return;
+  if (await records.batches.readEnd(batch.id, signal)) {
+    throw new BatonError('ApprovalExpired', 'the list of moves has ended, so nothing would move', {
+      fix: 'baton status',
+    });
+  }
+};
+
+/**
  * @param options.by the caller, as identified by whatever verified the signature.
  * @param options.id the record that this decision is for. If absent, the pending one.
  * @param options.probeMs how long the chain may be probed before an attestation is accepted.
@@ -220,6 +245,7 @@ export const recordDecision = async (
   const duplicate =
     findClosingDuplicate(record, decision) ?? findPendingDuplicate(record, decision);
   if (duplicate === null) {
+    await requireBatchInForce(deps, record, decision, signal);
     await validateAttestation(
       deps,
       { record, given: decision, probeMs: options.probeMs ?? defaultProbeMs },
@@ -237,8 +263,12 @@ export const recordDecision = async (
     ));
   const counted = stored.decisions.filter(({ answer }) => answer === 'approve').length;
   const state = isSelfApproved(stored) ? 'self-approved' : stored.state;
+  const missing =
+    stored.batch && stored.state === 'pending'
+      ? ` ${describeMissingApprovals(stored, stored.batch.policies)}`
+      : '';
   const sentence =
-    `${by} answers ${request.answer} to the ${stored.purpose} of ${stored.validator}: ${counted} of ${stored.quorum}, ${state}.`.slice(
+    `${by} answers ${request.answer} to the ${describeSubject(stored)}: ${counted} of ${stored.quorum}, ${state}.${missing}`.slice(
       0,
       2_000,
     );

@@ -2,6 +2,7 @@ import type { AlertTest } from '../../adapters/aws/alert-test.ts';
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
 import { HealthRecords } from '../../adapters/aws/health-records.ts';
 import { MonitoredRecords } from '../../adapters/aws/monitored-records.ts';
+import { MoveBatches } from '../../adapters/aws/move-batches.ts';
 import type { Records } from '../../adapters/aws/records.ts';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { TableSafety } from '../../adapters/aws/table.ts';
@@ -194,6 +195,7 @@ export class FakeWorld {
       votes: votes as VoteLog,
       health: new HealthRecords(this.healthTable),
       monitored: new MonitoredRecords(this.healthTable),
+      batches: new MoveBatches(this.healthTable),
       machines: this.machines,
       journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {

@@ -24,6 +24,7 @@ export const createFakeApprovals = (
       baselines.set(id, compared);
     },
     read: async (id) => records.get(id),
+    readBatchRef: async (id) => records.get(id)?.batch,
     findOpen: newest,
     waiting: newest,
     readLatestId: async (validator) => (await newest(validator))?.id,

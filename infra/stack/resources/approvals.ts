@@ -63,7 +63,7 @@ export const approvals = {
     memoryMb: 256,
     route: { Path: '/answers' },
     statements: [
-      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*']),
+      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*', 'batch#*#end']),
       ...recordDecision,
     ],
   }),

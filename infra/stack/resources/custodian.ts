@@ -53,7 +53,7 @@ export const custodian = {
         ['dynamodb:GetItem', 'dynamodb:BatchGetItem'],
         ['lease#*', 'arbiter#*', 'member#*', ...statusKeys, 'vault#*', 'signed#*'],
       ),
-      readApprovals(),
+      readApprovals(['batch']),
       // Finds retired validators, which the item `fleet` omits. The scan returns only item keys.
       allow('ListIds', 'dynamodb:Scan', getArn('LeaseTable'), {
         'ForAllValues:StringEquals': { 'dynamodb:Attributes': ['pk'] },

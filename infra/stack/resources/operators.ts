@@ -72,7 +72,7 @@ const readStatus = (activeActiveKeys: readonly string[]): Statement[] => [
     'lease#*',
     ...statusKeys.filter((key) => !singletonKeys.includes(key)),
   ]),
-  readApprovals(),
+  readApprovals(['batch']),
 ];
 
 const acknowledgement = ['pk', 'code', 'acknowledged', 'unansweredSinceMs'];

@@ -40,7 +40,7 @@ export const slack = {
     // body before it parses anything.
     route: { Path: '/slack', Auth: { Authorizer: 'NONE' } },
     statements: [
-      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*', 'slack#*']),
+      readItems(['approval#*', 'approvals#*', 'config#*', 'looks#*', 'slack#*', 'batch#*#end']),
       ...recordDecision,
       readSecret('ReadSlack', 'slack'),
     ],
@@ -58,7 +58,7 @@ export const slack = {
     onFailure: retryThenDeadLetter(300),
     statements: [
       readItems(['approvals#*', 'slack#*', 'config#*', 'lease#*', 'watch#*', 'outbox#slack']),
-      readApprovals(['accepts']),
+      readApprovals(['accepts', 'batch']),
       // Remembers what it has posted, to avoid duplicates.
       putItems('KeepSaid', ['slack#*']),
       allowItems('Queue', 'dynamodb:UpdateItem', ['outbox#slack']),

@@ -88,6 +88,8 @@ const cheap = [
   'record-lost',
   'unversioned-approval',
   'blind-approval',
+  'list-unlisted',
+  'list-uncounted',
   'publish-first',
   'own-signature',
   'claims-after-close',

@@ -2,6 +2,7 @@ import { approvalModel, type ApprovalScope } from './approval.ts';
 import { arbiterModel, type ArbiterScope } from './arbiter.ts';
 import { askModel } from './ask/model.ts';
 import type { AskBreak, AskScope } from './ask/world.ts';
+import { batchModel, type BatchScope } from './batch.ts';
 import type { CloneScope } from './clone-world.ts';
 import { cloneModel } from './clone.ts';
 import type { Model } from './explorer.ts';
@@ -135,6 +136,17 @@ const approval = (
   model: () => erase(approvalModel(name, { ...baseApproval, ...overrides })),
   maxStates,
 });
+const list = (name: string, about: string, scope: BatchScope): Scope => ({
+  name,
+  about,
+  model: () => erase(batchModel(name, scope)),
+  maxStates: defaultMaxStates,
+});
+const listApproval = list(
+  'list',
+  'one approval for a list of moves: three validators, two lists, any plan',
+  { quorum: 1, broken: null },
+);
 const activeActive = (
   name: string,
   about: string,
@@ -312,6 +324,11 @@ export const scopes: readonly Scope[] = [
     wires: 1,
     singleOperator: true,
   }),
+  listApproval,
+  list('list-of-two', 'the same with a quorum of two for one validator', {
+    quorum: 2,
+    broken: null,
+  }),
   clone('clone', 'one node identity on a machine and on a copy of its disk', baseClone),
   clone('clone-unarmed', 'the same with guards that sign on through an outage', {
     ...baseClone,
@@ -422,6 +439,7 @@ export const quickScopes: readonly Scope[] = [
     { quorum: 1, wires: 1, singleOperator: true },
     15_000,
   ),
+  listApproval,
 ];
 
 const brokenFence = (broken: Assumption, overrides: Partial<FenceScope>): Control => ({
@@ -504,6 +522,14 @@ export const controls: readonly Control[] = [
       erase(approvalModel('unversioned-approval', { ...baseApproval, broken: 'unversioned' })),
     maxStates: defaultMaxStates,
   },
+  list('list-unlisted', 'TakeTerm does not check that the plan is on the approved list', {
+    quorum: 1,
+    broken: 'unlisted',
+  }),
+  list('list-uncounted', 'TakeTerm does not count who approved the list', {
+    quorum: 1,
+    broken: 'uncounted',
+  }),
   {
     name: 'clone-clock',
     about:

@@ -1,6 +1,7 @@
 import type { Bug } from './bug.ts';
 import { alertBugs } from './bugs/alerts.ts';
 import { approvalBugs } from './bugs/approval.ts';
+import { batchBugs } from './bugs/batch.ts';
 import { consoleBugs } from './bugs/console.ts';
 import { documentBugs } from './bugs/documents.ts';
 import { evidenceBugs } from './bugs/evidence.ts';
@@ -20,6 +21,7 @@ const bugsByArea = {
   evidence: evidenceBugs,
   power: powerBugs,
   approval: approvalBugs,
+  lists: batchBugs,
   watermark: watermarkBugs,
   gate: gateBugs,
   guard: guardBugs,

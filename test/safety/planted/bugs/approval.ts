@@ -56,8 +56,8 @@ export const approvalBugs: readonly Bug[] = [
       ),
       edit(
         'core/safety/approval.ts',
-        'getPrincipalName(by) !== getPrincipalName(plan.cause.by)',
-        'by !== plan.cause.by',
+        'getPrincipalName(by) !== getPrincipalName(requester)',
+        'by !== requester',
       ),
     ],
     catchers: [quick('approval')],
@@ -86,11 +86,7 @@ export const approvalBugs: readonly Bug[] = [
     name: 'self-approval-outlives-the-parameter',
     story: 'TakeTerm trusts a stored self-approval, although SingleOperator has been switched off.',
     edits: [
-      edit(
-        'core/safety/approval.ts',
-        'maySelfApprove(options.singleOperator,',
-        'maySelfApprove(true,',
-      ),
+      edit('core/safety/approval.ts', 'maySelfApprove(singleOperator,', 'maySelfApprove(true,'),
     ],
     catchers: [quick('approval-alone')],
   },
@@ -105,8 +101,8 @@ export const approvalBugs: readonly Bug[] = [
       ),
       edit(
         'core/safety/approval.ts',
-        '.map(({ by }) => getPrincipalName(by)),',
-        '.map(({ by }) => by),',
+        '.map(({ by }) => getPrincipalName(by));',
+        '.map(({ by }) => by);',
       ),
     ],
     catchers: [full('approval-of-two', 30_000)],
@@ -293,8 +289,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/record-decision.ts',
-        'if (duplicate === null) {\n    await validateAttestation(',
-        'if (duplicate !== null) { await validateAttestation(',
+        'await validateAttestation(',
+        'if (duplicate !== null) await validateAttestation(',
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],

@@ -1,0 +1,123 @@
+import { describe, expect, test } from 'vitest';
+import {
+  approvalsBy,
+  makeBatch,
+  makeBatchApproval,
+  makeBatchState,
+  proposeMove,
+} from '../../test/support/batch.ts';
+import { alex, amber, birch, cedar, makeConfig, robin, sam } from '../../test/support/core.ts';
+import { hashJson } from '../canonical.ts';
+import type { ApprovalRecord } from './approval.ts';
+import { checkBatchApproval, checkListed, type PlannedMove } from './batch-approval.ts';
+
+const makePlan = (options: Partial<PlannedMove> = {}): PlannedMove => ({
+  validator: 'hub-2',
+  kind: 'switchover',
+  cause: { by: robin },
+  term: 1,
+  phase: 'HELD',
+  holder: amber,
+  candidate: birch,
+  config: hashJson(makeConfig({ id: 'hub-2' })),
+  ...options,
+});
+
+describe('checkListed', () => {
+  test.each([
+    ['drain', 'switchover', 'HELD'],
+    ['return', 'switchover', 'HELD'],
+    ['lost-machine', 'failover', 'RELEASED'],
+  ] as const)('a %s holds a %s', (kind, planKind, phase) => {
+    const state = makeBatchState(makeBatch({ kind }));
+    expect(checkListed(state, makePlan({ kind: planKind, phase }), 0)).toEqual({ ok: true });
+  });
+  test.each<[Partial<PlannedMove>, string]>([
+    [{ validator: 'hub-3' }, 'the list does not name hub-3'],
+    [{ term: 2 }, 'the term is 2, not 1'],
+    [{ holder: cedar }, `the holder is ${cedar}, not ${amber}`],
+    [{ candidate: cedar }, `the target is ${cedar}, not ${birch}`],
+    [{ config: 'd'.repeat(64) }, 'the configuration has changed'],
+    [{ kind: 'failover' }, 'the list holds no failover'],
+    [{ cause: { by: sam } }, 'the list has another requester'],
+    [{ phase: 'FENCING' }, 'another move has begun'],
+    [{ phase: 'FENCED' }, 'another move has begun'],
+    [{ lower: {} }, 'it is not a plain move'],
+    [{ resumes: {} }, 'it is not a plain move'],
+    [{ fencesHolder: true }, 'it is not a plain move'],
+  ])('rejects a plan with %j', (change, reason) => {
+    const state = makeBatchState(makeBatch());
+    expect(checkListed(state, makePlan(change), 0)).toEqual({ ok: false, reason });
+  });
+  test('covers nothing once the list has ended or expired', () => {
+    const state = makeBatchState(makeBatch());
+    const { expiresAtMs } = state.batch;
+    expect([
+      checkListed({ ...state, hasEnded: true }, makePlan(), 0),
+      checkListed(state, makePlan(), expiresAtMs),
+      checkListed(state, makePlan(), expiresAtMs - 1),
+    ]).toEqual([
+      { ok: false, reason: 'the list has ended' },
+      { ok: false, reason: 'the list has expired' },
+      { ok: true },
+    ]);
+  });
+});
+
+describe('checkBatchApproval', () => {
+  const policy = { approvers: ['role/approver'], quorum: 1 };
+  const robinAsApprover = robin.replace('requester', 'approver');
+  const check = (
+    change: Partial<ApprovalRecord>,
+    options: Parameters<typeof checkBatchApproval>[1] = { policy },
+    batch = makeBatch(),
+  ) => {
+    const approved = { state: 'approved' as const, decisions: approvalsBy(alex), ...change };
+    return checkBatchApproval(makeBatchState(batch, makeBatchApproval(batch, approved)), options);
+  };
+  test('accepts the approval of exactly this list', () => {
+    expect(check({})).toEqual({ ok: true });
+  });
+  test.each<[string, () => Partial<ApprovalRecord>, string]>([
+    ['an attestation', () => ({ purpose: 'attestation' }), 'the list has no approval'],
+    ['a single move', () => ({ batch: undefined }), 'the approval was not given to this list'],
+    [
+      'another list with the same id',
+      () => ({ batch: makeBatchApproval(makeBatch({ reason: 'Other.' })).batch }),
+      'the approval was not given to this list',
+    ],
+    ['a pending request', () => ({ state: 'pending' }), "the list's approval is pending"],
+    ['a denial', () => ({ state: 'denied' }), "the list's approval is denied"],
+    [
+      'the requester in another role, whoever the record calls the requester',
+      () => ({ decisions: approvalsBy(robinAsApprover), requester: sam }),
+      '0 of 1 people approved',
+    ],
+  ])('rejects %s', (_, change, reason) => {
+    expect(check(change())).toEqual({ ok: false, reason });
+  });
+  test('a single operator may approve their own list, unless a quorum is above one', () => {
+    const change = { decisions: approvalsBy(robinAsApprover, alex) };
+    const alone = { decisions: approvalsBy(robinAsApprover) };
+    expect(check(alone, { policy, singleOperator: true }).ok).toBe(true);
+    expect(check(change, { policy: { ...policy, quorum: 2 }, singleOperator: true })).toEqual({
+      ok: false,
+      reason: '1 of 2 people approved',
+    });
+  });
+  test("requires the validator's own policy, and every policy of the list", () => {
+    const security = { approvers: ['role/security'], quorum: 1 };
+    expect(check({}, { policy: security }).ok).toBe(false);
+    const moves = [makeConfig(), makeConfig({ id: 'hub-2', policy: security })];
+    const batch = makeBatch({ moves: moves.map((config) => proposeMove(config)) });
+    expect(check({}, { policy }, batch).ok).toBe(false);
+  });
+  test('needs no record only if neither the list nor the move needs an approval', () => {
+    const moves = [proposeMove(makeConfig({ policy: { mode: 'auto' } }))];
+    const automatic = makeBatchState(makeBatch({ moves }));
+    const missing = { ok: false, reason: 'the list has no approval' };
+    expect(checkBatchApproval(automatic, { policy: null })).toEqual({ ok: true });
+    expect(checkBatchApproval(automatic, { policy })).toEqual(missing);
+    expect(checkBatchApproval(makeBatchState(makeBatch()), { policy: null })).toEqual(missing);
+  });
+});

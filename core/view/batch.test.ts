@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import { makeBatch, makeBatchApproval, proposeMove } from '../../test/support/batch.ts';
+import { cedar, makeConfig, withCedar } from '../../test/support/core.ts';
+import type { ValidatorId } from '../safety/ids.ts';
+import { buildSlackMessage } from '../slack/message.ts';
+import { describeBatch, summarizeBatch } from './batch.ts';
+
+const makeMixedBatch = () =>
+  makeBatch({
+    moves: [
+      proposeMove(makeConfig({ id: 'hub-2' })),
+      proposeMove(makeConfig(withCedar), { to: cedar }),
+      proposeMove(
+        makeConfig({ id: 'hub-3', policy: { approvers: ['user/a', 'user/b'], quorum: 2 } }),
+      ),
+    ],
+  });
+
+test('names every move, grouped by source and target, and who must approve', () => {
+  expect(describeBatch(makeMixedBatch(), { maxLength: 2_000 })).toBe(
+    'One approval for a list of 3 moves, to drain amber. From amber to birch: hub-2, hub-3. From amber to cedar: hub-1. ' +
+      'It needs 1 of role/approver; and 2 of user/a, user/b. Why: Kernel update.',
+  );
+});
+
+test.each([
+  ['return', 'One approval for a list of 2 moves, back to the preferred nodes.'],
+  ['lost-machine', 'One approval for a list of 2 moves, because amber failed.'],
+] as const)('summarizes a %s', (kind, summary) => {
+  expect(summarizeBatch(makeBatch({ kind }))).toBe(summary);
+});
+
+test('a list that does not fit says how many moves are missing, and how to read them', () => {
+  const config = makeConfig();
+  const moves = Array.from({ length: 1_000 }, (_, index) =>
+    proposeMove({ ...config, id: `hub-${index}` as ValidatorId }),
+  );
+  const batch = makeBatch({ moves, reason: 'r'.repeat(1_000) });
+  const text = describeBatch(batch, { maxLength: 2_000, warning: 'It cuts the power.' });
+  const shown = text.match(/hub-\d+[,.]/g)?.length ?? 0;
+  expect(shown).toBeGreaterThan(100);
+  expect(text).toContain(
+    `Not shown: ${1_000 - shown} moves. Read the whole list first: baton approve hub-0 --show. It cuts the power. Why: rrr`,
+  );
+  expect(text).toMatch(/^One approval for a list of 1000 moves.*r…$/);
+});
+
+test('Slack calls it a list in the header and the confirmation, and says who is missing', () => {
+  const batch = makeMixedBatch();
+  const record = makeBatchApproval(batch, { sentence: describeBatch(batch, { maxLength: 2_000 }) });
+  const { text, blocks } = buildSlackMessage(record, { nowMs: 0, link: 'link' });
+  expect(text).toBe('Approve or deny: a list of 3 moves');
+  for (const part of [
+    'Approve a list of 3 moves?',
+    record.sentence,
+    'Baton makes every move of this list, and no other',
+    'Still needed: 1 of role/approver; and 2 of user/a, user/b.',
+  ]) {
+    expect(JSON.stringify(blocks)).toContain(part);
+  }
+});

@@ -1,0 +1,75 @@
+import { describe, expect, test } from 'vitest';
+import { Approvals } from '../../../adapters/aws/approvals.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { describeBatch } from '../../../core/view/batch.ts';
+import { makeBatch, makeBatchApproval, proposeMove } from '../../support/batch.ts';
+import {
+  answers,
+  baton,
+  batonText,
+  client,
+  enrolled,
+  printedJson,
+  records,
+  set,
+  text,
+  useCli,
+} from '../../support/cli-harness.ts';
+import { alex, makeConfig } from '../../support/core.ts';
+import { putPendingApproval } from '../../support/fake-approvals.ts';
+
+useCli();
+
+const plan = 'f'.repeat(12);
+
+/** A drain of hub-1 to hub-1000 waits. The last validator has its own approvers. */
+const waitForApproval = async (options: { isStoredListOther?: boolean } = {}): Promise<void> => {
+  await enrolled();
+  const config = makeConfig();
+  const last = makeConfig({ id: 'hub-1000', policy: { approvers: ['user/kim'] } });
+  const others = Array.from({ length: 999 }, (_, index) => ({
+    ...config,
+    id: `hub-${index + 1}` as ValidatorId,
+  }));
+  const batch = makeBatch({ moves: [...others, last].map((entry) => proposeMove(entry)) });
+  await records().batches.store(options.isStoredListOther ? makeBatch() : batch);
+  await putPendingApproval(
+    new Approvals({ client, table: 'baton' }),
+    makeBatchApproval(batch, {
+      expiresAtMs: 2_000_000_000_000,
+      sentence: describeBatch(batch, { maxLength: 2_000 }),
+    }),
+  );
+  set({ caller: alex });
+};
+
+describe('a list of moves', () => {
+  test('--show prints every move and answers nothing', async () => {
+    await waitForApproval();
+    expect(await batonText('approve', 'hub-1', '--show')).toBe(0);
+    expect(text).toMatch(/hub-999,\s+hub-1000\./);
+    expect(text).toContain('Still needed: 1 of role/approver; and 1 of user/kim.');
+    expect(await baton('approve', 'hub-1', '--show')).toBe(0);
+    expect(printedJson).toMatchObject({ state: 'pending', counted: 0 });
+  });
+  test('a script that names no plan approves no list', async () => {
+    await waitForApproval();
+    expect(await batonText('approve', 'hub-1')).not.toBe(0);
+    expect(text).toContain('there is no terminal to confirm this list of 1000 moves');
+  });
+  test('the execution goes on only when every policy is met', async () => {
+    await waitForApproval();
+    expect(await batonText('approve', 'hub-1', '--plan', plan)).toBe(0);
+    expect(text).toContain('One approval for a list of 1000 moves, to drain amber.');
+    expect(text).toContain('Still needed: 1 of user/kim.');
+    expect(answers).toEqual([]);
+    set({ caller: 'arn:aws:iam::123456789012:user/kim' });
+    expect(await baton('approve', 'hub-1', '--plan', plan)).toBe(0);
+    expect(answers).toMatchObject([{ answer: { answer: 'approved' } }]);
+  });
+  test('a stored list that the request does not name is not shown', async () => {
+    await waitForApproval({ isStoredListOther: true });
+    expect(await batonText('approve', 'hub-1', '--show')).not.toBe(0);
+    expect(text).toContain('which is missing, was changed');
+  });
+});
