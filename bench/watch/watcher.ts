@@ -53,6 +53,7 @@ const deps: Pick<Deps, WatchDeps> = {
   },
   limits: make.fleetLimits(),
   approvals: make.approvals(),
+  tableCheck: make.tableCheck(),
   executions: { find: async () => ({ status: 'RUNNING' }), history: async () => [] },
   taskCanceller: { sendReplaced: async () => undefined, sendWithdrawn: async () => undefined },
   ...{

@@ -46,6 +46,10 @@ export interface MoveProgress extends BatchMove, MoveOutcome {
   readonly wave: number;
 }
 
+/** True for the execution of a move of a drain or a return. */
+export const isDrainMove = (execution: string): boolean =>
+  /\.t\d+\.(?:drain|return)-[a-f0-9]{12}$/.test(execution);
+
 export const isSettledByMove = (
   lease: Lease | undefined,
   { to }: BatchMove,

@@ -1,29 +1,26 @@
-import { nodeName, type ValidatorConfig } from '../config/config.ts';
-import type { Pause } from '../failover/pause.ts';
-import { explainNotReady } from '../failover/standby.ts';
-import { getPrincipalName } from '../safety/approval.ts';
+import { nodeName } from '../config/config.ts';
+import {
+  blockedMoveCodes,
+  planMoves,
+  type MovePlan,
+  type MoveSubject,
+} from '../failover/plan-moves.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
-import { endClaim, isEnded, type Lease } from '../safety/lease.ts';
-import type { NodeReport } from '../safety/report.ts';
+import { endClaim, isEnded } from '../safety/lease.ts';
 import { getRetryCommand, type Drain, type ExcludedNodes } from './record.ts';
 
 /** Finds what would stop signing if the drained machines were rebooted now. */
 
-/** A validator that has a node on one of the machines. */
-export interface Tenant {
-  readonly config: ValidatorConfig;
+/** A validator with a node on one of the machines. It has details only if `needsDetails`. */
+export interface Tenant extends MoveSubject {
   /** It is not enrolled, and signs with its own key. */
   readonly isPrepared: boolean;
-  readonly lease: Lease | undefined;
-  /** The fields below are needed only if `needsDetails`. */
-  readonly pause?: Pause | undefined;
-  readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
-  readonly silent?: readonly NodeId[];
-  readonly quarantined?: readonly NodeId[];
 }
 
 export interface MachineFacts {
   readonly tenants: readonly Tenant[];
+  /** The rest of the fleet, if a capacity may explain why a tenant is still there. */
+  readonly others: readonly MoveSubject[];
   /** Validators with a malformed item, which may have a node on any machine. */
   readonly unreadable: readonly ValidatorId[];
   /** Set if the table was restored and not adopted, so that its leases may be out of date. */
@@ -31,14 +28,9 @@ export interface MachineFacts {
 }
 
 export const obstacleCodes = [
-  'MoveUnderWay',
-  'Paused',
-  'SingleNode',
-  'NoStandby',
+  ...blockedMoveCodes,
   'StillHolds',
-  'OwnKey',
-  'NoReadyPeer',
-  'Retiring',
+  'MoveUnderWay',
   'Unreadable',
   'TableRestored',
 ] as const;
@@ -56,6 +48,10 @@ interface Scope {
   readonly excluded: ExcludedNodes;
 }
 
+interface Context extends Scope {
+  readonly plan: MovePlan;
+}
+
 const isOn = ({ machines }: Scope['drain'], node: NodeId): boolean =>
   machines.some(({ id }) => id === node);
 
@@ -71,7 +67,7 @@ const checkPrepared = ({ config }: Tenant, { drain }: Scope): Finding | null => 
   const signer = config.nodes.find(({ name }) => name === config.holder);
   if (!signer || !isOn(drain, signer.id)) return null;
   return {
-    code: 'OwnKey',
+    code: 'NotEnrolled',
     message: `${config.id} is not enrolled and signs on ${signer.name} with its own key, so Baton cannot move it.`,
     next: `baton doctor ${config.id}`,
   };
@@ -91,60 +87,22 @@ const checkMember = (tenant: Tenant, scope: Scope): Finding | null => {
   if (listReadyPeers(tenant, scope).length > 0) return null;
   const { id } = tenant.config;
   return {
-    code: 'NoReadyPeer',
+    code: 'ActiveActive',
     message: `${id} signs active-active, and none of its members on other machines is ready.`,
     next: `baton gate show ${id}`,
   };
 };
 
-const explainUnusable = (tenant: Tenant, node: NodeId, { excluded }: Scope): string | null => {
-  if (excluded[node] !== undefined) return 'it is drained';
-  return explainNotReady({
-    config: tenant.config,
-    node,
-    report: tenant.reports?.[node],
-    head: null,
-    build: undefined,
-    silent: tenant.silent?.includes(node) ?? false,
-    quarantined: tenant.quarantined?.includes(node) ?? false,
-    isPlanned: true,
-  });
+/** The planner knows why a validator cannot move, such as a pause or a full machine. */
+const explainHolder = ({ config }: Tenant, holder: NodeId, { drain, plan }: Context): Finding => {
+  const signs = `${config.id} signs on ${nodeName(config, holder)}.`;
+  const blocked = plan.blocked.find(({ validator }) => validator === config.id);
+  return blocked
+    ? { code: blocked.code, message: `${signs} ${blocked.message}`, next: blocked.next }
+    : { code: 'StillHolds', message: signs, next: getRetryCommand(drain) };
 };
 
-const explainHolder = (tenant: Tenant, holder: NodeId, scope: Scope): Finding => {
-  const { config, pause } = tenant;
-  const signs = `${config.id} signs on ${nodeName(config, holder)}`;
-  const standbys = config.nodes.filter(({ id }) => id !== holder);
-  if (standbys.length === 0) {
-    return {
-      code: 'SingleNode',
-      message: `${signs} and has no other node.`,
-      next: 'baton node add --help',
-    };
-  }
-  if (pause) {
-    return {
-      code: 'Paused',
-      message: `${signs} and is paused by ${getPrincipalName(pause.by)}.`,
-      next: `baton resume ${config.id}`,
-    };
-  }
-  const reasons = standbys.map(({ id, name }) => ({
-    name,
-    reason: explainUnusable(tenant, id, scope),
-  }));
-  if (reasons.some(({ reason }) => reason === null)) {
-    return { code: 'StillHolds', message: `${signs}.`, next: getRetryCommand(scope.drain) };
-  }
-  const details = reasons.map(({ name, reason }) => `${name}: ${reason}`).join('; ');
-  return {
-    code: 'NoStandby',
-    message: `${signs}, and no standby can take over (${details}).`,
-    next: `baton status ${config.id}`,
-  };
-};
-
-const checkLease = (tenant: Tenant, scope: Scope): Finding | null => {
+const checkLease = (tenant: Tenant, scope: Context): Finding | null => {
   const { config, lease } = tenant;
   if (!lease || isEnded(lease)) return null;
   const isHolder = isOn(scope.drain, lease.holder);
@@ -153,28 +111,33 @@ const checkLease = (tenant: Tenant, scope: Scope): Finding | null => {
   const next = `baton status ${config.id}`;
   if (lease.claim === endClaim) {
     const message = `${config.id} is being retired, and ${nodeName(config, lease.holder)} has not been fenced yet.`;
-    return { code: 'Retiring', message, next };
+    return { code: 'Unsettled', message, next };
   }
   const node = nodeName(config, isHolder ? lease.holder : lease.candidate);
   const message = `${config.id} is in an unfinished move that involves ${node} (${lease.claim}).`;
   return { code: 'MoveUnderWay', message, next };
 };
 
-const checkTenant = (tenant: Tenant, scope: Scope): Finding | null => {
+const checkTenant = (tenant: Tenant, scope: Context): Finding | null => {
   if (tenant.isPrepared) return checkPrepared(tenant, scope);
   return tenant.config.custody === 'gate' ? checkMember(tenant, scope) : checkLease(tenant, scope);
 };
 
-export const listObstacles = (facts: MachineFacts, scope: Scope): DrainObstacle[] => [
-  ...(facts.restoredTable ? [{ code: 'TableRestored', ...facts.restoredTable } as const] : []),
-  ...facts.unreadable.map((validator): DrainObstacle => ({
-    code: 'Unreadable',
-    validator,
-    message: `An item of ${validator} is malformed, so Baton cannot tell where it signs.`,
-    next: `baton status ${validator}`,
-  })),
-  ...facts.tenants.flatMap((tenant) => {
-    const finding = checkTenant(tenant, scope);
-    return finding ? [{ ...finding, validator: tenant.config.id }] : [];
-  }),
-];
+export const listObstacles = (facts: MachineFacts, scope: Scope): DrainObstacle[] => {
+  const { tenants, others, unreadable, restoredTable } = facts;
+  const goal = { kind: 'drain', nodes: scope.drain.machines.map(({ id }) => id) } as const;
+  const context = { ...scope, plan: planMoves([...tenants, ...others], goal, scope.excluded) };
+  return [
+    ...(restoredTable ? [{ code: 'TableRestored', ...restoredTable } as const] : []),
+    ...unreadable.map((validator): DrainObstacle => ({
+      code: 'Unreadable',
+      validator,
+      message: `An item of ${validator} is malformed, so Baton cannot tell where it signs.`,
+      next: `baton status ${validator}`,
+    })),
+    ...tenants.flatMap((tenant) => {
+      const finding = checkTenant(tenant, context);
+      return finding ? [{ ...finding, validator: tenant.config.id }] : [];
+    }),
+  ];
+};

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { namedNode } from '../failover/plan.ts';
 import { batchId, nodeId, type BatchId, type NodeId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
+import { formatList } from '../view/format.ts';
 
 /**
  * The drained machines, and the lists of moves that Watch drives. One item holds them all, so that
@@ -33,7 +34,7 @@ export type DrainEnd = z.infer<typeof drainEnd>;
 const drain = z.object({
   id: batchId,
   kind: z.enum(['drain', 'return']),
-  /** Empty for a return. */
+  /** One entry for each node id. Empty for a return. */
   machines: z.array(namedNode),
   by: line,
   reason: line,
@@ -47,6 +48,8 @@ const drain = z.object({
   end: drainEnd.optional(),
   /** The key of the last notice that was sent. */
   notified: z.string().optional(),
+  /** Random. Two watchers would otherwise store equal items, and both send that notice. */
+  notifier: z.string().optional(),
 });
 export type Drain = z.infer<typeof drain>;
 
@@ -177,14 +180,18 @@ export const removeExclusions = (record: DrainRecord, nodes: readonly NodeId[]):
   exclusions: record.exclusions.filter(({ node }) => !nodes.includes(node)),
 });
 
+const listNames = (machines: Drain['machines']): string[] => [
+  ...new Set(machines.map(({ name }) => name)),
+];
+
+export const formatMachineNames = (machines: Drain['machines']): string =>
+  formatList(listNames(machines));
+
+export const formatMachineArguments = (machines: Drain['machines']): string =>
+  listNames(machines).join(' ');
+
 /** The command that plans what is left of a list. */
 export const getRetryCommand = ({ kind, machines }: Pick<Drain, 'kind' | 'machines'>): string =>
   kind === 'return'
     ? 'baton switchover --preferred'
     : `baton drain ${formatMachineArguments(machines)}`;
-
-/** Different validators may give one name to different machines. Only the id is then unambiguous. */
-export const formatMachineArguments = (machines: Drain['machines']): string => {
-  const names = machines.map(({ name }) => name);
-  return (new Set(names).size === names.length ? names : machines.map(({ id }) => id)).join(' ');
-};

@@ -2,25 +2,33 @@ import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { BatonError } from '../errors.ts';
 import type { Batch, BatchMove } from '../failover/batch.ts';
 import type { StartRequest } from '../failover/request.ts';
+import { indexMachines, listMachines, type Fleet } from '../fleet/machines.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { formatMachineArguments, getRetryCommand, type Drain, type DrainRecord } from './record.ts';
+import { formatMachineNames, getRetryCommand, type Drain, type DrainRecord } from './record.ts';
 
 /** Validates a requested list of moves against what is stored. */
 
-/** @throws BatonError InputInvalid if no validator has a node with one of the ids. */
-export const resolveMachines = (
-  fleet: readonly ValidatorConfig[],
-  ids: readonly NodeId[],
-): Drain['machines'] => {
-  const names = new Map(fleet.flatMap(({ nodes }) => nodes.map(({ id, name }) => [id, name])));
-  return [...new Set(ids)].map((id) => {
-    const name = names.get(id);
-    if (name !== undefined) return { id, name };
+/**
+ * Adds the other node ids of the same machines, because a reboot stops those too. A name that
+ * several machines have is replaced by the id, so that every suggested command is unambiguous.
+ * @throws BatonError InputInvalid if no validator has a node with one of the ids.
+ */
+export const resolveMachines = (fleet: Fleet, ids: readonly NodeId[]): Drain['machines'] => {
+  const all = listMachines(fleet);
+  const byId = indexMachines(all);
+  const names = all.flatMap(({ nodes }) => [...new Set(nodes.map(({ node }) => node.name))]);
+  const machines = ids.map((id) => {
+    const machine = byId.get(id);
+    if (machine) return machine;
     throw new BatonError('InputInvalid', `no validator has a node with the id ${id}`, {
       field: 'machines',
       fix: 'baton status',
     });
+  });
+  return [...new Set(machines)].flatMap((machine) => {
+    const isUnique = names.indexOf(machine.name) === names.lastIndexOf(machine.name);
+    return machine.ids.map((id) => ({ id, name: isUnique ? machine.name : machine.id }));
   });
 };
 
@@ -48,7 +56,7 @@ export const findDrainToJoin = (
     if (shared.length === wanted.length) return drain;
     if (shared.length === 0) continue;
     const message = isDrain
-      ? `a drain of ${formatMachineArguments(drain.machines)} is already running`
+      ? `a drain of ${formatMachineNames(drain.machines)} is already running`
       : `a running return already moves ${shared[0]}`;
     throw new BatonError('MovePlanned', message, {
       fix: `Leave that out, or wait until it has ended: ${getRetryCommand(drain)}`,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { isDrainMove } from '../../core/drain/moves.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { isThrowaway } from '../../core/self-test/ids.ts';
@@ -32,6 +33,10 @@ export const announceEnd = async (
   const { name, status } = detail;
   if (isThrowaway(name)) return { posted: 0, edited: 0, sentence: `${name} is a self-test.` };
   const edited = await refreshMessages(name, deps, signal, true);
+  // Watch reports a drain's progress, and a failure that needs attention sends its own notice.
+  if (isDrainMove(name) && status === 'SUCCEEDED') {
+    return { posted: 0, edited, sentence: `${name} is one move of a list, which Watch reports.` };
+  }
   const thread = await findExecutionThread(name, deps, signal);
   // A failure that needs attention also sends a notice, which is posted separately.
   if (thread === undefined && status === 'FAILED') {

@@ -1,15 +1,18 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { hashJson } from '../../core/canonical.ts';
+import { buildUndoNotice } from '../../core/drain/notices.ts';
 import {
   addDrain,
   endDrain,
   findDrain,
   getRetryCommand,
+  listDrainedMachines,
   listRunningDrains,
   pruneDrains,
   removeExclusions,
   type Drain,
+  type DrainedMachine,
   type DrainRecord,
 } from '../../core/drain/record.ts';
 import {
@@ -29,7 +32,7 @@ import { requireConfig } from '../queries/validator.ts';
 
 /** Starts, cancels and undoes drains, and starts and cancels returns. Watch does the rest. */
 
-export type DrainRequestDeps = Pick<Deps, 'clock' | 'records' | 'settings'> & {
+export type DrainRequestDeps = Pick<Deps, 'clock' | 'records' | 'settings' | 'notify'> & {
   readonly lease: Pick<Deps['lease'], 'read'>;
   readonly workflow: Pick<Deps['workflow'], 'start'>;
 };
@@ -152,23 +155,29 @@ const cancel = async (
   return endDrain(record, drain.id, { state: 'cancelled', atMs, message, next });
 };
 
-const undo = (
+const undo = async (
   by: string,
   { machines }: Extract<DrainRequest, { want: 'undo-drain' }>,
   deps: DrainRequestDeps,
   signal: AbortSignal,
-): Promise<boolean> =>
-  deps.records.drains.update(async (record) => {
-    const undone = record.exclusions.filter(({ node }) => machines.includes(node));
+): Promise<void> => {
+  let undone: DrainedMachine[] = [];
+  await deps.records.drains.update(async (record) => {
+    undone = listDrainedMachines(record).filter(({ id }) => machines.includes(id));
     if (undone.length === 0) return null;
     let changed = record;
     for (const drain of listRunningDrains(record)) {
-      if (!undone.some((entry) => entry.drain === drain.id)) continue;
+      if (!undone.some((machine) => machine.drain.id === drain.id)) continue;
       const options = { record: changed, drain, by, verb: 'undid', next: 'baton status' };
       changed = await cancel(deps, options, signal);
     }
     return removeExclusions(changed, machines);
   }, signal);
+  const notices = [...Map.groupBy(undone, ({ drain }) => drain)].map(([drain, own]) =>
+    deps.notify.send(buildUndoNotice(drain, own, by), signal),
+  );
+  await Promise.all(notices);
+};
 
 const cancelById = (
   by: string,

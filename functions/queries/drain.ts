@@ -64,7 +64,7 @@ const readDetails = async (
   { records, clock }: Pick<Sources, 'records' | 'clock'>,
   { config }: Tenant,
   signal: AbortSignal,
-): Promise<Pick<Tenant, 'pause' | 'reports' | 'silent' | 'quarantined'>> => {
+): Promise<Pick<Tenant, 'paused' | 'reports' | 'silent' | 'quarantined'>> => {
   const nodes = config.nodes.map(({ id }) => id);
   const [pause, reports, quarantined, notes] = await Promise.all([
     records.readPause(config.id, signal),
@@ -80,7 +80,7 @@ const readDetails = async (
     const age = reports[node] && note && estimateReportAge(reports[node], [note], nowMs);
     return age !== undefined && getGuardLiveness(age, false) === 'silent';
   });
-  return { pause: getActivePause(pause, nowMs), reports, silent, quarantined };
+  return { paused: getActivePause(pause, nowMs), reports, silent, quarantined };
 };
 
 /** Reads every configuration of the fleet, and the leases of those that name one of the machines. */
@@ -105,8 +105,19 @@ export const readMachineFacts = async (
     if (!needsDetails(drain, tenant)) return tenant;
     return { ...tenant, ...(await readDetails(sources, tenant, signal)) };
   });
+  const needsLoads = tenants.found.some(
+    (tenant) => needsDetails(drain, tenant) && tenant.config.nodes.some(({ capacity }) => capacity),
+  );
+  const rest = needsLoads ? fleet.found.filter(({ config }) => !concerned.has(config.id)) : [];
+  const others = await mapConcurrently(rest, maxConcurrentReads, async ({ config }) => ({
+    config,
+    lease: await sources.lease
+      .read(config.id, signal)
+      .catch(logAndReturn(`Reading the lease of ${config.id}`, undefined)),
+  }));
   return {
     tenants: tenants.found,
+    others,
     unreadable: [...fleet.unreadable, ...tenants.unreadable].toSorted(),
     restoredTable: table.next === undefined ? null : { message: table.sentence, next: table.next },
   };

@@ -23,6 +23,7 @@ export type WatchDeps =
   | 'workflow'
   | 'executions'
   | 'approvals'
+  | 'tableCheck'
   | 'taskCanceller'
   | 'notify'
   | 'chains'

@@ -15,6 +15,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import * as make from '../middleware/make.ts';
+import { DrainDriver } from './drain-driver.ts';
 import { HealthWatcher } from './health-watcher.ts';
 import { notifyHeldBack } from './hourly-limit.ts';
 import { Shards } from './shards.ts';
@@ -137,10 +138,9 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
   const stillOwnsShard = (): Promise<boolean> =>
     deps.records.keepWatcher(name, { owner, atMs: clock.epochMs() }, signal);
   // A canary, or a watcher in another Region, would repeat every alert.
-  const health =
-    vantage === homeVantage && !canaries
-      ? new HealthWatcher(deps, { fleet, sharding, everyMs }, signal)
-      : undefined;
+  const isHome = vantage === homeVantage && !canaries;
+  const health = isHome ? new HealthWatcher(deps, { fleet, sharding, everyMs }, signal) : undefined;
+  const drains = new DrainDriver(deps, () => isHome && sharding.isFirstAlive(), signal);
   const onProbed = (state: WatchState): void => health?.observe(state);
   const watcher = new FleetWatcher(deps, { vantage, stillOwnsShard, configs, onProbed }, signal);
   let rounds = 0;
@@ -160,6 +160,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
       );
       if (isOwner === false) return toResult('the next watcher took over');
       await sharding.pollPeers(signal);
+      drains.poll();
       const assigned = sharding.selectOwn(fleet);
       probedCount = assigned.length;
       const round = async (): Promise<void> => {
@@ -178,7 +179,7 @@ export const watch: Task<typeof contract, WatchDeps> = async (input, deps, signa
     }
     return toResult('nobody took over in time');
   } finally {
-    await Promise.all([watcher.stop(), health?.stop()]);
+    await Promise.all([watcher.stop(), health?.stop(), drains.stop()]);
   }
 };
 
@@ -191,6 +192,7 @@ export const handler = createHandler({ name: 'Watch', ...contract }, watch, {
   workflow: make.workflow,
   executions: make.executions,
   approvals: make.approvals,
+  tableCheck: make.tableCheck,
   taskCanceller: make.taskCanceller,
   notify: make.notify,
   chains: make.watchChains,

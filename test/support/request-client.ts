@@ -10,8 +10,8 @@ import {
   type DrainRequestDeps,
 } from '../../functions/operators/request-drain.ts';
 
-type ClientDeps = Omit<RequestDeps & DrainRequestDeps, 'randomHex' | 'settings' | 'lease'> &
-  Partial<Pick<DrainRequestDeps, 'settings' | 'lease'>>;
+type ClientDeps = Omit<RequestDeps & DrainRequestDeps, 'randomHex' | 'settings'> &
+  Partial<Pick<DrainRequestDeps, 'settings'>>;
 
 /** Calls the request endpoint's logic in-process. */
 export const createRequestClient = (
@@ -23,7 +23,7 @@ export const createRequestClient = (
     const request = operatorRequest.parse(unparsed);
     const deps = { settings: { dryRun: false, approvalRequired: false }, ...getDeps(), randomHex };
     return isDrainRequest(request)
-      ? executeDrainRequest(by, request, deps as DrainRequestDeps, new AbortController().signal)
+      ? executeDrainRequest(by, request, deps, new AbortController().signal)
       : executeRequest(by, request, deps);
   },
 });

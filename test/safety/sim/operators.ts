@@ -82,6 +82,7 @@ export const createRequestsAs = (
     () => ({
       clock,
       records: createRecords(table),
+      lease: new LeaseStore(table),
       alertTests: new AlertTests(table),
       workflow: new Workflow({ client: clients.sfn, stateMachine }),
       notify: new Notify({ client: clients.sns, topic }),

@@ -1,0 +1,228 @@
+import { describe, expect, test } from 'vitest';
+import { drainId, makeBatch, proposeMove } from '../../test/support/batch.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  makeConfig,
+  makeLease,
+  robin,
+  run,
+  t,
+} from '../../test/support/core.ts';
+import { makeDrain, makeDrainRecord, makeTenant } from '../../test/support/drain.ts';
+import type { MoveFacts } from '../drain/moves.ts';
+import type { Tenant } from '../drain/obstacles.ts';
+import {
+  endDrain,
+  excludeStrictly,
+  getExcludedNodes,
+  addDrain,
+  type Drain,
+} from '../drain/record.ts';
+import { listWaveSizes } from '../drain/waves.ts';
+import type { Attempt } from '../failover/attempts.ts';
+import type { Frozen } from '../failover/breaker.ts';
+import type { BatchId, ValidatorId } from '../safety/ids.ts';
+import { epochMs } from '../safety/time.ts';
+import { decideDrain, maxSettleMs, type DrainStep, type ObservedDrain } from './drain.ts';
+
+const config = makeConfig();
+const getName = (number: number) => run(`hub-${number}.t1.drain-${drainId}`);
+
+const makeAttempt = (number: number, end?: string): Attempt => ({
+  execution: getName(number),
+  startedMs: 0,
+  askedBy: robin,
+  reason: 'Kernel update.',
+  ...(end && {
+    end: { name: end, atMs: 1, what: end, next: 'baton status', answeredBy: [], downMs: null },
+  }),
+});
+
+const onBirch = { term: t(2), holder: birch, candidate: birch };
+const states = {
+  untouched: () => ({ lease: makeLease() }),
+  fencing: (number) => ({ lease: fencing({ claim: getName(number) }) }),
+  released: (number) => ({
+    lease: makeLease({ ...onBirch, claim: getName(number), phase: 'RELEASED' }),
+  }),
+  moved: (number) => ({ lease: makeLease({ ...onBirch, claim: getName(number) }) }),
+  reinstated: (number) => ({ lease: makeLease({ term: t(3), claim: getName(number) }) }),
+  denied: (number) => ({ lease: makeLease(), attempt: makeAttempt(number, 'Denied') }),
+  byHand: () => ({ lease: makeLease({ ...onBirch, claim: run('by-hand') }) }),
+  overtaken: (number) => ({ lease: fencing(), attempt: makeAttempt(number, 'StaleTerm') }),
+  movedAndFailing: () => ({ lease: fencing({ term: t(3) }), wasSettled: true }),
+  retired: () => ({ lease: undefined }),
+} satisfies Record<string, (number: number) => MoveFacts>;
+type State = keyof typeof states;
+
+/** @param known the states of the first moves. Unless `started` says otherwise, all have begun. */
+const observe = (
+  total: number,
+  known: readonly State[],
+  options: Partial<ObservedDrain> & { entry?: Partial<Drain> } = {},
+): ObservedDrain => {
+  const drain = makeDrain({ started: known.length, ...options.entry });
+  const moves = Array.from({ length: total }, (_, index) =>
+    proposeMove({ ...config, id: `hub-${index + 1}` as ValidatorId }),
+  );
+  return {
+    record: makeDrainRecord(drain),
+    drain,
+    batch: makeBatch({ moves }),
+    moves: new Map(known.map((state, index) => [`hub-${index + 1}`, states[state](index + 1)])),
+    approval: undefined,
+    machines: null,
+    nowMs: epochMs(10_000),
+    frozen: null,
+    pauses: new Map(),
+    executions: new Map(),
+    contenders: null,
+    ...options,
+  };
+};
+
+const summarize = (step: DrainStep): string => {
+  if (step.kind === 'end') return `${step.end.state}: ${step.end.message} Next: ${step.end.next}`;
+  if (step.kind === 'advance') return `advance to ${step.started}, start ${step.moves.length}`;
+  return step.kind;
+};
+const decide = (...args: Parameters<typeof observe>): string =>
+  summarize(decideDrain(observe(...args)));
+const moved = (count: number): State[] => Array.from({ length: count }, () => 'moved');
+
+describe('the waves', () => {
+  test('grow from the lead alone to a hundred', () => {
+    expect([0, 1, 3, 12, 100, 250].map(listWaveSizes)).toEqual([
+      [],
+      [1],
+      [1, 2],
+      [1, 10, 1],
+      [1, 10, 89],
+      [1, 10, 100, 100, 39],
+    ]);
+  });
+
+  test.each<State>(['untouched', 'fencing', 'released'])('wait while the lead is %s', (state) => {
+    expect(decide(12, [state])).toBe('wait');
+  });
+
+  test('continue once the previous one signs, although its executions still run', () => {
+    expect(decide(12, ['moved'])).toBe('advance to 11, start 10');
+    expect(decide(12, [...moved(10), 'released'])).toBe('wait');
+    expect(decide(12, moved(11))).toBe('advance to 12, start 1');
+  });
+
+  test('start 25 moves a second, without waiting for those of the same wave', () => {
+    expect(decide(100, moved(11))).toBe('advance to 36, start 25');
+    const begun = [...moved(11), ...Array.from({ length: 25 }, () => 'fencing' as const)];
+    expect(decide(100, begun, { entry: { advancedAtMs: 9_500 } })).toBe('wait');
+    expect(decide(100, begun, { entry: { advancedAtMs: 9_000 } })).toBe('advance to 61, start 25');
+  });
+
+  test.each<State>(['byHand', 'retired'])('pass over a validator that is %s', (state) => {
+    expect(decide(3, ['moved', state], { entry: { started: 1 } })).toBe('advance to 3, start 1');
+  });
+
+  test.each<State>(['overtaken', 'movedAndFailing'])(
+    'continue after a move that is %s',
+    (state) => {
+      expect(decide(12, [...moved(10), state])).toBe('advance to 12, start 1');
+    },
+  );
+});
+
+describe('a list stops', () => {
+  test('at the first failure, even while others of its wave are under way', () => {
+    expect(decide(12, ['moved', 'fencing', 'denied'])).toBe(
+      'stopped: Moved 1 of 12 validators. The move of hub-3 did not succeed: Denied. Next: baton drain amber',
+    );
+    expect(decide(2, ['reinstated'])).toContain('stopped');
+  });
+
+  test('when its lead is overtaken, because the approval was to come with that move', () => {
+    expect(decide(2, ['overtaken'])).toMatch(/^stopped.*approval/);
+  });
+
+  const frozen = { sentence: 'The fleet is frozen.' } as Frozen;
+  const pauses = new Map([['hub-12', { by: robin, reason: 'RPC', atMs: 0 }]]);
+  const birchDrain = makeDrain({
+    id: 'b'.repeat(12) as BatchId,
+    machines: [{ id: birch, name: 'birch' }],
+  });
+  test.each<[string, Partial<ObservedDrain>, string]>([
+    ['a freeze', { frozen }, 'Next: baton breaker'],
+    ['a pause in any later wave', { pauses }, 'paused by robin: RPC. Next: baton resume hub-12'],
+    ['its expiry', { nowMs: epochMs(24 * 3_600_000) }, 'The list expired'],
+    ['a drain of its target', { record: makeDrainRecord(makeDrain(), birchDrain) }, 'drained too'],
+  ])('before its next wave at %s', (_, options, expected) => {
+    const decision = decide(12, ['moved'], options);
+    expect(decision).toMatch(/^stopped/);
+    expect(decision).toContain(expected);
+  });
+});
+
+describe('after a crash', () => {
+  test('a move that was never started is started', () => {
+    const executions = new Map([[getName(1), { state: 'missing' } as const]]);
+    expect(decide(2, ['untouched'], { executions })).toBe('start');
+  });
+
+  test.each([
+    [{ state: 'ended', name: 'Aborted', atMs: 5 }, 'Aborted'],
+    [{ state: 'missing' }, 'Lost'],
+  ] as const)('the end of a move that took its term is recorded: %j', (status, name) => {
+    const step = decideDrain(
+      observe(2, ['fencing'], { executions: new Map([[getName(1), status]]) }),
+    );
+    expect(step).toMatchObject({ kind: 'record', attempt: { askedBy: robin, end: { name } } });
+  });
+});
+
+describe('safe to reboot', () => {
+  const strict = excludeStrictly(makeDrainRecord(makeDrain()), drainId, 0);
+  const finish = (tenants: Tenant[], options: Parameters<typeof observe>[2] = {}): string => {
+    const machines = { tenants, others: [], unreadable: [], restoredTable: null };
+    return decide(1, ['moved'], { machines, ...options });
+  };
+
+  test('needs the strict exclusion first, and then a search that finds no contender', () => {
+    expect(finish([], { contenders: [] })).toBe('exclude-strictly');
+    expect(finish([], { record: strict })).toBe('wait');
+    expect(finish([], { record: strict, contenders: ['hub-2.t1.a'] })).toBe('wait');
+    expect(finish([], { record: strict, contenders: [] })).toMatch(/^safe.*amber --undo$/);
+  });
+
+  test('is refused if a validator has arrived meanwhile', () => {
+    expect(finish([makeTenant()], { record: strict, contenders: [] })).toBe(
+      'blocked: Moved 1 of 1 validator. hub-1 signs on amber. Next: baton drain amber',
+    );
+  });
+
+  test('waits for another execution’s move, but not for ever', () => {
+    const tenants = [makeTenant({ lease: fencing({ candidate: cedar }) })];
+    expect(finish(tenants)).toBe('begin-check');
+    expect(finish(tenants, { entry: { checkingSinceMs: 0 } })).toBe('wait');
+    expect(finish(tenants, { entry: { checkingSinceMs: 10_000 - maxSettleMs } })).toMatch(
+      /^blocked/,
+    );
+  });
+
+  test('is the only end that keeps a machine from being the last resort', () => {
+    const end = { atMs: 1, message: '', next: '' };
+    const blocked = endDrain(strict, drainId, { ...end, state: 'blocked' });
+    expect(getExcludedNodes(blocked)).toEqual({ [amber]: 'draining' });
+
+    const again = makeDrain({ id: 'c'.repeat(12) as BatchId });
+    const safe = addDrain(endDrain(strict, drainId, { ...end, state: 'safe' }), again);
+    expect(getExcludedNodes(endDrain(safe, again.id, { ...end, state: 'blocked' }))).toEqual({
+      [amber]: 'drained',
+    });
+  });
+
+  test('is no concern of a return', () => {
+    expect(decide(1, ['moved'], { entry: { kind: 'return', machines: [] } })).toMatch(/^done/);
+  });
+});
