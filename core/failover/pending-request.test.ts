@@ -20,6 +20,7 @@ test.each<[string, object, object, boolean]>([
   ['Watch would take another node', { candidate: cedar, cause: { kind: 'verdict' } }, {}, true],
   ["an operator's failover meets Watch's request", {}, { requester: 'watch' }, true],
   ["a switchover meets Watch's request", { kind: 'switchover' }, { requester: 'watch' }, false],
+  ['a second list begins with the same move', { kind: 'switchover', batch: {} }, {}, false],
   ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
   ['the term has moved on', { term: 2 }, {}, false],
   ['an operator wants a lower starting watermark', { lower: {} }, {}, false],

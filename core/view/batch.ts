@@ -44,11 +44,11 @@ export const summarizeBatch = (batch: Batch): string => {
 };
 
 /** Formats as many moves as fit, and otherwise says how to print them all. */
-const formatMoves = (batch: Batch, maxLength: number): string => {
+const formatMoves = (batch: Batch, maxLength: number, validator: string | undefined): string => {
   const format = (count: number): string => {
     const shown = groupMoves({ ...batch, moves: batch.moves.slice(0, count) }).map(formatMoveGroup);
     const hidden = batch.moves.length - count;
-    const notice = `Not shown: ${formatMoveCount(hidden)}. Read the whole list first: baton approve ${batch.moves[0]?.validator} --show.`;
+    const notice = `Not shown: ${formatMoveCount(hidden)}. Read the whole list first: baton approve ${validator} --show.`;
     return (hidden > 0 ? [...shown, notice] : shown).join(' ');
   };
   const all = format(batch.moves.length);
@@ -64,11 +64,17 @@ const maxDetailLength = 300;
  * The text of the request, which the notice, Slack, `baton status` and every release's
  * `baton approve` show.
  * @param options.warning what else the approval allows. It is never shortened in favour of moves.
+ * @param options.validator the one whose execution asks. By default the lead.
  */
 export const describeBatch = (
   batch: Batch,
-  { maxLength, warning }: { readonly maxLength: number; readonly warning?: string | undefined },
+  options: {
+    readonly maxLength: number;
+    readonly warning?: string | undefined;
+    readonly validator?: ValidatorId;
+  },
 ): string => {
+  const { maxLength, warning, validator = batch.moves[0]?.validator } = options;
   const summary = summarizeBatch(batch);
   const policies = truncateText(describePolicies(batch.policies), maxDetailLength);
   const details = [
@@ -76,6 +82,6 @@ export const describeBatch = (
     ...(batch.policies.length > 1 ? [`It needs ${policies}.`] : []),
     `Why: ${truncateText(batch.reason, maxDetailLength)}`,
   ].join(' ');
-  const moves = formatMoves(batch, maxLength - summary.length - details.length - 2);
+  const moves = formatMoves(batch, maxLength - summary.length - details.length - 2, validator);
   return `${summary} ${moves} ${details}`.slice(0, maxLength);
 };

@@ -14,6 +14,10 @@ export const functionItems: readonly Denied[] = [
       'UpdateItem',
       attributes('lease#hub-1', 'pk', 'call', 'holder'),
     ),
+    'assess reads a task token': onTable('GetItem', {
+      ...item('approval#a'),
+      'dynamodb:Select': 'ALL_ATTRIBUTES',
+    }),
     'assess queries': onTable('Query', item('lease#hub-1')),
     'assess forgets what is suspected': onTable('PutItem', item('breaker#suspicions')),
     'assess brings back the node that it wants': onTable('PutItem', item('quarantine#hub-1#i-1')),
@@ -44,6 +48,7 @@ export const functionItems: readonly Denied[] = [
       item('lease#hub-1'),
     ),
     "take-term writes a node's report": writeTerm('node#hub-1#i-1'),
+    'take-term writes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
     'take-term replaces the lease': onTable('PutItem', item('lease#hub-1')),
     'take-term deletes the lease': onTable('DeleteItem', item('lease#hub-1')),
     'take-term clears the freeze that blocks it': onTable('PutItem', item('breaker#clearance')),
@@ -67,11 +72,13 @@ export const functionItems: readonly Denied[] = [
   ...deniedTo(role('Rejoin'), { 'rejoin writes the lease': writeTerm('lease#hub-1') }),
   ...deniedTo(role('RequestApproval'), {
     'request-approval takes the term': writeTerm('lease#hub-1'),
+    'request-approval changes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
     'request-approval pauses': onTable('PutItem', item('pause#hub-1')),
   }),
   ...deniedTo(role('Answer'), {
     'answer takes the term': writeTerm('lease#hub-1'),
     'answer points at another record': onTable('PutItem', item('approvals#hub-1')),
+    'answer changes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
     'answer adds an approver': onTable('PutItem', item('config#hub-1')),
   }),
   ...deniedTo(role('Survey'), {

@@ -42,6 +42,7 @@ const selected = { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' };
 const alarm = `arn:aws:cloudwatch:us-east-1:${account}:alarm:baton-NeedsPerson`;
 
 const requesters: readonly Denied[] = deniedTo(requester, {
+  'a requester writes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
   'a requester approves': call('execute-api:Invoke', answers),
   'a requester claims that a machine is off': call('ssm:GetParameter', powerParameter),
   'a requester approves in Slack for others': call('ssm:GetParameter', slackParameter),
@@ -99,6 +100,7 @@ const requesters: readonly Denied[] = deniedTo(requester, {
 });
 
 const approvers: readonly Denied[] = deniedTo(approver, {
+  'an approver writes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
   'an approver claims that a machine is off': call('ssm:GetParameter', powerParameter),
   'an approver approves in Slack for others': call('ssm:GetParameter', slackParameter),
   'an approver starts a failover': startFailover,
@@ -126,6 +128,7 @@ const approvers: readonly Denied[] = deniedTo(approver, {
 });
 
 const custodians: readonly Denied[] = deniedTo(custodian, {
+  'a custodian writes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
   'a custodian approves in Slack for others': call('ssm:GetParameterHistory', slackParameter),
   'a custodian claims that a machine is off': call('ssm:GetParameter', powerParameter),
   'a custodian starts a failover': startFailover,
