@@ -819,6 +819,7 @@ Resources:
                       - quarantine#*
                       - planned#*
                       - batch#*
+                      - approvals##incident#*
                       - history#*
                       - watch#*
                       - table
@@ -852,6 +853,13 @@ Resources:
                       - version
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
                   StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: StoreList
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ batch#???????????? ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: ReadImportedVote
                 Effect: Allow
                 Action: dynamodb:GetItem
@@ -999,7 +1007,8 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#*, lease#*, watch#*, history#*, approval#*, approvals#*, batch#* ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ config#*, lease#*, node#*, watch#*, history#*, approval#*, approvals#*, batch#* ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreApproval
                 Effect: Allow
@@ -1552,6 +1561,11 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#*#attempts ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: NoteReported
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ incident#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: WithdrawRequest
                 Effect: Allow
                 Action: dynamodb:UpdateItem
@@ -1640,7 +1654,8 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, approval#*, approvals#*, fence#*, watch#*#home ] }
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, approval#*, approvals#*, fence#*, watch#*#home, history#*#attempts ]
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreIntent
                 Effect: Allow
@@ -2749,6 +2764,13 @@ Resources:
                 Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ !Sub 'watch#*#${VantageName}' ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: RecordIncident
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ watch##machine* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteAttempt
                 Effect: Allow

@@ -305,8 +305,15 @@ export const conclude = {
     sentence,
     who: z.string(),
     next: z.string(),
-    /** A retry ended like an earlier try, so operators are not paged again. */
+    /**
+     * An earlier try, or another validator of the same lost machine, ended like this, so operators
+     * are not paged again.
+     */
     repeated: z.literal(true).optional(),
+    /** Set if the notice belongs to the page about a lost machine. */
+    incident: z
+      .strictObject({ page: z.string(), subject: z.string().max(100), intro: sentence })
+      .optional(),
   }),
 };
 

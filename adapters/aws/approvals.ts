@@ -109,6 +109,17 @@ export class Approvals {
     return putIf(this.#table, itemKeys.approval(record.id), closed, sameVersion(record), signal);
   }
 
+  /** Has no effect if the request that joins has changed since it was read. */
+  async copyDecisions(
+    from: ApprovalRecord,
+    to: ApprovalRecord,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const { state, decisions, quorum } = from;
+    const copy = { ...to, state, decisions, quorum, version: to.version + 1 };
+    await putIf(this.#table, itemKeys.approval(to.id), copy, sameVersion(to), signal);
+  }
+
   /** Marks a pending request as withdrawn. A decision that came first stays recorded. */
   async withdraw(id: string, signal?: AbortSignal): Promise<void> {
     const update = {

@@ -4,6 +4,7 @@ import { controlRecords } from './control-records.ts';
 import { DrainRecords } from './drain-records.ts';
 import { failoverRecords } from './failover-records.ts';
 import { HealthRecords } from './health-records.ts';
+import { Incidents } from './incidents.ts';
 import type { Table } from './items.ts';
 import { Journal } from './journal.ts';
 import { MachineRecords } from './machine-records.ts';
@@ -28,6 +29,7 @@ export const createRecords = (table: Table) => {
     monitored: new MonitoredRecords(table),
     journal: new Journal(table),
     machines: new MachineRecords(table),
+    incidents: new Incidents(table),
     batches: new MoveBatches(table),
     drains: new DrainRecords(table),
     votes: new VoteLog(table),

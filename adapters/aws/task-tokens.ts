@@ -71,9 +71,12 @@ export class TaskCanceller {
     return this.#fail({ taskToken: token, error: 'Replaced', cause: replacedBy }, signal);
   }
 
-  /** Fails the task whose request is no longer needed. Watch repeats this until it has ended. */
-  sendWithdrawn(token: string, signal?: AbortSignal): Promise<void> {
-    return this.#fail({ taskToken: token, error: 'Withdrawn', cause: 'watch' }, signal);
+  /**
+   * Fails the task whose request is no longer needed. Watch repeats this until it has ended.
+   * @param reason completes "because", unless the workflow knows why from its plan.
+   */
+  sendWithdrawn(token: string, signal?: AbortSignal, reason = 'watch'): Promise<void> {
+    return this.#fail({ taskToken: token, error: 'Withdrawn', cause: reason }, signal);
   }
 
   async #fail(input: SendTaskFailureInput, signal: AbortSignal | undefined): Promise<void> {

@@ -115,6 +115,7 @@ export const refusalCodes = [
   'CandidateNotReady',
   'FloorStays',
   'NotListed',
+  'Denied',
   'DryRun',
 ] as const;
 export type RefusalCode = (typeof refusalCodes)[number];

@@ -164,6 +164,6 @@ describe('a lost machine', () => {
     expect(assessment).not.toHaveProperty('plan.batch');
   });
   test('a denial holds for every move', () => {
-    expect(assess({ kind, record: 'denied' })).toMatchObject({ code: 'NotListed' });
+    expect(assess({ kind, record: 'denied' })).toMatchObject({ code: 'Denied' });
   });
 });

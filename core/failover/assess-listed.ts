@@ -27,6 +27,13 @@ const refuseMove = ({ config }: AssessInput, reason: string): Assessment => {
   return { decision: 'refused', ...refusal, gates: [precondition] };
 };
 
+const refuseDenied = ({ config: { id } }: AssessInput): Assessment => {
+  const message = `An approver denied the failovers of the lost machine that holds ${id}.`;
+  const refusal = refuse('Denied', message, `baton failover ${id}`);
+  const { precondition } = toResult('list', 'denied', requirement, refusal);
+  return { decision: 'refused', ...refusal, gates: [precondition] };
+};
+
 /** Binds the plan to the batch. If it `asks`, it requests approval of the whole batch. */
 const bindPlan = (assessment: Proceed, { batch, hash }: BatchState, asks: boolean): Proceed => {
   const plan = { ...assessment.plan, batch: { id: batch.id, hash } };
@@ -98,7 +105,5 @@ export const assessListedMove = (input: AssessInput, state: BatchState | undefin
   if (typeof listed !== 'string' && listed.decision === 'proceed') return listed;
   const ordinary = assessRequest(input);
   const wouldAsk = ordinary.decision === 'proceed' && ordinary.approvalRequired;
-  return wouldAsk && state?.record?.state === 'denied'
-    ? refuseMove(input, "the list's approval is denied")
-    : ordinary;
+  return wouldAsk && state?.record?.state === 'denied' ? refuseDenied(input) : ordinary;
 };

@@ -100,9 +100,13 @@ export const getEndReason = ({ end }: Attempt): string =>
 export const hasYielded = ({ end }: Attempt): boolean =>
   end?.name === 'Joined' || end?.name === 'Replaced';
 
-/** An operator who denies their own request only withdraws it. */
+/**
+ * An operator who denies their own request only withdraws it. The denial of a lost machine's list
+ * reaches a later failover as a refusal.
+ */
 export const isDenied = ({ end, askedBy }: Attempt): boolean =>
-  end?.name === 'Denied' && end.answeredBy.at(-1) !== getPrincipalName(askedBy);
+  end?.code === 'Denied' ||
+  (end?.name === 'Denied' && end.answeredBy.at(-1) !== getPrincipalName(askedBy));
 
 export const countTries = ({ folded = 0 }: Attempt): number => folded + 1;
 

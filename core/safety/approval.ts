@@ -59,6 +59,8 @@ export const approvalRecord = z.strictObject({
   accepts: z.array(z.enum(evidenceKinds)).optional(),
   /** The other validators that a power cut may stop. `sentence` names them to the approvers. */
   neighbours: z.array(validatorId).optional(),
+  /** The id of the request for which an answer to this one counts. Its decisions are copied here. */
+  joins: z.string().length(32).optional(),
   /**
    * Set if approvers are asked for a whole list of moves. Every one of `policies` must then be met,
    * and `approvers` and `quorum` only summarize them.
@@ -76,7 +78,7 @@ export type ApprovalRecord = z.infer<typeof approvalRecord>;
 export const noToken = 'none';
 
 /** The record without its task token. Messages may be built only from this. */
-export const displayRecord = approvalRecord.omit({ token: true, neighbours: true });
+export const displayRecord = approvalRecord.omit({ token: true, neighbours: true, joins: true });
 export type DisplayRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */

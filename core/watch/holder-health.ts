@@ -46,16 +46,21 @@ export const isSameReport = (a: ReportRef | undefined, b: ReportRef | undefined)
 /** The time for the read that shows the wake-up signal, and for the report in response. */
 const responseMarginMs = 300;
 
+export const isResponseOverdue = (
+  sinceCallMs: number,
+  { pollMs }: Pick<Timing, 'pollMs'>,
+): boolean => sinceCallMs >= pollMs + responseMarginMs;
+
 /** @param reports `before` is the holder's report from before the wake-up signal. */
 export const getHolderHealth = (
   reports: { readonly before: NodeReport; readonly now: NodeReport; readonly sinceCallMs: number },
-  { pollMs }: Pick<Timing, 'pollMs'>,
+  timing: Pick<Timing, 'pollMs'>,
 ): HolderHealth => {
   const { before, now } = reports;
   if (isBlockedByWatermark(now)) return 'well';
   if (reportsUnitDead(now)) return 'dead';
   const hasResponded = now.sequence > before.sequence;
-  if (!hasResponded && reports.sinceCallMs >= pollMs + responseMarginMs) return 'silent';
+  if (!hasResponded && isResponseOverdue(reports.sinceCallMs, timing)) return 'silent';
   if (isHolderDown({ before: undefined, now })) return 'down';
   return hasResponded && now.synced ? 'well' : 'unknown';
 };

@@ -22,6 +22,7 @@ import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';
 import { readBatchState } from '../queries/batch.ts';
 import { readFreeze } from '../queries/breaker.ts';
+import { findLostMachine } from '../queries/incident.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { listSigningNeighbours } from '../queries/neighbours.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
@@ -42,6 +43,7 @@ import {
 } from '../watch/probe-vantages.ts';
 import { findHaltCause } from '../watch/standstill.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { findIncidentList } from './incident-list.ts';
 import { createStepHandler } from './throwaway.ts';
 
 /** The window of a planned move, or null for a move that starts immediately. */
@@ -301,11 +303,21 @@ const assessInBatch = async (
 /** Lets core decide, and applies the hourly limit. A refusal is a result, not an error. */
 const decide = async (
   state: AssessInput,
-  batch: BatchId | undefined,
+  requestedBatch: BatchId | undefined,
   deps: Pick<Deps, AssessDeps>,
   signal: AbortSignal,
 ): Promise<Assessment> => {
-  const { config, request } = state;
+  const { config, request, lease } = state;
+  const isAutomatic = request.kind === 'failover' && request.cause.kind !== 'operator';
+  const incident =
+    isAutomatic && lease?.phase === 'HELD'
+      ? await findLostMachine(deps, config, lease.holder, signal)
+      : undefined;
+  const batch = incident
+    ? await findIncidentList(deps, { incident, state }, signal).catch(
+        logAndReturn('Planning the failovers of the lost machine', undefined),
+      )
+    : requestedBatch;
   // The move onward from a target that does not sign is on no list.
   const assessment =
     batch === undefined || request.onward
@@ -320,7 +332,7 @@ const decide = async (
   }
   // The execution that began the move has been counted.
   if (assessment.plan.resumes) return assessment;
-  const limitReason = await checkHourlyLimit(deps, startRequest, signal);
+  const limitReason = await checkHourlyLimit(deps, { ...startRequest, incident }, signal);
   if (limitReason === null) return assessment;
   return {
     decision: 'refused',

@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { isAnnounced } from '../../core/approvals/joined.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import {
   createAttempt,
@@ -20,6 +21,7 @@ import { conclude as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
+import { joinIncidentPage } from './incident-page.ts';
 import { buildClosingNotice } from './open-approval.ts';
 import { createStepHandler } from './throwaway.ts';
 
@@ -103,8 +105,9 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   await deps.records.journal.recordAttempt(validator, attempt, signal).catch((error: Error) => {
     if (error.name !== 'LeaseInvalid') throw error;
   });
-  if (snapshot.open?.execution === execution && snapshot.open.state === 'pending') {
-    await deps.notify.send(buildClosingNotice(snapshot.open, summary), signal);
+  const { open } = snapshot;
+  if (open?.execution === execution && open.state === 'pending' && isAnnounced(open)) {
+    await deps.notify.send(buildClosingNotice(open, summary), signal);
   }
 
   // The snapshot as it will be once this execution has ended.
@@ -120,9 +123,12 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   // Watch may not have seen the new signatures yet.
   const sawSignatures =
     finalSnapshot.lease?.claim === execution || input.end === 'Done' || input.end === 'Withdrawn';
-  if (sawSignatures && finalSnapshot.lease?.phase === 'HELD') {
-    return { sentence: summary, who: signer, next: end.next };
-  }
+  const isBack = sawSignatures && finalSnapshot.lease?.phase === 'HELD';
+  const repeated = !isBack && repeatsEarlierEnd(finalSnapshot.attempts, execution);
+  const paging = repeated
+    ? { repeated }
+    : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);
+  if (isBack) return { sentence: summary, who: signer, next: end.next, ...paging };
 
   const [, subcommand] = parseCommand(end.next);
   const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';
@@ -133,7 +139,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
     sentence: [summary, outage, outlook?.message].filter(Boolean).join(' '),
     who: signer,
     next: isGenericAdvice ? advice : end.next,
-    ...(repeatsEarlierEnd(finalSnapshot.attempts, execution) && { repeated: true }),
+    ...paging,
   };
 };
 

@@ -2,6 +2,7 @@ import { BatonError } from '../../core/errors.ts';
 import { yieldsToPending } from '../../core/failover/pending-request.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { isPending } from '../../core/approvals/decision.ts';
+import { isAnnounced } from '../../core/approvals/joined.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -59,7 +60,11 @@ const replaceRequest = async (
     open.execution === execution
       ? undefined
       : deps.taskCanceller.sendReplaced(open.token, execution, signal),
-    deps.notify.send(buildClosingNotice(open, `The question of ${execution} replaces it.`), signal),
+    isAnnounced(open) &&
+      deps.notify.send(
+        buildClosingNotice(open, `The question of ${execution} replaces it.`),
+        signal,
+      ),
   ]);
   return true;
 };

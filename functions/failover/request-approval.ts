@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
+import { isAnnounced } from '../../core/approvals/joined.ts';
+import type { Notice } from '../../core/approvals/notice.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { Incident } from '../../core/failover/incident.ts';
 import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import { describeSharing } from '../../core/failover/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
@@ -13,14 +16,18 @@ import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
+import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
+import { findLostMachine } from '../queries/incident.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
+import type { Deps } from '../middleware/deps.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { prepareBatchRequest } from './batch-approval.ts';
+import { electRequest, readPowerOffNotice } from './incident-request.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
@@ -83,17 +90,22 @@ const identifyRequest = (
     : { id, purpose, planHash, token, ...(plan.neighbours && { neighbours: plan.neighbours }) };
 };
 
-/** Stores the approval request and notifies the approvers. */
-export const requestApproval: Task<
-  typeof contract,
-  ApprovalRequestDeps | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine'
-> = async (input, deps, signal) => {
+type RequestDeps =
+  ApprovalRequestDeps | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine';
+
+/** @throws BatonError ApproverNotAllowed or ApprovalInvalid. */
+const buildRecord = async (
+  deps: Pick<Deps, RequestDeps>,
+  {
+    config,
+    input,
+    seconds,
+  }: { config: ValidatorConfig; input: z.output<typeof contract.input>; seconds: number },
+  signal: AbortSignal,
+): Promise<ApprovalRecord> => {
   const { plan } = input;
-  const { config } = await requireConfig(deps, plan.validator, signal);
   const identity = identifyRequest(input);
-  const { id, purpose } = identity;
-  const seconds =
-    input.purpose === 'power' ? Math.ceil(config.policy.approvalMs / 1_000) : input.seconds;
+  const { purpose } = identity;
   const listed =
     input.purpose === 'approval' ? await prepareBatchRequest(deps, plan, signal) : undefined;
   const { approvers, quorum } =
@@ -110,15 +122,20 @@ export const requestApproval: Task<
   }
   const isPlanned = input.purpose === 'approval' && plan.kind === 'switchover' && !listed;
   const missed = isPlanned ? await readMissedDuties(deps, config, signal) : null;
+  const powerOff =
+    listed?.batch.kind === 'lost-machine'
+      ? await readPowerOffNotice(deps, { config, plan, batch: listed.batch }, signal)
+      : undefined;
   const description = listed
     ? describeBatch(listed.batch, {
         maxLength: maxSentenceLength,
-        warning: describeNeighbours(config, plan),
+        warning: powerOff?.warning ?? describeNeighbours(config, plan),
       })
     : describeRequest(config, input, missed);
   const nowMs = deps.clock.epochMs();
-  const record: ApprovalRecord = {
+  return {
     ...identity,
+    ...(powerOff && { neighbours: powerOff.neighbours }),
     validator: plan.validator,
     execution: plan.execution,
     requester: plan.cause.by,
@@ -133,15 +150,53 @@ export const requestApproval: Task<
     sentence: description.slice(0, maxSentenceLength),
     version: 1,
   };
+};
+
+/** The request of a lost machine is also the page about that machine. */
+const addressNotice = (
+  { id, purpose, validator, batch }: ApprovalRecord,
+  incident: Incident | undefined,
+): Pick<Notice, 'subject' | 'page' | 'severity'> => {
+  if (incident) {
+    const subject = `Baton: ${purpose} needed, ${formatIncidentTitle(incident)}`;
+    return { subject, page: incident.page, severity: 'critical' };
+  }
+  const moved = batch ? `a list of ${formatMoveCount(batch.moves)}` : validator;
+  return { subject: `Baton: ${purpose} needed for ${moved}`, page: id };
+};
+
+/** Stores the approval request and notifies the approvers. */
+export const requestApproval: Task<typeof contract, RequestDeps> = async (input, deps, signal) => {
+  const { plan } = input;
+  const { config } = await requireConfig(deps, plan.validator, signal);
+  const seconds =
+    input.purpose === 'power' ? Math.ceil(config.policy.approvalMs / 1_000) : input.seconds;
+  const [own, incident] = await Promise.all([
+    buildRecord(deps, { config, input, seconds }, signal),
+    plan.cause.kind === 'operator' ? undefined : findLostMachine(deps, config, plan.holder, signal),
+  ]);
+  const isShared = incident && (own.batch !== undefined || input.purpose === 'power');
+  const record = isShared ? await electRequest(deps, { incident, record: own }, signal) : own;
+  if (!record)
+    return { approvalId: own.id, sentence: 'Approvers have been asked about this cut already.' };
+  const { id, purpose } = record;
   const [isOpen, status] = await Promise.all([
     openApprovalRequest(deps, plan, record, signal),
     readStatusLine(deps, plan, signal),
   ]);
   if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
-  if (listed) await deps.records.batches.setApprovalId(listed.batch.id, id, signal);
+  if (!isAnnounced(record)) {
+    return {
+      approvalId: id,
+      sentence: `Waiting up to ${seconds} s for the approval of the whole machine.`,
+    };
+  }
+  if (record.batch) await deps.records.batches.setApprovalId(record.batch.id, id, signal);
 
+  const nowMs = deps.clock.epochMs();
   const { sentence, deadline, command, deny } = describePendingRequest({ config }, record, nowMs);
   const lines = [
+    incident && !record.batch ? describeLoss(incident) : undefined,
     status,
     sentence,
     purpose === 'attestation' && falseAttestationWarning,
@@ -149,15 +204,11 @@ export const requestApproval: Task<
     `Next: ${command}   (or: ${deny})`,
     'Runbook: docs/runbooks/ApprovalWaiting.md',
   ];
-  const subject = record.batch
-    ? `a list of ${formatMoveCount(record.batch.moves)}`
-    : plan.validator;
   const notice = {
     kind: 'waiting' as const,
     validator: plan.validator,
     execution: plan.execution,
-    subject: `Baton: ${purpose} needed for ${subject}`,
-    page: id,
+    ...addressNotice(record, incident),
     message: lines.filter(Boolean).join('\n'),
   };
   const message = buildSlackMessage(record, {

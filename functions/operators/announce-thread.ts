@@ -1,6 +1,7 @@
 import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/decision.ts';
+import { isAnnounced } from '../../core/approvals/joined.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, buildSlackMessage } from '../../core/slack/message.ts';
@@ -122,7 +123,8 @@ export const postMissing = async (
   const id = validator && (await deps.approvals.readLatestId(validator, signal));
   const record = id === undefined ? undefined : await deps.approvals.readForDisplay(id, signal);
   const nowMs = deps.clock.epochMs();
-  if (record?.execution !== execution || !isPending(record, nowMs)) return false;
+  if (record?.execution !== execution || !isPending(record, nowMs) || !isAnnounced(record))
+    return false;
   if (nowMs - (record.createdAtMs ?? 0) < postedWithinMs) return false;
   const { messages } = await deps.slackThreads.read(execution, signal);
   if (messages.some(({ approval }) => approval === record.id)) return false;

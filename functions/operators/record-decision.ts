@@ -17,6 +17,7 @@ import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { formatMoveCount } from '../../core/view/batch.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { findAnnounced, passOnDecisions } from './joined-requests.ts';
 import { requireStopped } from './require-stopped.ts';
 
 /**
@@ -235,7 +236,8 @@ export const recordDecision = async (
   signal: AbortSignal,
 ): Promise<DecisionResult> => {
   const { by, request } = options;
-  const record = await requireOpenRecord(deps, request, options.id, signal);
+  const addressed = await requireOpenRecord(deps, request, options.id, signal);
+  const record = await findAnnounced(deps, addressed, signal);
   const decision: Decision = {
     by,
     answer: request.answer,
@@ -272,8 +274,12 @@ export const recordDecision = async (
       0,
       2_000,
     );
-  const notification =
-    duplicate === null ? notifyApprovers(deps, stored, sentence, signal) : undefined;
+  const resume = (token: string): Promise<void> =>
+    resumeExecution(deps, { ...stored, token }, signal);
+  const notification = Promise.all([
+    duplicate === null ? notifyApprovers(deps, stored, sentence, signal) : undefined,
+    passOnDecisions(deps, { announced: stored, resume }, signal),
+  ]);
   if (isClosed(stored)) {
     // Only a metric: the wall clocks of two machines may differ slightly.
     if (duplicate === null && stored.createdAtMs !== undefined) {
@@ -294,8 +300,8 @@ export const recordDecision = async (
     state: stored.state,
     counted,
     quorum: stored.quorum,
-    execution: stored.execution,
-    validator: stored.validator,
+    execution: addressed.execution,
+    validator: addressed.validator,
     sentence,
   };
 };

@@ -24,8 +24,32 @@ const readPreparedVerdict = async (
 };
 
 /**
- * Reads the other validators' nodes on the machine of this node. It costs one read if no machine is
+ * The other validators' nodes on the machine of this node. It costs one read if no machine is
  * shared.
+ */
+export const readNeighbourNodes = async (
+  { records }: Pick<Sources, 'records'>,
+  config: ValidatorConfig,
+  id: NodeId,
+  signal: AbortSignal,
+): Promise<Pick<Neighbour, 'config' | 'isPrepared' | 'node'>[]> => {
+  const validators = await records.machines.readNeighbours(config.id, signal);
+  const configs = await Promise.all(
+    validators.map((validator) => readNodesConfig({ records }, validator, signal)),
+  );
+  return configs.flatMap((stored) => {
+    if (!stored) return [];
+    const { config: other, isPrepared } = stored;
+    return findNodesOnMachine(config, id, other).map((node) => ({
+      config: other,
+      isPrepared,
+      node,
+    }));
+  });
+};
+
+/**
+ * The same, with the state of each.
  * @throws BatonError if anything cannot be read, because an unknown neighbour may be signing.
  */
 export const readNeighbours = async (
@@ -34,25 +58,20 @@ export const readNeighbours = async (
   id: NodeId,
   signal: AbortSignal,
 ): Promise<Neighbour[]> => {
-  const readNodes = async (validator: ValidatorId): Promise<Neighbour[]> => {
-    const stored = await readNodesConfig({ records }, validator, signal);
-    if (!stored) return [];
-    const { config: other, isPrepared } = stored;
-    return Promise.all(
-      findNodesOnMachine(config, id, other).map(async (node) => {
-        const [lease, report, verdict] = await Promise.all([
-          leases.read(validator, signal),
-          records.readReport(validator, node, signal),
-          isPrepared
-            ? readPreparedVerdict({ records, clock }, validator, signal)
-            : records.readWatch(validator, homeVantage, signal).then((watched) => watched?.state),
-        ]);
-        return { config: other, isPrepared, node, lease, report, verdict };
-      }),
-    );
-  };
-  const validators = await records.machines.readNeighbours(config.id, signal);
-  return (await Promise.all(validators.map(readNodes))).flat();
+  const nodes = await readNeighbourNodes({ records }, config, id, signal);
+  return Promise.all(
+    nodes.map(async (neighbour) => {
+      const validator = neighbour.config.id;
+      const [lease, report, verdict] = await Promise.all([
+        leases.read(validator, signal),
+        records.readReport(validator, neighbour.node, signal),
+        neighbour.isPrepared
+          ? readPreparedVerdict({ records, clock }, validator, signal)
+          : records.readWatch(validator, homeVantage, signal).then((watched) => watched?.state),
+      ]);
+      return { ...neighbour, lease, report, verdict };
+    }),
+  );
 };
 
 /**

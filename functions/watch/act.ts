@@ -9,6 +9,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { startAutomaticFailover } from './hourly-limit.ts';
+import { findMovingIncident, findOrOpenIncident } from './open-incident.ts';
 import { pageOperators } from './page-operators.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
 
@@ -60,9 +61,16 @@ export interface Outcome extends Pick<WatchState, 'requested' | 'held' | 'paged'
   readonly page: string | null;
 }
 
+interface Round {
+  readonly observed: Observed;
+  readonly decision: Decision;
+  readonly vantage: string;
+}
+
 const startExecution = async (
   deps: Pick<Deps, WatchDeps>,
-  { observed, decision, action }: { observed: Observed; decision: Decision; action: StartAction },
+  { observed, decision, vantage }: Round,
+  action: StartAction,
   signal: AbortSignal,
 ): Promise<Partial<Outcome>> => {
   const { config, details, nowMs } = observed;
@@ -79,7 +87,12 @@ const startExecution = async (
     const release = { execution: replaces, calls: false, nowMs };
     await deps.limits.releaseSlot(chainLabel(config.chain), release, signal);
   }
-  const result = await startAutomaticFailover(deps, { config, name, cause }, signal);
+  const [lost, left] = await Promise.all([
+    findOrOpenIncident(deps, { observed, vantage }, signal),
+    findMovingIncident(deps, observed, signal),
+  ]);
+  const incident = lost ?? left;
+  const result = await startAutomaticFailover(deps, { config, name, cause, incident }, signal);
   if (result === 'started') return { requested: name, started: name };
   if (result === 'before') return { requested: name };
   return result === 'later' ? {} : { held: result };
@@ -104,7 +117,7 @@ const withdrawRequest = async (
 /** @param options.outageWrite a page waits for it, because it quotes the stored outage. */
 export const act = async (
   deps: Pick<Deps, WatchDeps>,
-  options: { observed: Observed; decision: Decision; outageWrite: Promise<unknown> | null },
+  options: Round & { outageWrite: Promise<unknown> | null },
   signal: AbortSignal,
 ): Promise<Outcome> => {
   const { observed, decision } = options;
@@ -120,13 +133,18 @@ export const act = async (
       case 'start':
         outcome = {
           ...outcome,
-          ...(await startExecution(deps, { observed, decision, action }, signal)),
+          ...(await startExecution(deps, options, action, signal)),
         };
         break;
       case 'withdraw':
         await withdrawRequest(deps, observed, action, signal);
         break;
       case 'page': {
+        // The incident of a lost machine has its own page.
+        if (await findOrOpenIncident(deps, options, signal)) {
+          outcome = { ...outcome, paged: true };
+          break;
+        }
         await options.outageWrite;
         const status = await readStatusLine(deps, { validator: config.id }, signal);
         const page = await pageOperators(deps, { config, state, details, episode, status }, signal);

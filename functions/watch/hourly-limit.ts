@@ -10,6 +10,7 @@ import {
   type Start,
   type StartSlot,
 } from '../../core/failover/hourly-limit.ts';
+import { getSlotName, type Incident } from '../../core/failover/incident.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -19,7 +20,8 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
 /**
  * Limits automatic failovers: only so many per hour on a chain and in the fleet, and none while the
- * fleet is frozen.
+ * fleet is frozen. All failovers of a lost machine count as one, because its silent guards confirm
+ * what the vantages show.
  */
 
 /**
@@ -82,10 +84,11 @@ export const startAutomaticFailover = async (
     readonly config: ValidatorConfig;
     readonly name: ExecutionName;
     readonly cause: Cause;
+    readonly incident?: Incident | undefined;
   },
   signal: AbortSignal,
 ): Promise<'started' | 'before' | 'later' | HoldReason> => {
-  const { config, name, cause } = request;
+  const { config, name, cause, incident } = request;
   const { limits } = deps;
   const start = async () =>
     (await deps.workflow.start(
@@ -97,9 +100,11 @@ export const startAutomaticFailover = async (
   const chain = chainLabel(config.chain);
   const frozen = await readFreeze(deps, signal);
   if (frozen) return { by: 'freeze', sentence: frozen.sentence };
-  const slot = await takeSlots(deps, { chain, execution: name }, signal);
+  const execution = incident ? getSlotName(incident) : name;
+  const slot = await takeSlots(deps, { chain, execution }, signal);
   if (slot === 'lifted') return start();
   if ('by' in slot) return slot;
+  if (incident) return start();
   const nowMs = deps.clock.epochMs();
   if (!slot.isNew && nowMs - slot.atMs < takeOverMs) return 'later';
   const outcome = await start();
@@ -242,11 +247,12 @@ export const releaseLimitSlot = async (
  */
 export const checkHourlyLimit = async (
   deps: Pick<Deps, 'clock' | 'limits'>,
-  request: StartRequest,
+  request: StartRequest & { readonly incident?: Incident | undefined },
   signal: AbortSignal,
 ): Promise<string | null> => {
   if (!isLimited(request)) return null;
   const chain = chainLabel(request.config.chain);
-  const slot = await takeSlots(deps, { chain, execution: request.execution }, signal);
+  const execution = request.incident ? getSlotName(request.incident) : request.execution;
+  const slot = await takeSlots(deps, { chain, execution }, signal);
   return slot !== 'lifted' && 'by' in slot ? slot.sentence : null;
 };

@@ -1,10 +1,13 @@
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
+import { listCoveredConcerns } from '../../core/view/incident.ts';
 import { findDuePages, updateProblems } from '../../core/view/pages.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { formatList } from '../../core/view/format.ts';
+import { readOpenIncidents } from '../queries/incident.ts';
 import type { Reading } from '../queries/reading.ts';
 import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { maxConcurrentValidators } from './survey-read.ts';
@@ -70,6 +73,9 @@ export const recordAndPage = async (
   for (const [validator, note] of before) {
     if (!fleet.has(validator)) after.set(validator, { ...note, problems: {} });
   }
+  const incidents = await readOpenIncidents(deps, signal).catch(
+    logAndReturn('Reading which machines are lost', []),
+  );
   const reachable = readings.filter(({ readErrors }) => !readErrors.unreachable);
   const results = await mapConcurrently(reachable, maxConcurrentValidators, async (reading) => {
     const snapshot = await buildSnapshot(deps, { reading, facts, withHistory: false }, signal);
@@ -80,6 +86,9 @@ export const recordAndPage = async (
     // If no failover can start, Watch has already paged on its verdict.
     const isAlreadyPaged = reading.paged && (!lease || snapshot.config?.policy.mode === 'watch');
     if (isAlreadyPaged && problems['down']?.page === undefined) delete problems['down'];
+    for (const concern of listCoveredConcerns(incidents, snapshot, status)) {
+      if (problems[concern]?.page === undefined) delete problems[concern];
+    }
     const head = (lease && reports[lease.holder]?.height) ?? null;
     after.set(validator, {
       reports: noteReports(note?.reports, reports, atMs),

@@ -8,6 +8,7 @@ import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { runFastProbe } from './fast-probe.ts';
 import { resolvePage } from './page-operators.ts';
+import { trackIncidents } from './track-incidents.ts';
 import { watchValidator } from './watch-round.ts';
 import {
   loadWatchState,
@@ -56,6 +57,9 @@ export class FleetWatcher {
   /** The validators that have recovered, by the key of the page that is not resolved yet. */
   readonly #recovered = new Map<string, ValidatorId[]>();
   #resolving: Promise<void> | null = null;
+  /** True until the table has shown that no machine is lost. */
+  #mayHaveIncidents = true;
+  #tracking: Promise<void> | null = null;
   readonly #fastProbes = new Map<ValidatorId, Promise<void>>();
   /**
    * Null until the wake-up item has been read once, so that an old signal is not mistaken for a new
@@ -97,6 +101,7 @@ export class FleetWatcher {
     controller.abort();
     // In the background, so that a slow topic delays no probe.
     this.#resolving ??= this.#resolvePages().finally(() => (this.#resolving = null));
+    this.#tracking ??= this.#trackIncidents().finally(() => (this.#tracking = null));
   }
 
   /** Polls for the guards' wake-up signal until no time is left. */
@@ -119,7 +124,12 @@ export class FleetWatcher {
   /** Cancels all pending work. Nothing has an effect after this resolves. */
   async stop(): Promise<void> {
     this.#stopController.abort();
-    await Promise.all([...this.#fastProbes.values(), ...this.#busy.values(), this.#resolving]);
+    await Promise.all([
+      ...this.#fastProbes.values(),
+      ...this.#busy.values(),
+      this.#resolving,
+      this.#tracking,
+    ]);
   }
 
   /** A page about several validators is resolved when the last of them has recovered. */
@@ -133,6 +143,23 @@ export class FleetWatcher {
         if (isSent) this.#recovered.delete(page);
       }),
     );
+  }
+
+  /** A healthy fleet costs one read in each invocation. */
+  async #trackIncidents(): Promise<void> {
+    const isAnyDown = [...this.#states.values()].some(
+      ({ state }) => state === 'failing' || state === 'halted',
+    );
+    if (!isAnyDown && !this.#mayHaveIncidents) return;
+    try {
+      this.#mayHaveIncidents = await trackIncidents(
+        this.#deps,
+        this.#options.vantage,
+        this.#signal,
+      );
+    } catch (error) {
+      this.#logUnlessStopped('Reading which machines are lost', error);
+    }
   }
 
   /** Work that `stop` cancels has not failed. */

@@ -123,7 +123,7 @@ export const watchValidator = async (
       started: name,
       page,
       ...outcome
-    } = await act(deps, { observed, decision, outageWrite }, signal);
+    } = await act(deps, { observed, decision, vantage, outageWrite }, signal);
     started = name;
     const tracked = page !== null && (await outageWrite);
     if (tracked) {

@@ -1,6 +1,7 @@
 import type { AlertTest } from '../../adapters/aws/alert-test.ts';
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
 import { HealthRecords } from '../../adapters/aws/health-records.ts';
+import { Incidents } from '../../adapters/aws/incidents.ts';
 import { MonitoredRecords } from '../../adapters/aws/monitored-records.ts';
 import { MoveBatches } from '../../adapters/aws/move-batches.ts';
 import type { Records } from '../../adapters/aws/records.ts';
@@ -195,6 +196,7 @@ export class FakeWorld {
       votes: votes as VoteLog,
       health: new HealthRecords(this.healthTable),
       monitored: new MonitoredRecords(this.healthTable),
+      incidents: new Incidents(createFakeHealthTable(() => undefined)),
       batches: new MoveBatches(this.healthTable),
       machines: this.machines,
       journal: this.journal.make(this.#up.bind(this)),

@@ -45,11 +45,14 @@ export const failoverSteps = {
         'quarantine#*',
         'planned#*',
         'batch#*',
+        'approvals##incident#*',
         'history#*',
         'watch#*',
         'table',
       ]),
       readApprovals(['accepts', 'batch']),
+      // Plans the failovers of a lost machine. It can neither end a list nor name its approval.
+      putItems('StoreList', ['batch#????????????']),
       readImportedVote,
       wakeGuards,
       countStarts,
@@ -71,6 +74,7 @@ export const failoverSteps = {
       readItems([
         'config#*',
         'lease#*',
+        'node#*',
         'watch#*',
         'history#*',
         'approval#*',
@@ -179,6 +183,8 @@ export const failoverSteps = {
       allow('SeeExecutions', 'states:DescribeExecution', executionArns),
       describeTable,
       recordAttempt,
+      // Lets only the first of a lost machine's failovers report a cause.
+      putItems('NoteReported', ['incident#*']),
       // Ends a withdrawn request by removing its deadline, and frees its slot in the hourly limits.
       allowItems(
         'WithdrawRequest',

@@ -77,6 +77,7 @@ export const fencing = {
         'approvals#*',
         'fence#*',
         'watch#*#home',
+        'history#*#attempts',
       ]),
       // Records each command before sending it, and its own progress.
       putItems('StoreIntent', ['fence#*']),

@@ -94,6 +94,8 @@ const tableStatements = [
     Null: present('dynamodb:LeadingKeys'),
   }),
   allowItems('Remember', ['dynamodb:PutItem', 'dynamodb:DeleteItem'], [ownState]),
+  // Any vantage may be the first to find a machine lost. That record is no evidence.
+  allowItems('RecordIncident', 'dynamodb:PutItem', ['watch##machine*']),
   // Records the end of an execution that could not.
   recordAttempt,
   // Withdrawing a request takes its task token. Watch can neither change a request nor approve it.

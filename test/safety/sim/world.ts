@@ -84,6 +84,7 @@ export interface WorldOptions {
 export interface Published {
   readonly atMs: number;
   readonly subject: string;
+  readonly message: string;
   readonly attributes: Readonly<Record<string, string | undefined>>;
 }
 
@@ -378,13 +379,14 @@ export class World {
 
   #publish(input: Input): unknown {
     const subject = String(input['Subject']);
+    const message = String(input['Message']);
     this.#checkOutput(subject);
-    this.#checkOutput(String(input['Message']));
+    this.#checkOutput(message);
     const typed = input['MessageAttributes'] as Record<string, { StringValue: string }>;
     const attributes = Object.fromEntries(
       Object.entries(typed).map(([name, { StringValue }]) => [name, StringValue]),
     );
-    this.published.push({ atMs: this.scheduler.nowMs, subject, attributes });
+    this.published.push({ atMs: this.scheduler.nowMs, subject, message, attributes });
     this.log(`People are told: ${subject}.`);
     return { MessageId: '1' };
   }
@@ -395,7 +397,14 @@ export class World {
    */
   #requireAlert({ id, checker }: SimValidator, error: string): void {
     const failed = this.faults.struck.some((fault) => fault.startsWith('task CallPerson'));
-    if (alertingEnds.has(error) && !failed && !this.notices.includes(`Baton: ${error} ${id}`)) {
+    // Of the failovers of a lost machine that end alike, only the first notifies.
+    const isIncident = [...this.table.items.keys()].some((pk) => pk.endsWith(`#reported#${error}`));
+    if (
+      alertingEnds.has(error) &&
+      !failed &&
+      !isIncident &&
+      !this.notices.includes(`Baton: ${error} ${id}`)
+    ) {
       checker.violate(`it ended in ${error}, and nobody was called`);
     }
   }
