@@ -1,17 +1,20 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { fenceProgress, type FenceProgress } from '../../core/failover/fence-progress.ts';
-import { findSharedMachines } from '../../core/failover/neighbours.ts';
 import { powerCut, type PowerCut } from '../../core/failover/power-on.ts';
+import { sharedPower, type SharedPower } from '../../core/failover/shared-power.ts';
+import { listMachines, listValidatorsOn } from '../../core/fleet/machines.ts';
 import { validatorId, type NodeId, type Term, type ValidatorId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../os/map-concurrently.ts';
-import { itemKeys, putItem, readParsed, type Table } from './items.ts';
+import { absent, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const neighbourList = z.object({ version: z.number(), validators: z.array(validatorId) });
 const maxConcurrentWrites = 20;
+/** Under a key that both Fence and Rejoin may write. No validator has the empty id. */
+const sharedPowerKey = (switchKey: string): string => `fence##cut#${switchKey}`;
 
-/** The items that decide when a machine is powered off and on. No key release depends on them. */
+/** The items that decide when a machine is powered off and on. */
 export class MachineRecords {
   readonly #table: Table;
 
@@ -38,15 +41,19 @@ export class MachineRecords {
    * of the fleet does no harm.
    */
   async addNeighbours(fleet: readonly ValidatorConfig[], signal?: AbortSignal): Promise<void> {
-    const byValidator = Map.groupBy(findSharedMachines(fleet), ({ validator }) => validator);
+    const shared = listMachines(fleet).flatMap((machine) => {
+      const users = listValidatorsOn([machine]);
+      return users.length > 1 ? users.map((validator) => ({ validator, users })) : [];
+    });
+    const byValidator = Map.groupBy(shared, ({ validator }) => validator);
     await mapConcurrently([...byValidator], maxConcurrentWrites, async ([validator, machines]) => {
       const pk = itemKeys.neighbours(validator);
       const prepare = async (): Promise<ConditionalPut | null> => {
         const stored = await readParsed(this.#table, pk, neighbourList, signal);
         const known = stored?.validators ?? [];
         const validators = [
-          ...new Set([...known, ...machines.flatMap(({ neighbours }) => neighbours)]),
-        ];
+          ...new Set([...known, ...machines.flatMap(({ users }) => users)]),
+        ].filter((id) => id !== validator);
         if (validators.length === known.length) return null;
         const version = (stored?.version ?? 0) + 1;
         return { item: { version, validators }, condition: sameVersion(stored) };
@@ -70,6 +77,16 @@ export class MachineRecords {
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(this.#table, itemKeys.fenceProgress(validator, term), progress, null, signal);
+  }
+
+  readSharedPower(switchKey: string, signal?: AbortSignal): Promise<SharedPower | undefined> {
+    return readParsed(this.#table, sharedPowerKey(switchKey), sharedPower, signal);
+  }
+
+  /** Returns false unless the record directly follows the stored version. */
+  writeSharedPower(switchKey: string, record: SharedPower, signal?: AbortSignal): Promise<boolean> {
+    const condition = record.version === 1 ? absent : sameVersion({ version: record.version - 1 });
+    return putIf(this.#table, sharedPowerKey(switchKey), record, condition, signal);
   }
 
   /** The last time that Baton switched this node off. */

@@ -29,6 +29,10 @@ interface Order {
   readonly wasOn: boolean;
 }
 
+/** The description may be stale, but the response is not. */
+const foundRunning = (describedState: string, response: Order['response']): boolean =>
+  ['running', 'pending'].includes(describedState) && response !== 'stopped';
+
 /** If `stopped` would prove nothing, cutting the power would only cost signatures. */
 const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
   new BatonError(
@@ -58,6 +62,13 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
   const lastOrders = orders.get(power) ?? new Map<NodeId, Order>();
   orders.set(power, lastOrders);
   const toTermKey = ({ validator, term }: PowerRequest): string => `${validator}/${term}`;
+  const findRecent = (request: PowerRequest): Order | undefined => {
+    const last = lastOrders.get(request.node);
+    const isRecent =
+      last?.termKey === toTermKey(request) &&
+      elapsedMs(last.atMs, clock.monotonicMs()) < minOrderIntervalMs;
+    return isRecent ? last : undefined;
+  };
   /**
    * EC2's response to a stop order in this term, reusing the last one while it is recent. The first
    * order that confirms a stop is sent without waiting.
@@ -70,29 +81,28 @@ export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): Powe
   ): Promise<string | Error> => {
     const last = lastOrders.get(request.node);
     const atMs = clock.monotonicMs();
-    const isRecent =
-      last?.termKey === toTermKey(request) && elapsedMs(last.atMs, atMs) < minOrderIntervalMs;
+    const recent = findRecent(request);
     const needsConfirmation = confirms && last?.response === 'stopping' && !last.confirms;
-    if (isRecent && !needsConfirmation) return last.response;
+    if (recent && !needsConfirmation) return recent.response;
     const response = await power
       .off(request.node, signal, site)
       .catch((error: unknown) => error as Error);
     const termKey = toTermKey(request);
-    // The description may be stale, but the response is not.
     const wasOn =
-      (last?.termKey === termKey && last.wasOn) ||
-      (['running', 'pending'].includes(describedState) && response !== 'stopped');
+      (last?.termKey === termKey && last.wasOn) || foundRunning(describedState, response);
     lastOrders.set(request.node, { termKey, atMs, response, confirms, wasOn });
     return response;
   };
   return {
-    off: async (request, signal) => {
+    off: async (request, signal, onOrder) => {
       const { state, hibernates } = await power.describe(request.node, signal, site);
       // A terminated instance accepts no order, and has no power to cut.
       if (state === 'terminated') return true;
       if (hibernates) throw hibernationError(request);
+      const isRepeat = findRecent(request) !== undefined;
       const response = await order(request, signal, state);
       if (response instanceof Error) throw response;
+      if (!isRepeat) onOrder?.(foundRunning(state, response));
       return true;
     },
     wasOn: async (request) => {

@@ -12,7 +12,13 @@ import {
   type RedfishOptions,
   type RedfishRequest,
 } from './redfish-session.ts';
-import { OrderTracker, type PowerOnResult, type PowerTarget, type PowerSwitch } from './switch.ts';
+import {
+  OrderTracker,
+  type OnOrder,
+  type PowerOnResult,
+  type PowerTarget,
+  type PowerSwitch,
+} from './switch.ts';
 import { parseJson, PowerError } from './errors.ts';
 
 /**
@@ -204,7 +210,11 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     return this.#sessions.run({ power, signal, keep }, (request) => action({ power, request }));
   }
 
-  async off(request: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<boolean> {
+  async off(
+    request: PowerRequest<RedfishPower>,
+    signal: AbortSignal,
+    onOrder?: OnOrder,
+  ): Promise<boolean> {
     if (this.#orders.isRecent(request)) return true;
     try {
       await this.#withConnection(request.power, signal, async (connection) => {
@@ -218,6 +228,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
           throw toStatusError(reply.status, 'the order');
         }
         this.#orders.recordOrder(request);
+        onOrder?.(system.PowerState !== 'Off');
       });
       return true;
     } catch (cause) {

@@ -7,6 +7,12 @@ import { durationMs, elapsedMs, type Clock, type MonotonicMs } from '../../core/
 /** `busy` means that the machine is still stopping. `gone` means that it was terminated. */
 export type PowerOnResult = 'started' | 'running' | 'busy' | 'gone';
 
+/**
+ * Called only if this very call sent an order that was accepted, and not if it relied on an earlier
+ * one. `wasOn` is true if the same call found the power on.
+ */
+export type OnOrder = (wasOn: boolean) => void;
+
 /** The interface of everything that can cut a node's power. */
 export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
   /**
@@ -14,7 +20,7 @@ export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
    * @returns true if an order in this term has been accepted, or if there is nothing left to cut.
    * @throws BatonError PowerFailed. The power may have been cut anyway.
    */
-  off(target: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
+  off(target: PowerRequest<P>, signal: AbortSignal, onOrder?: OnOrder): Promise<boolean>;
   /** Whether `off` found the machine powered on in this term. Never rejects. */
   wasOn(target: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
   /**

@@ -15,6 +15,7 @@ import { call, getAddressScope, type Reply } from './call.ts';
 import {
   requestTimeoutMs,
   OrderTracker,
+  type OnOrder,
   type PowerOnResult,
   type PowerSwitch,
   type ReadSecret,
@@ -178,15 +179,17 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
    * Ignores the state in the response, because the receiver may have accepted the order without
    * carrying it out yet.
    */
-  async off(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<boolean> {
+  async off(
+    target: PowerRequest<WebhookPower>,
+    signal: AbortSignal,
+    onOrder?: OnOrder,
+  ): Promise<boolean> {
     if (this.#orders.isRecent(target)) return true;
     try {
       // Read the state first. It shows later whether the power went off, or was reported off all
       // along.
-      if (
-        !this.#orders.wasAccepted(target) &&
-        (await this.state(target, signal)).kind === 'unknown'
-      ) {
+      const before = this.#orders.wasAccepted(target) ? null : await this.state(target, signal);
+      if (before?.kind === 'unknown') {
         throw new PowerError('PowerUnreachable', 'it does not tell the state of the power');
       }
       const { requested, response } = await this.#send('fence.off', target, signal);
@@ -194,6 +197,11 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
         throw new PowerError('PowerOtherMachine', 'its answer is about something else');
       }
       this.#orders.recordOrder(target);
+      onOrder?.(
+        before?.kind === 'webhook' &&
+          before.received.state !== offStates.webhook &&
+          isAbout(before.sent, before.received),
+      );
       return true;
     } catch (cause) {
       throw new BatonError(

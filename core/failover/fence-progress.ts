@@ -25,6 +25,8 @@ export const fenceProgress = z.object({
   blockedMs: z.number().optional(),
   /** A fence command has run and failed, so something on the machine may sign without a guard. */
   hasStopFailed: z.boolean().optional(),
+  /** Since when it has waited for its turn at the switch of a shared machine. */
+  dueMs: z.number().optional(),
   /** When the power switch first accepted the order. */
   cutMs: z.number().optional(),
 });

@@ -1,6 +1,17 @@
 import { expect, test } from 'vitest';
-import { amber, birch, fencing, makeLease, makeReport, proof, t } from '../../test/support/core.ts';
-import { endClaim } from '../safety/lease.ts';
+import {
+  amber,
+  birch,
+  fencing,
+  makeConfig,
+  makeLease,
+  makeReport,
+  proof,
+  run,
+  t,
+} from '../../test/support/core.ts';
+import { endClaim, type Lease } from '../safety/lease.ts';
+import type { Neighbour } from './neighbours.ts';
 import {
   decidePowerOn,
   maxPowerOnTries,
@@ -22,6 +33,23 @@ const moved: PowerOnInput = {
   nowMs: 20_000,
 };
 const fenced = fencing({ phase: 'FENCED', evidence: proof({ atMs: 15_000 }) });
+const other = makeConfig({ id: 'hub-2' });
+const beside = (lease: Lease, change: Partial<Neighbour> = {}): Partial<PowerOnInput> => ({
+  neighbours: [
+    { config: other, node: amber, lease, report: undefined, verdict: undefined, ...change },
+  ],
+});
+const startedByOther = (isDone: boolean): Partial<PowerOnInput> => ({
+  shared: {
+    version: 3,
+    sender: run('one'),
+    atMs: 0,
+    isAccepted: true,
+    terms: [],
+    start: { validator: other.id, atMs: 10_000, isDone },
+  },
+});
+const failing = beside(makeLease(), { verdict: 'failing' });
 
 test.each<[string, Partial<PowerOnInput>, string]>([
   ['the key has moved on', {}, 'start'],
@@ -30,17 +58,20 @@ test.each<[string, Partial<PowerOnInput>, string]>([
   ['the key is about to move', { lease: fenced }, 'wait'],
   ['no standby has taken the key', { lease: fenced, nowMs: 45_000 }, 'start'],
   ['it has its term back', { lease: makeLease({ phase: 'RELEASED', term: t(3) }) }, 'start'],
+  ['a neighbour is being fenced there', beside(fencing()), 'wait'],
+  ['a neighbour is fenced there', beside(fenced), 'start'],
+  ['a neighbour is being fenced elsewhere', beside(fencing({ holder: birch })), 'start'],
+  ['a neighbour fails there, and has not taken its term yet', failing, 'wait'],
+  ['that failover has not begun after two minutes', { ...failing, nowMs: 120_000 }, 'start'],
+  ['a neighbour there has missed no duty', beside(makeLease()), 'start'],
   [
-    'a neighbour is being fenced there',
-    { neighbours: [{ node: amber, lease: fencing() }] },
-    'wait',
-  ],
-  ['a neighbour is fenced there', { neighbours: [{ node: amber, lease: fenced }] }, 'start'],
-  [
-    'a neighbour is being fenced elsewhere',
-    { neighbours: [{ node: amber, lease: fencing({ holder: birch }) }] },
+    'a failing neighbour is only watched',
+    beside(makeLease(), { verdict: 'failing', config: makeConfig({ policy: { mode: 'watch' } }) }),
     'start',
   ],
+  ['a neighbour is powering it on', startedByOther(false), 'wait'],
+  ['that neighbour has not succeeded', { ...startedByOther(false), nowMs: 40_000 }, 'start'],
+  ['a neighbour has powered it on', startedByOther(true), 'close'],
   ['something on it may sign without a guard', { hasUncontrolledSigner: true }, 'wait'],
   ['failovers are paused or frozen', { isSuspended: true }, 'wait'],
   ['an order has just failed', { cut: { ...cut, failures: 2 }, nowMs: 179_999 }, 'wait'],

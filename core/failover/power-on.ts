@@ -3,6 +3,7 @@ import { term, type NodeId } from '../safety/ids.ts';
 import { isEnded, type Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Neighbour } from './neighbours.ts';
+import { isFenceExpected, type SharedPower } from './shared-power.ts';
 
 /**
  * When Baton powers a fenced machine on again (`policy.powerOn`). This does not undo a fence: a
@@ -19,6 +20,8 @@ export const powerCut = z.object({
   failures: z.number().int().min(0),
   /** Set once Baton leaves the machine alone, so that it stays off if an operator stops it. */
   isClosed: z.boolean(),
+  /** The fence command ran and failed, so no other validator may start the machine either. */
+  hasStopFailed: z.boolean().optional(),
 });
 export type PowerCut = z.infer<typeof powerCut>;
 
@@ -29,13 +32,19 @@ const retryMs = 60_000;
 const stateLagMs = 300_000;
 /** A release follows its proof within seconds. After this time, no standby could take the key. */
 const releaseGraceMs = 30_000;
+/** A failover that has not begun this long after the cut is better served by the machine's return. */
+const neighbourGraceMs = 120_000;
+/** How long another validator's order to power the machine on may take. */
+const startMs = 30_000;
 
 export interface PowerOnInput {
   readonly node: NodeId;
   readonly cut: PowerCut;
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
-  readonly neighbours: readonly Pick<Neighbour, 'node' | 'lease'>[];
+  readonly neighbours: readonly Neighbour[];
+  /** The latest order to the switch, if other validators share it. */
+  readonly shared?: SharedPower | undefined;
   /** A guard on the machine has reported that it does not control all that its unit launches. */
   readonly hasUncontrolledSigner: boolean;
   /** The validator is paused, or the fleet is frozen. */
@@ -55,6 +64,11 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   if (report !== undefined && report.writer !== cut.writer) {
     return { action: 'close', reason: 'it has been started since' };
   }
+  const start = input.shared?.start;
+  if (start?.isDone) return { action: 'close', reason: `${start.validator} has started it` };
+  if (start && start.validator !== lease.validator && input.nowMs - start.atMs < startMs) {
+    return { action: 'wait', reason: `${start.validator} is powering it on` };
+  }
   // For example a container that starts at boot, with the keys that it has stored.
   if (input.hasUncontrolledSigner) {
     return {
@@ -69,6 +83,10 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   const fenced = [{ node, lease }, ...input.neighbours].find(isBeingFenced);
   if (fenced) {
     return { action: 'wait', reason: `the fence of ${fenced.lease?.validator} needs it to be off` };
+  }
+  const next = input.neighbours.find(isFenceExpected);
+  if (next && input.nowMs - cut.atMs < neighbourGraceMs) {
+    return { action: 'wait', reason: `${next.config.id} is about to be fenced there too` };
   }
   const isReleaseDue =
     lease.phase === 'FENCED' &&

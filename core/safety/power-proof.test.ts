@@ -11,9 +11,11 @@ import {
   v,
 } from '../../test/support/core.ts';
 import type { PowerConfig } from '../config/power.ts';
+import { validatorId } from './ids.ts';
 import {
   provePoweredOff,
   type Ec2InstanceState,
+  type OrderedTerm,
   type PowerRequest,
   type PowerReading,
 } from './power-proof.ts';
@@ -68,6 +70,7 @@ const stoppedInstance: Ec2InstanceState = {
 interface Overrides {
   power?: PowerConfig;
   ordered?: boolean;
+  orderedTerms?: OrderedTerm[];
   lease?: typeof lease;
   ask?: PowerRequest;
   report?: NodeReport | undefined;
@@ -78,6 +81,7 @@ const prove = (reading: PowerReading, overrides: Overrides = {}) =>
       overrides.ask ??
       requestFor(overrides.power ?? (reading.kind === 'webhook' ? webhook : redfish)),
     ordered: overrides.ordered ?? true,
+    orderedTerms: overrides.orderedTerms,
     reading,
     atMs: 9,
     report: overrides.report,
@@ -337,4 +341,35 @@ test('no state other than Off and off is proof', () => {
       expect(prove({ kind: 'unknown', reason: state }, { ordered }).outcome).toBe('none');
     }),
   );
+});
+
+describe("a neighbour's order", () => {
+  const own = { validator: v, node: cedar, term: t(2), wasOn: true };
+
+  test.each<[string, Partial<OrderedTerm>, string]>([
+    ['was sent after this term was taken', {}, 'proof'],
+    ['was sent in the term before', { term: t(1) }, 'none'],
+    ['lists only another validator', { validator: validatorId.parse('hub-2') }, 'none'],
+    ['lists another node', { node: amber }, 'none'],
+    ['met a controller that never showed the power on', { wasOn: false }, 'none'],
+  ])('that %s', (_, change, outcome) => {
+    const overrides = { ordered: false, orderedTerms: [{ ...own, ...change }] };
+    expect(prove({ ...redfishReading, wasOn: false }, overrides).outcome).toBe(outcome);
+  });
+
+  test('does not replace the reading of this validator', () => {
+    const overrides = { ordered: false, orderedTerms: [own] };
+    const stale = {
+      kind: 'ec2',
+      node: cedar,
+      instance: stoppedInstance,
+      stopResponse: null,
+    } as const;
+    expect([
+      prove({ ...redfishReading, state: 'On' }, overrides).outcome,
+      prove({ ...webhookReading, received: { ...response, validator: 'hub-2' } }, overrides)
+        .outcome,
+      prove(stale, { ...overrides, power: ec2 }).outcome,
+    ]).toEqual(['none', 'none', 'none']);
+  });
 });

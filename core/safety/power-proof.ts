@@ -23,6 +23,23 @@ export interface PowerRequest<P extends PowerSource = PowerSource> {
   readonly power: P;
 }
 
+/**
+ * A term that had already been taken when an accepted power-off order was sent. Its sender read that
+ * term in FENCING first, so the order counts for it, whichever validator of the machine sent it.
+ */
+export interface OrderedTerm extends Omit<PowerRequest, 'power'> {
+  /** True if the sender saw the power on after it had read the term. */
+  readonly wasOn: boolean;
+}
+
+export const findOrderedTerm = (
+  terms: readonly OrderedTerm[],
+  { validator, node, term }: Omit<PowerRequest, 'power'>,
+): OrderedTerm | undefined =>
+  terms.find(
+    (entry) => entry.validator === validator && entry.node === node && entry.term === term,
+  );
+
 /** What a webhook's request or response is about. */
 export interface PowerSubject {
   readonly validator: string;
@@ -206,13 +223,15 @@ const checkAlreadyOff = (
  * guard must read the lease before anything can sign.
  * @param options `ordered` is true if the controller accepted this term's power-off request before
  * the state was read: a state cached from before then is not proof. `report` is the holder's
- * report, read after the term was taken.
+ * report, read after the term was taken. `orderedTerms` are those of the same switch, read before
+ * the state.
  */
 export const provePoweredOff = (
   lease: Lease,
   options: {
     request: PowerRequest;
     ordered: boolean;
+    orderedTerms?: readonly OrderedTerm[] | undefined;
     reading: PowerReading;
     atMs: number;
     report?: NodeReport | undefined;
@@ -229,7 +248,10 @@ export const provePoweredOff = (
       `${request.node} was asked about, not the recorded active ${lease.holder} in this term`,
     );
   }
-  if (!options.ordered) return noProof('no order of this term to cut its power was taken yet');
+  const sharedOrder = findOrderedTerm(options.orderedTerms ?? [], request);
+  if (!options.ordered && !sharedOrder) {
+    return noProof('no order of this term to cut its power was taken yet');
+  }
   if (reading.kind === 'unknown') return noProof(reading.reason);
   if (reading.kind !== request.power.kind) {
     return noProof(`${sourceNames[reading.kind]} answered, not ${sourceNames[request.power.kind]}`);
@@ -246,7 +268,8 @@ export const provePoweredOff = (
         `${sourceNames[reading.kind]} says ${observed.state}; only ${offStates[reading.kind]} counts`,
       );
     }
-    const suspicion = checkAlreadyOff(lease, reading, options.report);
+    const wasOn = reading.wasOn || sharedOrder?.wasOn === true;
+    const suspicion = checkAlreadyOff(lease, { ...reading, wasOn }, options.report);
     if (suspicion !== null) return noProof(suspicion);
   }
   return {

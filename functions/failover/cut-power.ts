@@ -3,16 +3,31 @@ import { getPowerSwitch } from '../../adapters/power/select.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { trackHeartbeat } from '../../core/failover/fence-progress.ts';
+import { namesAll } from '../../core/failover/incident.ts';
 import {
   checkCutApproval,
   getNeighbourState,
   memberSilenceMs,
 } from '../../core/failover/neighbours.ts';
 import { decidePowerCut } from '../../core/failover/power-cut.ts';
-import { provePoweredOff } from '../../core/safety/power-proof.ts';
+import {
+  maxOrderAgeMs,
+  needsAnotherOrder,
+  showsStopping,
+  type SharedPower,
+} from '../../core/failover/shared-power.ts';
+import type { ApprovalRecord } from '../../core/safety/approval.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
+import {
+  findOrderedTerm,
+  provePoweredOff,
+  type PowerReading,
+} from '../../core/safety/power-proof.ts';
 import type { Proof } from '../../core/safety/proofs.ts';
+import { findLostMachine, readMachineRequest } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 import { noProof, type CutObstacle, type ProofSearch } from './proof-search.ts';
+import { readSharedPower, sendSharedOrder, type SwitchTarget } from './share-order.ts';
 import { readSignsOfLife } from './signs-of-life.ts';
 
 /** Seeks the evidence `powered-off`, once nothing gentler is likely and no neighbour pays for it. */
@@ -43,22 +58,51 @@ const isTerminated = async ({
   return pass.instanceState === 'terminated';
 };
 
+const cutApprovalByState = {
+  approved: 'approved',
+  pending: 'pending',
+  denied: 'refused',
+  over: 'missing',
+} as const;
+
+/** What the one request of a lost machine means for a cut. One that is open is read once in a pass. */
+const checkMachineApproval = async (
+  { deps, config, lease, pass, signal }: ProofSearch,
+  neighbours: readonly ValidatorId[],
+): Promise<ReturnType<typeof checkCutApproval>> => {
+  let request = pass.machineRequest;
+  if (!request) {
+    const incident = await findLostMachine(deps, config, lease.holder, signal);
+    const read = (id: string): Promise<ApprovalRecord | undefined> =>
+      deps.approvals.read(id, signal);
+    request = incident && (await readMachineRequest(deps, { incident, read }, signal));
+    if (request?.state !== 'approved') pass.machineRequest = request;
+  }
+  return request && namesAll(request.record, neighbours)
+    ? cutApprovalByState[request.state]
+    : 'missing';
+};
+
 /** Returns why other validators on the machine prevent the cut, or null if none does. */
 const checkNeighbours = async (search: ProofSearch): Promise<Refusal | null> => {
   const { deps, config, lease, planHash, pass, waitedMs, signal } = search;
-  const active = (await readNeighbours(deps, config, lease.holder, signal)).flatMap((neighbour) => {
+  pass.neighbours = await readNeighbours(deps, config, lease.holder, signal);
+  const active = pass.neighbours.flatMap((neighbour) => {
     const heartbeat = neighbour.report && trackHeartbeat(pass.progress, neighbour.report, waitedMs);
     const state = getNeighbourState(neighbour, heartbeat, waitedMs);
     return state === 'stopped' ? [] : [{ id: neighbour.config.id, state }];
   });
   if (active.length === 0 || (await isTerminated(search))) return null;
   const neighbours = [...new Set(active.map(({ id }) => id))];
-  const approval = checkCutApproval(await deps.approvals.findOpen(config.id, signal), {
+  const own = checkCutApproval(await deps.approvals.findOpen(config.id, signal), {
     lease,
     planHash,
     neighbours,
     nowMs: deps.clock.epochMs(),
   });
+  if (own === 'approved') return null;
+  const shared = own === 'refused' ? own : await checkMachineApproval(search, neighbours);
+  const approval = shared === 'missing' ? own : shared;
   if (approval === 'approved') return null;
 
   const blockedMs = (pass.progress.blockedMs ??= waitedMs);
@@ -88,48 +132,113 @@ const checkCut = async (search: ProofSearch): Promise<Refusal | null> => {
 };
 
 /** Lets Rejoin power the machine on again. Without the record it stays off, which is safe. */
-const recordCut = ({ deps, lease, report, pass, signal }: ProofSearch): Promise<void> => {
+const recordCut = async ({
+  deps,
+  config,
+  lease,
+  report,
+  pass,
+  signal,
+}: ProofSearch): Promise<void> => {
+  const { hasStopFailed = false } = pass.progress;
+  if (!config.policy.powerOn && !hasStopFailed) return;
   const cut = {
     term: lease.term,
     atMs: deps.clock.epochMs(),
     writer: report?.writer,
     failures: 0,
-    isClosed: pass.progress.hasStopFailed === true,
+    isClosed: hasStopFailed,
+    ...(hasStopFailed && { hasStopFailed }),
   };
-  return deps.records.machines
+  await deps.records.machines
     .writeCut(lease.validator, lease.holder, cut, signal)
     .catch(logAndReturn('Recording the power cut', undefined));
 };
 
-export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
-  const { deps, config, lease, report, pass, signal } = search;
-  const node = config.nodes.find(({ id }) => id === lease.holder);
-  const power = node && getPowerConfig(node);
-  if (!power) return noProof('its power cannot be switched');
-  const request = { validator: lease.validator, node: lease.holder, term: lease.term, power };
-  const powerSwitch = getPowerSwitch(deps, power, findNodeSite(config, lease.holder));
-  if (!pass.ordered) {
-    const refusal = await checkCut(search);
-    pass.obstacle = refusal?.obstacle;
-    if (refusal) return noProof(refusal.reason);
-    // Another proof may have arrived during the checks.
-    signal.throwIfAborted();
-    pass.ordered = await powerSwitch.off(request, signal);
-    if (pass.ordered) pass.progress.cutMs ??= search.waitedMs;
-    if (pass.ordered && config.policy.powerOn && (await powerSwitch.wasOn(request, signal))) {
-      await recordCut(search);
-    }
-  }
+const readProof = async (
+  { deps, lease, report, pass, signal }: ProofSearch,
+  { powerSwitch, request }: SwitchTarget,
+  shared: SharedPower | undefined,
+): Promise<{ proof: Proof; reading: PowerReading }> => {
   const { ordered } = pass;
-  const powerState = await powerSwitch.state(request, signal);
-  pass.stopping =
-    powerState.kind === 'ec2' &&
-    [powerState.instance.state, powerState.stopResponse].includes('stopping');
-  return provePoweredOff(lease, {
+  const reading = await powerSwitch.state(request, signal);
+  pass.stopping = showsStopping(reading);
+  const proof = provePoweredOff(lease, {
     request,
     ordered,
-    reading: powerState,
+    orderedTerms: shared?.terms,
+    reading,
     report,
     atMs: deps.clock.epochMs(),
   });
+  return { proof, reading };
+};
+
+/** Returns null if the machine has no recent order, or if this fence needs another. */
+const followOrder = async (
+  search: ProofSearch,
+  target: SwitchTarget,
+  shared: SharedPower | undefined,
+): Promise<Proof | null> => {
+  const { progress } = search.pass;
+  if (!shared?.isAccepted || shared.start) return null;
+  const orderAgeMs = Math.abs(search.deps.clock.epochMs() - shared.atMs);
+  if (orderAgeMs >= maxOrderAgeMs) return null;
+  const own = findOrderedTerm(shared.terms, target.request);
+  if (own && progress.cutMs === undefined) {
+    progress.cutMs = search.waitedMs;
+    if (own.wasOn) await recordCut(search);
+  }
+  const { proof, reading } = await readProof(search, target, shared);
+  const hasOrder = own !== undefined;
+  if (proof.outcome !== 'proof' && needsAnotherOrder({ reading, hasOrder, orderAgeMs }))
+    return null;
+  delete progress.dueMs;
+  return proof;
+};
+
+/** Returns the result of this poll, unless the switch has accepted an order of this validator. */
+const orderPowerOff = async (
+  search: ProofSearch,
+  target: SwitchTarget,
+  shared: SharedPower | undefined,
+): Promise<Proof | null> => {
+  const { pass, signal } = search;
+  const { powerSwitch, request } = target;
+  const hasOrder = findOrderedTerm(shared?.terms ?? [], request) !== undefined;
+  if (hasOrder) pass.obstacle = undefined;
+  const followed = hasOrder ? await followOrder(search, target, shared) : null;
+  if (followed) return followed;
+  const refusal = await checkCut(search);
+  pass.obstacle = refusal?.obstacle;
+  if (refusal) return noProof(refusal.reason);
+  // Another proof may have arrived during the checks.
+  signal.throwIfAborted();
+  if (pass.neighbours?.length) {
+    // Only after the checks, because reading the state of a stopped instance repeats the order.
+    const awaited = hasOrder ? null : await followOrder(search, target, shared);
+    if (awaited) return awaited;
+    const reason = await sendSharedOrder(search, target, shared);
+    if (reason !== null) return noProof(reason);
+    pass.ordered = true;
+  } else {
+    pass.ordered = await powerSwitch.off(request, signal);
+  }
+  if (pass.ordered) pass.progress.cutMs ??= search.waitedMs;
+  if (pass.ordered && (await powerSwitch.wasOn(request, signal))) await recordCut(search);
+  return null;
+};
+
+export const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
+  const { deps, config, lease, pass } = search;
+  const node = config.nodes.find(({ id }) => id === lease.holder);
+  const power = node && getPowerConfig(node);
+  if (!power) return noProof('its power cannot be switched');
+  const target = {
+    request: { validator: lease.validator, node: lease.holder, term: lease.term, power },
+    powerSwitch: getPowerSwitch(deps, power, findNodeSite(config, lease.holder)),
+  };
+  const shared = pass.sharesMachines ? await readSharedPower(search, target) : undefined;
+  const result = pass.ordered ? null : await orderPowerOff(search, target, shared);
+  return result ?? (await readProof(search, target, shared)).proof;
 };

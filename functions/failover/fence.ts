@@ -89,7 +89,7 @@ const getDeadlineMs = (
 const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps, signal) => {
   const { clock, records } = deps;
   const startedMs = clock.monotonicMs();
-  const [initialLease, { config }, silence, stored] = await Promise.all([
+  const [initialLease, { config }, silence, stored, neighbours] = await Promise.all([
     requireOwnedLease(deps, input, signal),
     requireConfig(deps, input.validator, signal),
     records.journal
@@ -98,6 +98,9 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
     records.machines
       .readProgress(input.validator, input.term, signal)
       .catch(logAndReturn('Reading the progress of the fence', undefined)),
+    records.machines
+      .readNeighbours(input.validator, signal)
+      .catch(logAndReturn('Reading which validators share a machine', [])),
   ]);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.monotonicMs());
   const progress = () => ({ pass: input.pass + 1, waitedMs: waitedMs() });
@@ -111,6 +114,7 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
   const pass: Pass = {
     ordered: false,
     silence,
+    sharesMachines: neighbours.length > 0,
     // An execution that takes over a term counts its own time.
     progress: stored?.claim === input.claim ? stored : { claim: input.claim, heartbeats: {} },
   };

@@ -5,9 +5,10 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { hasOwnKeyThere } from '../../core/failover/neighbours.ts';
+import { hasOwnKeyThere, type Neighbour } from '../../core/failover/neighbours.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { decidePowerOn, onPowerOnResult } from '../../core/failover/power-on.ts';
+import { getSwitchKey, type SharedPower } from '../../core/failover/shared-power.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
@@ -21,6 +22,16 @@ const outcomes = {
   gone: 'its instance is terminated',
   running: null,
 } as const;
+
+/** True if the neighbour's fence command failed there, and its guard has not returned since. */
+const hasFailedStop = async (
+  { records }: Pick<Deps, 'records'>,
+  { config, node, report }: Neighbour,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const cut = await records.machines.readCut(config.id, node, signal);
+  return cut?.hasStopFailed === true && cut.writer === report?.writer;
+};
 
 /**
  * Powers the node on if Baton switched it off, the policy asks for that, and no fence needs it off.
@@ -50,8 +61,15 @@ export const restorePower = async (
   const clients = await Promise.all(
     guards.map((guard) => records.readClient(guard.config.id, guard.node, signal)),
   );
+  const switchKey = getSwitchKey(node, power);
+  const [shared, failedStops] = await Promise.all([
+    neighbours.length > 0 ? records.machines.readSharedPower(switchKey, signal) : undefined,
+    Promise.all(neighbours.map((neighbour) => hasFailedStop(deps, neighbour, signal))),
+  ]);
   const hasUncontrolledSigner =
-    neighbours.some(hasOwnKeyThere) || clients.some((client) => isStopObstacle(client?.setting));
+    neighbours.some(hasOwnKeyThere) ||
+    failedStops.includes(true) ||
+    clients.some((client) => isStopObstacle(client?.setting));
   const nowMs = clock.epochMs();
   const isSuspended = getActivePause(pause, nowMs) !== undefined || frozen !== null;
   const decision = decidePowerOn({
@@ -60,6 +78,7 @@ export const restorePower = async (
     lease,
     report,
     neighbours,
+    shared,
     hasUncontrolledSigner,
     isSuspended,
     nowMs,
@@ -69,6 +88,14 @@ export const restorePower = async (
     await records.machines.writeCut(config.id, node, { ...cut, isClosed: true }, signal);
     return null;
   }
+  const recordStart = (before: SharedPower, isDone: boolean): Promise<boolean> => {
+    const start = { validator: config.id, atMs: nowMs, isDone };
+    const version = before.version + (isDone ? 2 : 1);
+    return records.machines.writeSharedPower(switchKey, { ...before, version, start }, signal);
+  };
+  if (shared && !(await recordStart(shared, false))) {
+    return 'another validator has just sent an order to its power switch';
+  }
   const result = await getPowerSwitch(deps, power, findNodeSite(config, node))
     .on({ validator: config.id, node, term: cut.term, power }, signal)
     .catch((error: unknown) => {
@@ -76,6 +103,7 @@ export const restorePower = async (
       logFailure(`Powering ${node} on`, error);
       return error;
     });
+  if (shared && result === 'started') await recordStart(shared, true);
   const next = onPowerOnResult(cut, result instanceof BatonError ? 'failed' : result, nowMs);
   if (next !== cut) await records.machines.writeCut(config.id, node, next, signal);
   return result instanceof BatonError ? `${result.message}. ${result.fix}` : outcomes[result];

@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { FenceProgress } from '../../core/failover/fence-progress.ts';
+import type { Neighbour } from '../../core/failover/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -8,6 +9,7 @@ import type { Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Silence } from '../../core/watch/holder-health.ts';
 import type { Deps } from '../middleware/deps.ts';
+import type { MachineRequest } from '../queries/incident.ts';
 import type { SentCommands } from './fence-command.ts';
 
 export type FenceDeps =
@@ -38,6 +40,12 @@ export interface Pass {
   commands?: SentCommands;
   /** The holder's report that Watch saw unchanged after a wake-up signal. */
   readonly silence?: Silence | undefined;
+  /** Another validator has a node on one of this validator's machines. */
+  readonly sharesMachines: boolean;
+  /** The other validators on the holder's machine, as last read. */
+  neighbours?: readonly Neighbour[];
+  /** The request for the whole machine, if it is lost and that request is not approved. */
+  machineRequest?: MachineRequest<ApprovalRecord> | undefined;
   isPingFinished?: boolean;
   instanceState?: string;
   readonly progress: FenceProgress;

@@ -1,9 +1,13 @@
 import { deriveFenceNonce } from '../../../../core/failover/fence-nonce.ts';
 import type { ApprovalRecord, Decision } from '../../../../core/safety/approval.ts';
 import type { Evidence, EvidenceKind } from '../../../../core/safety/evidence.ts';
-import type { NodeId, Term } from '../../../../core/safety/ids.ts';
+import { validatorId, type NodeId, type Term } from '../../../../core/safety/ids.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
-import { provePoweredOff, type PowerReading } from '../../../../core/safety/power-proof.ts';
+import {
+  provePoweredOff,
+  type OrderedTerm,
+  type PowerReading,
+} from '../../../../core/safety/power-proof.ts';
 import {
   proveAttested,
   proveLapsed,
@@ -110,7 +114,11 @@ const uuid = '38947555-7742-3448-3784-823347823834';
  */
 const proveByFaultyController = (
   lease: Lease,
-  options: { chassis: string | null; report: NodeReport | undefined },
+  options: {
+    chassis: string | null;
+    report: NodeReport | undefined;
+    orderedTerms?: readonly OrderedTerm[];
+  },
 ): Proof => {
   const power = {
     kind: 'redfish',
@@ -131,7 +139,8 @@ const proveByFaultyController = (
   const ask = { validator: lease.validator, node: lease.holder, term: lease.term, power };
   return provePoweredOff(lease, {
     request: ask,
-    ordered: true,
+    ordered: options.orderedTerms === undefined,
+    orderedTerms: options.orderedTerms,
     reading: { ...reading, chassis: options.chassis },
     atMs: 0,
     report: options.report,
@@ -178,7 +187,21 @@ const listAcceptedFalseProofs = memoize((lease: Lease): Evidence[] => {
     );
   const nonce = deriveFenceNonce(lease);
   const earlier = { ...lease, term: (lease.term - 1) as Term };
+  const ordered = { validator: lease.validator, node: lease.holder, term: lease.term, wasOn: true };
+  // A neighbour's order that was sent before this term, or for another validator or machine.
+  const otherOrders = [
+    { ...ordered, term: earlier.term },
+    { ...ordered, validator: validatorId.parse('neighbour') },
+    ...others.map((node) => ({ ...ordered, node })),
+  ];
+  const silent = report({ node: lease.holder, floor: earlier.term });
   const offered: Proof[] = [
+    proveByFaultyController(lease, { chassis: 'Off', report: silent, orderedTerms: otherOrders }),
+    proveByFaultyController(lease, {
+      chassis: 'On',
+      report: silent,
+      orderedTerms: [...otherOrders, { ...ordered, wasOn: false }],
+    }),
     ...others.flatMap((node) => [
       proveRelinquished(
         lease,
