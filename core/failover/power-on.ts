@@ -49,6 +49,8 @@ export interface PowerOnInput {
   readonly hasUncontrolledSigner: boolean;
   /** The validator is paused, or the fleet is frozen. */
   readonly isSuspended: boolean;
+  /** An operator has drained the machine, and may want it to stay off. */
+  readonly isDrained?: boolean;
   readonly nowMs: number;
 }
 
@@ -77,6 +79,9 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
     };
   }
   if (input.isSuspended) return { action: 'wait', reason: 'failovers are paused or frozen' };
+  if (input.isDrained === true && lease.holder !== node) {
+    return { action: 'wait', reason: 'it is drained' };
+  }
   if (cut.failures > 0 && input.nowMs < cut.atMs + retryMs * (2 ** cut.failures - 1)) {
     return { action: 'wait', reason: 'the last order to power it on failed' };
   }

@@ -39,6 +39,18 @@ describe('custody gate', () => {
       standbyNotReady: true,
     });
   });
+  test('a drained member is not missed, but the remaining one must sign', () => {
+    const evaluate = (signing: boolean) => {
+      const polls = [
+        makeReports(1),
+        makeReports(2, { amber: { signing }, birch: { sequence: 1 } }),
+      ];
+      const excluded = { [birch]: 'drained' } as const;
+      return evaluateActiveActive({ config: makeConfig(), polls, excluded }, { paused: false });
+    };
+    expect(evaluate(true)).toEqual(noFindings);
+    expect(evaluate(false)).toEqual({ ...noFindings, standbyNotReady: true });
+  });
   test('a guard that has reported since the previous survey is alive', () => {
     const item = (sequence: number) =>
       evaluateActiveActive(

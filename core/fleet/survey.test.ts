@@ -54,6 +54,24 @@ const evaluate = (options: Partial<SurveyedValidator> = {}) =>
   evaluateValidator(surveyed(options), { paused: false, nowMs: now });
 const noFindings = makeSurveyResult();
 
+describe('a drained machine', () => {
+  const silentBirch = [makeReports(1), makeReports(2, { birch: { sequence: 1 } })];
+  test('may be silent, and is not missed as the only standby', () => {
+    expect(evaluate({ polls: silentBirch, excluded: { [birch]: 'drained' } })).toEqual(noFindings);
+  });
+  test('does not make up for another standby that is not ready', () => {
+    expect(evaluate({ config: makeConfig(withCedar), excluded: { [birch]: 'drained' } })).toEqual({
+      ...noFindings,
+      guardsSilent: [cedar],
+      standbyNotReady: true,
+    });
+  });
+  test('must not be silent while it holds the key', () => {
+    const polls = [makeReports(1), makeReports(2, { amber: { sequence: 1 } })];
+    expect(evaluate({ polls, excluded: { [amber]: 'draining' } }).guardsSilent).toEqual([amber]);
+  });
+});
+
 test('a healthy fleet has no findings', () => {
   expect(evaluate()).toStrictEqual(noFindings);
 });

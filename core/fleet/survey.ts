@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
+import type { ExcludedNodes } from '../drain/record.ts';
 import { explainNotReady } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
@@ -120,6 +121,8 @@ export interface SurveyedValidator extends ReportSnapshots {
   /** The newest approval or attestation record, in any state. */
   readonly open: WaitingRecord | undefined;
   readonly history: readonly { readonly atMs: number }[];
+  /** The drained machines, which are expected to be down. */
+  readonly excluded?: ExcludedNodes;
 }
 
 export interface SurveyResult {
@@ -165,16 +168,16 @@ const waitingSeconds = ({ config, open }: SurveyedValidator, nowMs: EpochMs): nu
 };
 
 const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[]): boolean => {
-  const { config, lease, quarantined } = surveyed;
+  const { config, lease, quarantined, excluded = {} } = surveyed;
   const polls = listAllSnapshots(surveyed);
   const reports = polls.at(-1);
   const holderReport = reports?.[lease.holder];
   // Reports differ in age. A standby's last report was made after the first poll, so it must have
   // reached the height that the holder had before that poll.
   const head = silent.includes(lease.holder) ? null : (polls[0]?.[lease.holder]?.height ?? null);
-  const ready = config.nodes.filter(
+  const standbys = config.nodes.filter(({ id }) => id !== lease.holder && !excluded[id]);
+  const ready = standbys.filter(
     ({ id }) =>
-      id !== lease.holder &&
       !silent.includes(id) &&
       explainNotReady({
         config,
@@ -185,7 +188,7 @@ const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[
         quarantined: quarantined.includes(id),
       }) === null,
   );
-  return config.nodes.length > 1 && ready.length === 0;
+  return standbys.length > 0 && ready.length === 0;
 };
 
 const isUnarmed = ({ config, lease, polls }: SurveyedValidator): boolean => {
@@ -233,7 +236,7 @@ export const evaluateValidator = (
   surveyed: SurveyedValidator,
   options: { readonly paused: boolean; readonly nowMs: EpochMs },
 ): SurveyResult => {
-  const { config, polls } = surveyed;
+  const { config, polls, lease, excluded = {} } = surveyed;
   const nodes = config.nodes.map(({ id }) => id);
   const base = {
     ...noFindings,
@@ -245,7 +248,7 @@ export const evaluateValidator = (
   const silent = findSilentNodes(nodes, listAllSnapshots(surveyed));
   return {
     ...base,
-    guardsSilent: silent,
+    guardsSilent: silent.filter((id) => id === lease.holder || !excluded[id]),
     guardUnarmed: isUnarmed(surveyed),
     standbyNotReady: hasNoReadyStandby(surveyed, silent),
     needsPerson: findOperatorNeed(surveyed),
@@ -257,14 +260,14 @@ export const evaluateValidator = (
 /** With fewer signers than this, one more failure stops the validator. */
 const minSigners = 2;
 
-/** The distress of the first live member that reports any. */
+/** The distress of the first member that reports any. */
 const findMemberDistress = (
   config: ValidatorConfig,
   last: ReportSnapshot | undefined,
-  silent: readonly NodeId[],
+  ignored: readonly NodeId[],
 ): string | null => {
   const problems = config.nodes.flatMap(({ id, name }) => {
-    const distress = silent.includes(id) ? null : (last?.[id]?.distress ?? null);
+    const distress = ignored.includes(id) ? null : (last?.[id]?.distress ?? null);
     return distress === null ? [] : [`${name} (${id}) asks for help: ${distress}`];
   });
   return problems[0] ?? null;
@@ -275,21 +278,23 @@ const findMemberDistress = (
  * sign needs fixing.
  */
 export const evaluateActiveActive = (
-  surveyed: ReportSnapshots & Pick<SurveyedValidator, 'config'>,
+  surveyed: ReportSnapshots & Pick<SurveyedValidator, 'config' | 'excluded'>,
   { paused }: { readonly paused: boolean },
 ): SurveyResult => {
-  const { config, polls } = surveyed;
+  const { config, polls, excluded = {} } = surveyed;
   const base = { ...noFindings, validator: config.id, paused, signers: [] };
   if (paused) return base;
   const nodes = config.nodes.map(({ id }) => id);
   const silent = findSilentNodes(nodes, listAllSnapshots(surveyed));
   const last = polls.at(-1);
   const signing = nodes.filter((id) => !silent.includes(id) && last?.[id]?.signing === true);
+  const drained = nodes.filter((id) => excluded[id]);
+  const expected = drained.length === 0 ? minSigners : Math.max(1, nodes.length - drained.length);
   return {
     ...base,
-    guardsSilent: silent,
-    standbyNotReady: signing.length < minSigners,
-    needsPerson: findMemberDistress(config, last, silent),
+    guardsSilent: silent.filter((id) => !drained.includes(id)),
+    standbyNotReady: signing.length < Math.min(minSigners, expected),
+    needsPerson: findMemberDistress(config, last, [...silent, ...drained]),
   };
 };
 

@@ -7,7 +7,7 @@ import { fenceTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { testFences, type FenceTestDeps } from './test-fences.ts';
-import { logFailure } from '../../adapters/os/failure-log.ts';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 
 const idBytes = 8;
 const maxConcurrency = 10;
@@ -42,13 +42,24 @@ export const fenceTest: Task<typeof contract, FenceTestDeps> = async (input, dep
     input.validator === undefined ? await listWithNodes(deps, signal) : [input.validator];
   const id = deps.randomHex(idBytes);
   const by = input.by ?? 'the schedule';
+  // A failure during maintenance would raise the alarm once the drain is undone.
+  const excluded =
+    input.by === undefined
+      ? await deps.records.drains
+          .readExcluded(signal)
+          .catch(logAndReturn('Reading the drained machines', {}))
+      : {};
   const untested: string[] = [];
   const records: FenceTestRecord[] = [];
   await mapConcurrently(fleet, maxConcurrency, async (validator) => {
     try {
       const stored = await requireNodesConfig(deps, validator, signal);
       records.push(
-        await testFences(deps, { validator, ...stored, only: input.node, id, by }, signal),
+        await testFences(
+          deps,
+          { validator, ...stored, only: input.node, id, by, excluded },
+          signal,
+        ),
       );
     } catch (error) {
       logFailure(`Testing the fences of ${validator}`, error);

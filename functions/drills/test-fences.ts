@@ -2,6 +2,7 @@ import { explainCommand } from '../../adapters/aws/ssm-command.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
 import { findNodeSite } from '../../core/config/site.ts';
+import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
   checkInspectOutput,
@@ -135,11 +136,14 @@ export const testFences = async (
     readonly only?: string | undefined;
     readonly id: string;
     readonly by: string;
+    /** Machines that are expected to be down. Only their successes are recorded. */
+    readonly excluded?: ExcludedNodes;
   },
   signal: AbortSignal,
 ): Promise<FenceTestRecord> => {
-  const { validator, config, only, id, by } = options;
-  const term = options.isPrepared ? firstTerm : (await deps.lease.read(validator, signal))?.term;
+  const { validator, config, only, id, by, excluded = {} } = options;
+  const lease = options.isPrepared ? undefined : await deps.lease.read(validator, signal);
+  const term = options.isPrepared ? firstTerm : lease?.term;
   if (term === undefined) {
     throw new BatonError('ValidatorUnknown', `${validator} is not enrolled`, {
       fix: 'baton apply validators.yaml',
@@ -173,7 +177,9 @@ export const testFences = async (
     by,
     atMs: deps.clock.epochMs(),
     required: configured,
-    tested,
+    tested: tested.filter(
+      ({ node, code }) => code === 'works' || !excluded[node] || node === lease?.holder,
+    ),
     before: previous,
   });
   await deps.fenceTests.write(record, signal);

@@ -3,6 +3,7 @@ import { noProofPrefix, type ClientInfo } from '../../core/guard/client.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { amber, birch, fencing, makeConfig, makeLease, t } from '../../test/support/core.ts';
 import { FakeWorld, never } from '../../test/support/deps.ts';
+import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { restorePower } from './power-on.ts';
 
 const moved = makeLease({ holder: birch, term: t(2) });
@@ -48,6 +49,13 @@ test('leaves a machine off on which a prepared validator would start with its ow
   await deps.records.monitored.write(other, { over: null, atMs: 0 });
   expect(await restorePower(deps, world.config, amber, never)).toContain('without a guard');
   expect(world.powerState).toBe('stopped');
+});
+
+test('leaves a drained machine off, unless the key is still there', async () => {
+  const world = await createWorld();
+  await world.deps().records.drains.replace(makeDrainRecord(makeDrain()));
+  expect(await restore(world)).toBe('its power stays off for now, because it is drained');
+  expect(await restore(world, makeLease())).toContain('has powered it on');
 });
 
 test('leaves the machine off without the setting', async () => {

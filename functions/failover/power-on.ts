@@ -49,12 +49,13 @@ export const restorePower = async (
   if (config.policy.powerOn !== true || !power) return null;
   const cut = await records.machines.readCut(config.id, node, signal);
   if (cut === undefined || cut.isClosed) return null;
-  const [lease, report, neighbours, pause, frozen] = await Promise.all([
+  const [lease, report, neighbours, pause, frozen, excluded] = await Promise.all([
     deps.lease.read(config.id, signal),
     records.readReport(config.id, node, signal),
     readNeighbours(deps, config, node, signal),
     records.readPause(config.id, signal),
     readFreeze(deps, signal),
+    records.drains.readExcluded(signal),
   ]);
   if (!lease) return null;
   const guards = [{ config, node }, ...neighbours];
@@ -81,6 +82,7 @@ export const restorePower = async (
     shared,
     hasUncontrolledSigner,
     isSuspended,
+    isDrained: excluded[node] !== undefined,
     nowMs,
   });
   if (decision.action === 'wait') return `its power stays off for now, because ${decision.reason}`;

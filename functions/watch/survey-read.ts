@@ -1,3 +1,4 @@
+import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { maxDescriptionLength } from '../../core/failover/breaker.ts';
 import {
   surveyPollIntervalMs,
@@ -76,7 +77,11 @@ export const pollGuards = async (
 };
 
 /** Returns null if the validator could not be read, or has not been observed for long enough. */
-export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult | null => {
+export const evaluateReading = (
+  reading: Reading,
+  nowMs: EpochMs,
+  excluded: ExcludedNodes = {},
+): SurveyResult | null => {
   const { validator, paused, config, lease, before, polls, readErrors } = reading;
   if (readErrors.malformed !== null) {
     return evaluateBroken({
@@ -94,9 +99,11 @@ export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult 
     isLivenessUnknown(getNodeIds(reading), reading)
   )
     return null;
-  if (config.custody === 'gate') return evaluateActiveActive({ config, before, polls }, { paused });
+  if (config.custody === 'gate') {
+    return evaluateActiveActive({ config, before, polls, excluded }, { paused });
+  }
   if (!lease) return null;
-  return evaluateValidator({ ...reading, config, lease }, { paused, nowMs });
+  return evaluateValidator({ ...reading, config, lease, excluded }, { paused, nowMs });
 };
 
 export const emitValidatorMetrics = (

@@ -1,3 +1,4 @@
+import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
 import { fenceTotals, type FenceState } from '../../core/fleet/fence-test.ts';
 import { daysSince, getEnrolledMs, neverDays } from '../../core/fleet/survey.ts';
@@ -8,26 +9,31 @@ import { maxConcurrentValidators } from './survey-read.ts';
 
 /**
  * A malformed record counts as no test. If any record cannot be read, no fence metrics are written,
- * and the alarm fires on the missing data. Validators that are not enrolled have nothing to fence.
+ * and the alarm fires on the missing data. Validators that are not enrolled have nothing to fence,
+ * and neither has a drained machine that holds no key.
  */
 export const emitFenceMetrics = async (
   deps: Pick<Deps, 'fenceTests' | 'metrics' | 'clock'>,
-  readings: readonly Reading[],
+  {
+    readings,
+    excluded,
+  }: { readonly readings: readonly Reading[]; readonly excluded: ExcludedNodes },
   signal: AbortSignal,
 ): Promise<void> => {
   const enrolled = readings.flatMap(({ config, lease }) =>
-    config && lease ? [{ config, enrolledMs: getEnrolledMs(lease) }] : [],
+    config && lease ? [{ config, holder: lease.holder, enrolledMs: getEnrolledMs(lease) }] : [],
   );
   let readFailed = false;
   const records = await mapConcurrently(
     enrolled,
     maxConcurrentValidators,
-    async ({ config, enrolledMs }): Promise<FenceState> => {
+    async ({ config, holder, enrolledMs }): Promise<FenceState> => {
       const record = await deps.fenceTests.read(config.id, signal).catch((error: unknown) => {
         readFailed ||= !(error instanceof BatonError && error.code === 'LeaseInvalid');
         return undefined;
       });
-      return { config, record, enrolledMs };
+      const nodes = config.nodes.filter(({ id }) => id === holder || !excluded[id]);
+      return { config: { ...config, nodes }, record, enrolledMs };
     },
   );
   if (readFailed) return;

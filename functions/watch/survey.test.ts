@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { removeExclusions } from '../../core/drain/record.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   amber,
@@ -12,6 +13,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
+import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { getMetric, runSurvey, remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
@@ -357,6 +359,24 @@ describe('the fences', () => {
     await world.clock.run(world.clock.sleep(durationMs(27 * 3_600_000)), 200_000_000);
     await world.clock.run(survey({}, world.deps(), never, remaining), 200_000_000);
     expect(figures(world)).toEqual([2, 27]);
+  });
+  test('of a machine that is drained and down raise no alarm, then or after the undo', async () => {
+    const world = makeHealthyWorld();
+    const { drains } = world.deps().records;
+    await tested(world);
+    await drains.replace(makeDrainRecord(makeDrain({ machines: [{ id: birch, name: 'birch' }] })));
+    world.silent.add(birch);
+    world.fences.powerTest = { works: false, code: 'PowerUnreachable', how: 'No.' };
+    await tested(world);
+    await runSurvey(world);
+    // Only the holder's switch counts as failed.
+    const alarms = ['FencesFailed', 'GuardsSilent', 'StandbysNotReady', 'NeedsPerson'];
+    expect(alarms.map((name) => getMetric(world, name))).toEqual([1, 0, 0, 0]);
+
+    await drains.update((record) => removeExclusions(record, [birch]));
+    world.measured.figures.length = 0;
+    await runSurvey(world);
+    expect(alarms.map((name) => getMetric(world, name))).toEqual([1, 1, 1, 0]);
   });
   test('produce no metrics if their record cannot be read', async () => {
     const world = makeHealthyWorld();

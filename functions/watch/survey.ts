@@ -48,6 +48,9 @@ export const survey: Task<
   ]);
   const facts = await readFleetFacts(deps, fleet, signal);
   const { table, frozen } = facts;
+  const excluded = await records.drains
+    .readExcluded(signal)
+    .catch(logAndReturn('Reading the drained machines', {}));
   const readings = await readAll(deps, { fleet, vantage: input.vantage ?? 'home' }, signal);
   const pagingSignal = AbortSignal.any([
     signal,
@@ -73,7 +76,7 @@ export const survey: Task<
       .catch(logAndReturn('Recording which validators share a machine', undefined)),
   ]);
   const nowMs = clock.epochMs();
-  const evaluations = readings.map((reading) => evaluateReading(reading, nowMs));
+  const evaluations = readings.map((reading) => evaluateReading(reading, nowMs, excluded));
   const evaluated = evaluations.filter((evaluation) => evaluation !== null);
   const fleetStatus = {
     unseen: fleet.filter((_, index) => evaluations[index] === null),
@@ -88,7 +91,7 @@ export const survey: Task<
     metrics.add(name as keyof Totals, value as number);
   }
   metrics.add('AlertTestUnansweredHours', alertTestAge.unansweredHours);
-  await emitFenceMetrics(deps, readings, signal);
+  await emitFenceMetrics(deps, { readings, excluded }, signal);
   for (const reading of readings.slice(0, deps.validatorsMeasured))
     emitValidatorMetrics(metrics, reading);
   metrics.flush();

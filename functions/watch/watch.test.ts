@@ -1,5 +1,4 @@
 import { describe, expect, test, vi } from 'vitest';
-import { DrainRecords } from '../../adapters/aws/drain-records.ts';
 import { setFailureLog } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
@@ -40,7 +39,6 @@ describe('watch', () => {
       cause: new Error('timeout'),
     });
     vi.spyOn(deps.records, 'readConfig').mockRejectedValueOnce(error);
-    deps.records.drains = new DrainRecords(world.healthTable);
     const { rounds } = await watchUntil(world, 30_000, deps);
     expect(rounds).toBeGreaterThan(0);
     expect(warn).toHaveBeenCalledExactlyOnceWith('Reading the configuration of hub-1 failed', {

@@ -1,4 +1,5 @@
 import type { AlertTest } from '../../adapters/aws/alert-test.ts';
+import { DrainRecords } from '../../adapters/aws/drain-records.ts';
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
 import { HealthRecords } from '../../adapters/aws/health-records.ts';
 import { Incidents } from '../../adapters/aws/incidents.ts';
@@ -198,6 +199,7 @@ export class FakeWorld {
       monitored: new MonitoredRecords(this.healthTable),
       incidents: new Incidents(createFakeHealthTable(() => undefined)),
       batches: new MoveBatches(this.healthTable),
+      drains: new DrainRecords(this.healthTable),
       machines: this.machines,
       journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {
