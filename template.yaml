@@ -2849,6 +2849,48 @@ Resources:
                   Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
                 - !Ref AWS::NoValue
               - !If [ Home, { Sid: FindPing, Effect: Allow, Action: ssm:ListCommands, Resource: '*' }, !Ref AWS::NoValue ]
+              - !If
+                - Home
+                - Sid: ReadDrain
+                  Effect: Allow
+                  Action: dynamodb:BatchGetItem
+                  Resource: !GetAtt LeaseTable.Arn
+                  Condition:
+                    ForAllValues:StringLike: { dynamodb:LeadingKeys: [ batch#*, survey#* ] }
+                    'Null': { dynamodb:LeadingKeys: 'false' }
+                - !Ref AWS::NoValue
+              - !If
+                - Home
+                - Sid: DriveDrain
+                  Effect: Allow
+                  Action: dynamodb:PutItem
+                  Resource: !GetAtt LeaseTable.Arn
+                  Condition:
+                    ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config##drains, batch#*#end ] }
+                    'Null': { dynamodb:LeadingKeys: 'false' }
+                - !Ref AWS::NoValue
+              - !If
+                - Home
+                - Sid: ListExecutions
+                  Effect: Allow
+                  Action: states:ListExecutions
+                  Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+                - !Ref AWS::NoValue
+              - !If
+                - Home
+                - Sid: SeeTable
+                  Effect: Allow
+                  Action: dynamodb:DescribeTable
+                  Resource: !GetAtt LeaseTable.Arn
+                - !Ref AWS::NoValue
+              - !If
+                - Home
+                - Sid: ReadAdoption
+                  Effect: Allow
+                  Action: dynamodb:GetItem
+                  Resource: !GetAtt LeaseTable.Arn
+                  Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ table ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+                - !Ref AWS::NoValue
               - Sid: ReadVantageSecrets
                 Effect: Allow
                 Action: ssm:GetParameter

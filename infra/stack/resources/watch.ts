@@ -19,7 +19,9 @@ import { dropEvent, lambda, retryThenDeadLetter } from '../helpers/lambda.ts';
 import {
   countStarts,
   describeClaimant,
+  describeTable,
   publishAlerts,
+  putItems,
   readItems,
   recordAttempt,
   sendDeadLetters,
@@ -107,6 +109,16 @@ const tableStatements = [
   allowItems('HandOver', 'dynamodb:UpdateItem', [ownWatcher, ownShards]),
 ];
 
+/** Only the home stack drives drains. Watch can end a list of moves, but not store one. */
+const drainStatements = [
+  allowItems('ReadDrain', 'dynamodb:BatchGetItem', ['batch#*', 'survey#*']),
+  putItems('DriveDrain', ['config##drains', 'batch#*#end']),
+  // A machine is safe to reboot only if no execution is on its way there, and the table is current.
+  allow('ListExecutions', 'states:ListExecutions', stateMachineArn),
+  describeTable,
+  allowItems('ReadAdoption', 'dynamodb:GetItem', ['table']),
+];
+
 export const watch = {
   // The only function of a vantage stack. It starts failovers in the home stack.
   ...lambda('Watch', {
@@ -127,6 +139,7 @@ export const watch = {
       // Pings the SSM agent of a silent holder. The document changes nothing.
       ...sendDocument('InspectDocument').map((statement) => when('Home', statement)),
       when('Home', allow('FindPing', 'ssm:ListCommands', '*')),
+      ...drainStatements.map((statement) => when('Home', statement)),
     ],
     // The Home… ARNs are empty in the home stack, which does not use them.
     roleMetadata: { 'cfn-lint': { config: { ignore_checks: ['W1031', 'W1032'] } } },

@@ -11,6 +11,7 @@ import { World } from '../../safety/sim/world.ts';
 import { amber, makeApproval } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
+import { recordDrainCalls } from './drain.ts';
 import { recordFenceCalls } from './fences.ts';
 import { recordOperatorCalls, storeItem } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
@@ -111,6 +112,9 @@ const selectStacks = ({ home, away }: Stacks, call: Call): readonly Stack[] => {
   // Only the home watcher pings an SSM agent.
   if (call.actor !== 'Watch' || call.service === 'ssm') return [home];
   const key = JSON.stringify(keysIn(call.input));
+  // It also drives the drains, which alone need these.
+  const isDrainCall = ['ListExecutions', 'DescribeTable'].includes(call.action);
+  if (isDrainCall || /"(config##drains|batch#|survey#|table")/.test(key)) return [home];
   if (/#(home|away)"/.test(key)) return [key.includes('#away"') ? away : home];
   return [home, away];
 };
@@ -406,6 +410,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   );
   await recordBackgroundCalls(recorder.onCall);
   await recordDrill(recorder.onCall);
+  await recordDrainCalls(recorder.onCall);
   for (const name of ['switchover', 'reinstated'])
     await recordInRestoredTable(recorder.onCall, name);
   await recordOperatorCalls(recorder.onCall, recorder.onRequest);

@@ -81,6 +81,17 @@ export const functionItems: readonly Denied[] = [
     'answer changes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
     'answer adds an approver': onTable('PutItem', item('config#hub-1')),
   }),
+  ...deniedTo(role('Watch'), {
+    'the watch stores a list of moves': onTable('PutItem', item('batch#0123456789ab')),
+    'the watch names the approval of a list': onTable(
+      'PutItem',
+      item('batch#0123456789ab#approval'),
+    ),
+  }),
+  ...deniedTo(role('TakeRequest'), {
+    'take-request adds an approver': onTable('PutItem', item('config#hub-1')),
+    'take-request takes the term': writeTerm('lease#hub-1'),
+  }),
   ...deniedTo(role('Survey'), {
     'survey reads a task token': onTable('GetItem', {
       ...item('approval#a'),
