@@ -50,6 +50,15 @@ export interface MoveProgress extends BatchMove, MoveOutcome {
 export const isDrainMove = (execution: string): boolean =>
   /\.t\d+\.(?:drain|return)-[a-f0-9]{12}$/.test(execution);
 
+/**
+ * True for a move that was refused before it took a term. Its validator still signs, and the list's
+ * own notice gives the reason once for the whole wave.
+ */
+export const isReportedByDrain = ({ execution, end }: Attempt, lease: Lease | undefined): boolean =>
+  isDrainMove(execution) &&
+  lease?.claim !== execution &&
+  ['ApprovalInvalid', 'PlanChanged', 'Refused'].includes(end?.name ?? '');
+
 export const isSettledByMove = (
   lease: Lease | undefined,
   { to }: BatchMove,

@@ -1,6 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { isAnnounced } from '../../core/approvals/joined.ts';
 import { chainLabel } from '../../core/config/config.ts';
+import { isReportedByDrain } from '../../core/drain/moves.ts';
 import {
   createAttempt,
   repeatsEarlierEnd,
@@ -124,7 +125,9 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   const sawSignatures =
     finalSnapshot.lease?.claim === execution || input.end === 'Done' || input.end === 'Withdrawn';
   const isBack = sawSignatures && finalSnapshot.lease?.phase === 'HELD';
-  const repeated = !isBack && repeatsEarlierEnd(finalSnapshot.attempts, execution);
+  const repeated =
+    isReportedByDrain(attempt, snapshot.lease) ||
+    (!isBack && repeatsEarlierEnd(finalSnapshot.attempts, execution));
   const paging = repeated
     ? { repeated }
     : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);

@@ -45,6 +45,11 @@ describe('a failover that ended', () => {
     await invokeAnnounce(world, makeEndEvent({ name: 'baton-self-test-1-a.t1.self-test' }));
     expect([listPosts(world), listEdits(world)]).toEqual([[], []]);
   });
+  test.each(['drain', 'return'])('is not posted if it was one move of a %s', async (kind) => {
+    const world = done();
+    await invokeAnnounce(world, makeEndEvent({ name: `hub-1.t1.${kind}-0123456789ab` }));
+    expect(listPosts(world)).toEqual([]);
+  });
   test('is summarized in its thread: the signer, the proof, the duration and the next command', async () => {
     const world = done();
     expect(await invokeAnnounce(world, makeEndEvent())).toEqual({

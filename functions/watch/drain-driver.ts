@@ -201,7 +201,7 @@ export class DrainDriver {
     const open = lead && (await approvals.findOpen(lead.validator, this.#signal));
     // Once the lead has taken its term, it may be asking for an attestation or a power cut.
     if (open?.state === 'pending' && open.batch?.id === batch.id) {
-      await taskCanceller.sendWithdrawn(open.token, this.#signal);
+      await taskCanceller.sendWithdrawn(open.token, this.#signal, 'its list of moves has ended');
     }
   }
 }

@@ -4,6 +4,7 @@ import { approvalBugs } from './bugs/approval.ts';
 import { batchBugs } from './bugs/batch.ts';
 import { consoleBugs } from './bugs/console.ts';
 import { documentBugs } from './bugs/documents.ts';
+import { drainBugs } from './bugs/drain.ts';
 import { evidenceBugs } from './bugs/evidence.ts';
 import { functionBugs } from './bugs/functions.ts';
 import { gateBugs } from './bugs/gate.ts';
@@ -22,6 +23,7 @@ const bugsByArea = {
   power: powerBugs,
   approval: approvalBugs,
   lists: batchBugs,
+  drain: drainBugs,
   watermark: watermarkBugs,
   gate: gateBugs,
   guard: guardBugs,
