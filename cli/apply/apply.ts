@@ -1,6 +1,4 @@
-import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { hasNodes, type ValidatorConfig } from '../../core/config/config.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
@@ -17,6 +15,7 @@ import {
   type Changes,
   type DiffOptions,
 } from '../plan/changes.ts';
+import { formatPlacementWarning, readFleetAfter, reviewPlacement } from '../plan/fleet-after.ts';
 import {
   findStackWarning,
   formatLeftPrepared,
@@ -39,7 +38,6 @@ import {
 import { writeMonitored } from './write-monitored.ts';
 
 const minStatementLength = 20;
-const maxConcurrentReads = 20;
 
 export interface ApplyOptions extends DiffOptions {
   readonly yes?: boolean;
@@ -115,27 +113,6 @@ const confirmChanges = async (
     context.output.progress(line);
   }
   return options.yes || (await context.confirm('Write this?'));
-};
-
-/** The configuration of every validator with nodes, as it will be once the file is applied. */
-const readFleetAfter = async (
-  context: Context,
-  { changes, kept, monitored }: Changes,
-): Promise<ValidatorConfig[]> => {
-  const others = await mapConcurrently(kept, maxConcurrentReads, (id) =>
-    context.records
-      .readConfig(id)
-      .catch(logAndReturn(`Reading the configuration of ${id}`, undefined)),
-  );
-  const unlisted = monitored.filter(({ kind }) => kind === 'kept');
-  const prepared = await mapConcurrently(unlisted, maxConcurrentReads, ({ validator }) =>
-    context.records.monitored
-      .readPrepared(validator)
-      .catch(logAndReturn(`Reading the configuration of ${validator}`, undefined)),
-  );
-  return [...[...changes, ...others, ...monitored].map((entry) => entry?.config), ...prepared]
-    .filter((config) => config !== undefined)
-    .filter(hasNodes);
 };
 
 const findFarWatermarks = async (
@@ -234,6 +211,7 @@ export const apply = async (
   const warnings = [
     ...(options.prepare ? [] : formatLeftPrepared(monitored)),
     ...(warning === null ? [] : [`! ${warning}`]),
+    ...(await reviewPlacement(context, stored)).flatMap(formatPlacementWarning),
   ];
   const json = {
     changes: changes.map(({ config, kind }) => ({ validator: config.id, kind })),

@@ -23,6 +23,7 @@ import { readDeployed, observe } from './read.ts';
 import { checkEndpoints } from './check-endpoints.ts';
 import { checkMonitored } from './check-monitored.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
+import { checkPlacement } from './check-placement.ts';
 import { checkSharedMachines } from './check-shared-machines.ts';
 import { checkWatchers } from './check-watchers.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -108,6 +109,7 @@ const examine = async (
           checkWatchers(deployed, allConfigs),
           checkSharedKeys(configs),
           ...checkSharedMachines(configs),
+          ...checkPlacement(readings),
         ]
       : [];
   const findings = [

@@ -60,6 +60,8 @@ export const planJson = z.object({
   monitored: z.array(monitoredChange.extend({ fields: z.array(fieldChange) })).optional(),
   /** Set if the stack is too old to monitor them. */
   warning: text.optional(),
+  /** Warnings about labels and capacities, if there are any. */
+  placement: z.array(z.object({ code: text, machine: text, message: text, next: text })).optional(),
 });
 
 export const initJson = z.object({

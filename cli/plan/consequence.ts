@@ -87,6 +87,40 @@ const nodes: Rule = ({ op, path, after, before }) => {
   return null;
 };
 
+const getNodeName = (path: string): string => path.split('.')[1] ?? '';
+
+const priority: Rule = ({ path, after }, config) => {
+  const name = getNodeName(path);
+  if (!config.nodes.some((node) => node.name === name)) return null;
+  const order = [...Map.groupBy(config.nodes, (node) => node.priority ?? 0)]
+    .toSorted(([a], [b]) => b - a)
+    .map(([, equals]) => equals.map((node) => node.name).join(' or '));
+  const preference =
+    order.length === 1
+      ? 'All nodes have the same priority.'
+      : `A move prefers ${order.join(', then ')}. Nothing moves now: that takes baton switchover --preferred.`;
+  return plain(after === null ? `${name} counts as priority 0. ${preference}` : preference);
+};
+
+const label: Rule = ({ path, before, after }) => {
+  const name = getNodeName(path);
+  const key = path.split('.').slice(3).join('.');
+  if (after === null) return plain(`${name} loses the label ${key}=${unquoted(before)}.`);
+  const site =
+    key === 'site' ? " Among equal priorities, a move prefers another site than the holder's." : '';
+  return plain(`--label ${key}=${unquoted(after)} selects ${name}.${site}`);
+};
+
+const capacity: Rule = ({ path, after }, config) => {
+  const name = getNodeName(path);
+  if (!config.nodes.some((node) => node.name === name)) return null;
+  return plain(
+    after === null
+      ? `${config.id} may fail over to ${name} however many validators it holds.`
+      : `${config.id} does not move to ${name} while that machine holds ${after} or more other validators, even if it then stays down.`,
+  );
+};
+
 const timingConsequence =
   'The functions use it from now on. Each guard uses its own file: change the timing there too (guard/install.sh).';
 
@@ -151,6 +185,9 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
         ? plain('Several nodes sign, and the arbiter decides each signature. This never changes.')
         : null,
   ],
+  [/^nodes\.[^.]+\.priority$/, priority],
+  [/^nodes\.[^.]+\.labels\./, label],
+  [/^nodes\.[^.]+\.capacity$/, capacity],
   [
     /^nodes\..*\.(account|region)$/,
     (_, { id }) => risky(`Fences look for the machine there. Then: baton fence-test ${id}`),

@@ -11,6 +11,7 @@ import {
   type ChangeKind,
   type DiffOptions,
 } from './changes.ts';
+import { formatPlacementWarning, reviewPlacement } from './fleet-after.ts';
 import {
   findStackWarning,
   formatLeftPrepared,
@@ -54,12 +55,8 @@ export const plan = async (
   file: string,
   options: PlanOptions,
 ): Promise<CommandResult<'plan'>> => {
-  const {
-    changes: stored,
-    monitored,
-    kept,
-    id,
-  } = await diffFile(context, file, { ...options, usesSealNote: true });
+  const diff = await diffFile(context, file, { ...options, usesSealNote: true });
+  const { changes: stored, monitored, kept, id } = diff;
   await reviewVantages(context, [...stored, ...monitored]);
   const changes: Change[] = [];
   for (const change of stored)
@@ -78,6 +75,7 @@ export const plan = async (
   const monitoredCount = monitored.filter(isPending).length;
   const pending = counts.enrol + counts.change + monitoredCount > 0;
   const warning = await findStackWarning(context, monitored);
+  const placement = await reviewPlacement(context, diff);
   return {
     lines: [
       ...changes.flatMap(formatChange),
@@ -91,6 +89,7 @@ export const plan = async (
       ),
       ...(options.prepare ? [] : formatLeftPrepared(monitored)),
       ...(warning === null ? [] : [`! ${warning}`]),
+      ...placement.flatMap(formatPlacementWarning),
       ...(risky === 0 ? [] : [`Check carefully: ${risky} lines with an exclamation mark.`]),
       ...(counts.change > 0
         ? [
@@ -117,6 +116,7 @@ export const plan = async (
         })),
       }),
       ...(warning !== null && { warning }),
+      ...(placement.length > 0 && { placement }),
     },
     exitCode: pending && options.detailedExitcode ? exitCodes.wouldChange : exitCodes.done,
   };
