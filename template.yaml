@@ -1178,6 +1178,13 @@ Resources:
                 Condition:
                   ForAllValues:StringLike: { dynamodb:LeadingKeys: [ quarantine#*#notes ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReservePlace
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config##reservations#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CountStarts
                 Effect: Allow
                 Action: dynamodb:PutItem

@@ -51,6 +51,8 @@ export const errorCodes = [
   'DryRun',
   /** The standby is not ready to take over. */
   'CandidateNotReady',
+  /** The standby's machine was drained, or became full, after the move was planned. */
+  'MachineUnavailable',
   /** The validator signed again before the failover began, so Baton fenced nothing. */
   'Recovered',
   /** Too few vantages can tell whether the validator signs, so Baton fenced nothing. */

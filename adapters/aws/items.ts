@@ -48,6 +48,8 @@ export const itemKeys = {
   signed: (validator: string) => `signed#${validator}`,
   /** No validator has the empty id, and custodians of every release may write under `config#`. */
   keyClaim: (hash: string) => `config##key#${hash}`,
+  /** Under `config#`, which every role that predicts a move may read. */
+  reservations: (machine: string) => `config##reservations#${machine}`,
   fleet: () => 'fleet',
   /** A validator without nodes, and the list of them. */
   monitored: (validator: string) => `config#${validator}#monitored`,

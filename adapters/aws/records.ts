@@ -12,6 +12,7 @@ import { MonitoredRecords } from './monitored-records.ts';
 import { MoveBatches } from './move-batches.ts';
 import { nodeRecords } from './node-records.ts';
 import { PastConfigs } from './past-configs.ts';
+import { Reservations } from './reservations.ts';
 import { Vaults, type Vault } from './vault.ts';
 import { VoteLog } from './vote-log.ts';
 import { watchRecords } from './watch-records.ts';
@@ -32,6 +33,7 @@ export const createRecords = (table: Table) => {
     incidents: new Incidents(table),
     batches: new MoveBatches(table),
     drains: new DrainRecords(table),
+    reservations: new Reservations(table),
     votes: new VoteLog(table),
     past: new PastConfigs(table),
     vaults,

@@ -4,6 +4,7 @@ import { dayWindow, findOpenWindow } from '../../core/config/daily-window.ts';
 import { BatonError } from '../../core/errors.ts';
 import { drillName } from '../../core/failover/execution-names.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
+import { findUnavailability } from '../../core/failover/placement.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
@@ -12,6 +13,7 @@ import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.t
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../core/view/signing-status.ts';
+import { listStandbyIds, readPlacement } from '../../functions/queries/placement.ts';
 import { readReports } from '../../functions/queries/reports.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
@@ -39,6 +41,7 @@ export interface RealDrillOptions {
 }
 
 const pollMs = durationMs(2_000);
+const readMs = durationMs(10_000);
 /** How long the node that was fenced may take to become a ready standby again. */
 const readyMs = durationMs(900_000);
 const maxPolls = 450;
@@ -114,6 +117,29 @@ const requireIdle = async (
     );
   }
   return lease;
+};
+
+/** @throws BatonError DrillRefused if a drained or full machine rules out either leg. */
+const requireMachinesAvailable = async (
+  context: Context,
+  config: ValidatorConfig,
+  { lease, to }: { readonly lease: Lease; readonly to: NodeId | undefined },
+): Promise<void> => {
+  const facts = await readPlacement(context, config, lease, context.clock.timeout(readMs));
+  if (facts.drains?.[lease.holder]) {
+    throw refused(
+      `${nodeLabel(config, lease.holder)} is drained, so ${config.id} could not come back`,
+      `baton drain ${lease.holder} --undo`,
+    );
+  }
+  const targets = (to === undefined ? listStandbyIds(config, lease) : [to]).map((node) => ({
+    node,
+    unavailable: findUnavailability({ ...facts, config }, lease, node, { isDown: false }),
+  }));
+  const [first] = targets;
+  if (!first?.unavailable || !targets.every(({ unavailable }) => unavailable)) return;
+  const { reason, next } = first.unavailable;
+  throw refused(`${nodeLabel(config, first.node)} cannot take ${config.id}: ${reason}`, next);
 };
 
 /**
@@ -365,6 +391,7 @@ export const drillReal = async (
       `baton status ${config.id}`,
     );
   }
+  await requireMachinesAvailable(context, config, { lease, to });
   await requireFit(context, config.id);
   const target = to === undefined ? 'the standby that Assess chooses' : nodeLabel(config, to);
   for (const line of [

@@ -5,6 +5,8 @@ import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { getActivePause, type Pause } from '../../core/failover/pause.ts';
+import { findUnavailability } from '../../core/failover/placement.ts';
+import type { Precondition } from '../../core/failover/precondition.ts';
 import { listCountedFailovers } from '../../core/failover/preconditions.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import type { Term } from '../../core/safety/ids.ts';
@@ -12,6 +14,7 @@ import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
+import { readPlacement } from '../../functions/queries/placement.ts';
 import { findQuarantined } from '../../functions/queries/quarantine.ts';
 import {
   readReports,
@@ -66,6 +69,7 @@ export const readAssessState = async (
       reports: observed.reports,
       silent: observed.silent,
       quarantined: await findQuarantined(context, config.id, nodes, signal),
+      ...(await readPlacement(context, config, lease, signal)),
       head: heights.length === 0 ? null : Math.max(...heights),
       window: null,
       paused: getActivePause(pause, clock.epochMs()) ?? null,
@@ -182,7 +186,8 @@ const formatRisk = ({
     : '  the client signs, and the guard stops it: lapsed is never a proof',
 ];
 
-const describeNodes = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
+const describeNodes = (state: AssessState) => {
+  const { config, lease, reports, silent, quarantined, head } = state;
   const build = lease && reports[lease.holder]?.build;
   return config.nodes.map(({ id, name }) => ({
     name,
@@ -196,6 +201,7 @@ const describeNodes = ({ config, lease, reports, silent, quarantined, head }: As
       build,
       silent: silent.includes(id),
       quarantined: quarantined.includes(id),
+      unavailable: findUnavailability(state, lease, id, { isDown: false }),
     }),
   }));
 };
@@ -260,15 +266,25 @@ const explainPreconditions = async (
 ): Promise<CommandResult<'explain'>> => {
   const { state, verdict } = await loadAssessState(context, name);
   const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
-  // Every request has the same preconditions in the same order. `required` explains why one was
-  // waived.
-  const gates = (assessments[0]?.gates ?? []).map((precondition, index) => ({
-    gate: precondition.gate,
-    node: precondition.node,
-    seen: precondition.seen,
-    required: precondition.required,
-    verdicts: assessments.map(({ gates: all }) => all[index]?.verdict ?? precondition.verdict),
-  }));
+  // Only a switchover is refused by a drain in progress, and then skips that node's other checks.
+  // `required` explains why a precondition was waived.
+  const getKey = ({ gate, node }: Precondition): string => `${gate} ${node}`;
+  const byKey = Map.groupBy(
+    assessments.flatMap(({ gates: all }) => all),
+    getKey,
+  );
+  const gates = [...byKey.values()]
+    .flatMap((same) => same.slice(0, 1))
+    .map((precondition) => ({
+      gate: precondition.gate,
+      node: precondition.node,
+      seen: precondition.seen,
+      required: precondition.required,
+      verdicts: assessments.map(
+        ({ gates: all }) =>
+          all.find((other) => getKey(other) === getKey(precondition))?.verdict ?? 'waived',
+      ),
+    }));
   const nodeName = (node: string | null): string =>
     node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node);
   return {

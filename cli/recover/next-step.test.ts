@@ -96,6 +96,16 @@ describe('the next step', () => {
       reason: 'it is not synced',
     });
   });
+  test('is to refuse, without waiting, if the machine is drained', () => {
+    const next = 'baton drain birch --undo';
+    const unavailable = { code: 'Drained' as const, reason: 'its machine is drained', next };
+    expect(decideNextStep(recoveryState({ unavailable }))).toEqual({
+      step: 'refuse',
+      code: 'MachineUnavailable',
+      sentence: 'birch cannot take hub-1: its machine is drained',
+      fix: next,
+    });
+  });
   test('is to refuse, without waiting, if no proof is possible', () => {
     expect(
       decideNextStep(recoveryState({ ...withoutProof, notReady: 'it is not synced' })),

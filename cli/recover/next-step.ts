@@ -1,6 +1,7 @@
 import { findStackRole, parseSessionRole, type StackRole } from '../../core/config/roles.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ErrorCode } from '../../core/errors.ts';
+import type { Unavailability } from '../../core/failover/placement.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
@@ -56,6 +57,8 @@ export interface RecoveryState {
   readonly changes: readonly string[];
   /** Why Assess would not accept the node as the candidate, or null. */
   readonly notReady: string | null;
+  /** Set if its machine is drained or full, which waiting does not change. */
+  readonly unavailable?: Unavailability | null;
 }
 
 export type NextStep =
@@ -107,6 +110,10 @@ export const decideNextStep = (state: RecoveryState): NextStep => {
       `${validator} is paused by ${paused.by}: ${paused.reason}`,
       `baton resume ${validator}`,
     );
+  }
+  if (state.unavailable) {
+    const { reason, next } = state.unavailable;
+    return refuse('MachineUnavailable', `${to.name} cannot take ${validator}: ${reason}`, next);
   }
   // A proof that an earlier execution recorded still counts.
   const hasProof = isMidMove(lease) && lease.evidence !== undefined;

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { findUnavailability } from '../../core/failover/placement.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
@@ -89,7 +90,7 @@ export const readRecoveryState = async (
   options: { to: NodeConfig; caller: string; isAlone: boolean },
 ): Promise<RecoveryReading> => {
   const { to, caller, isAlone } = options;
-  const { state } = await loadAssessState(context, validator);
+  const { state, verdict } = await loadAssessState(context, validator);
   const { config, reports, silent, quarantined, paused } = state;
   const lease = state.lease ?? (await requireLease(context, validator));
   const node = requireHolderNode(config, lease);
@@ -143,6 +144,7 @@ export const readRecoveryState = async (
       prospects: predictEvidence(input),
       changes: suggestPolicyChanges(input),
       notReady: notReadyReason,
+      unavailable: findUnavailability(state, lease, to.id, { isDown: verdict !== 'healthy' }),
     },
   };
 };

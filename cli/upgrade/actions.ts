@@ -1,6 +1,10 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { compareNodes, findUnavailability } from '../../core/failover/placement.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { readPlacement } from '../../functions/queries/placement.ts';
 import { checkPrepared } from '../doctor/check-prepared.ts';
 import { loadAssessState } from '../explain/policy.ts';
 import { failover, followExecution } from '../failover/failover.ts';
@@ -18,6 +22,7 @@ import { type RollActions, upgradeStopped } from './roll.ts';
 
 /** Time for a guard that an interrupted run has just restarted. */
 const firstWaitMs = 20_000;
+const readMs = durationMs(10_000);
 
 /** @returns null if the validator is healthy enough to take one node out of service. */
 export const findHealthProblem = async (
@@ -63,6 +68,31 @@ const findSilentGuard = async (
     ({ check, state }) => ['guard', 'guards'].includes(check) && state !== 'ok',
   );
   return silent ? `the guard of ${silent.node ?? 'a node'} does not report` : null;
+};
+
+/**
+ * The best standby by priority and site. All are ready, so heights do not count.
+ * @throws BatonError UpgradeStopped if each one's machine is drained or full.
+ */
+const chooseStandby = async (
+  context: Context,
+  config: ValidatorConfig,
+  holder: NodeId,
+): Promise<NodeConfig | undefined> => {
+  const lease = await context.lease.read(config.id);
+  const facts = await readPlacement(context, config, lease, context.clock.timeout(readMs));
+  const compare = compareNodes(config, { leaving: [holder], reports: {} });
+  const standbys = config.nodes
+    .filter(({ id }) => id !== holder)
+    .sort((a, b) => compare(a.id, b.id))
+    .map((node) => ({
+      node,
+      unavailable: findUnavailability({ ...facts, config }, lease, node.id, { isDown: false }),
+    }));
+  const best = standbys.find(({ unavailable }) => !unavailable) ?? standbys[0];
+  if (!best?.unavailable) return best?.node;
+  const { reason, next } = best.unavailable;
+  throw upgradeStopped(config, `${best.node.name} cannot take over: ${reason}`, `${next}.`);
 };
 
 export const createRollActions = (
@@ -116,6 +146,7 @@ export const createRollActions = (
       limitMs = waitMs;
       return (await admin.lease.read(id))?.holder;
     },
+    chooseStandby: (holder) => chooseStandby(admin, config, holder),
     inspect: async (node) => {
       const installed = await runStep(
         admin,

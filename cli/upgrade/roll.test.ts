@@ -20,6 +20,7 @@ const fleet = (
         },
         inspect: async ({ name }) => ({ isDue: !isDone(name), client: isDone(name) ? to : from }),
         upgrade: async ({ name }, role) => void state.done.push(`${name} as ${role}`),
+        chooseStandby: async (current) => nodes.find(({ id }) => id !== current),
         moveTo: async ({ name }) => void state.done.push(`move to ${(state.holder = name)}`),
       },
       options,

@@ -24,6 +24,8 @@ export interface RollActions {
   readonly requireHealthy: () => Promise<NodeId | undefined>;
   readonly inspect: (node: NodeConfig) => Promise<NodeVersion>;
   readonly upgrade: (node: NodeConfig, role: 'standby' | 'holder') => Promise<void>;
+  /** The node to move to, or undefined if there is no other. */
+  readonly chooseStandby: (holder: NodeId) => Promise<NodeConfig | undefined>;
   readonly moveTo: (node: NodeConfig) => Promise<void>;
 }
 
@@ -87,8 +89,8 @@ export const roll = async (
     const remaining = due.filter(({ name }) => !upgraded.includes(name));
     const next = remaining.find(({ id }) => id !== holder) ?? remaining[0];
     if (!next) return { validator: config.id, upgraded, movedTo };
-    const standby = config.nodes.find(({ id }) => id !== holder);
-    if (next.id === holder && standby) {
+    const standby = next.id === holder ? await actions.chooseStandby(holder) : undefined;
+    if (standby) {
       if (movedTo !== null) {
         throw upgradeStopped(
           config,

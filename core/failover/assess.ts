@@ -67,13 +67,26 @@ const findFirstRefusal = (results: readonly PreconditionResult[]): Refusal | nul
 
 /** The description that approvers read. */
 const describePlan = (
-  { validator, holder, candidate, cause, neighbours, lower, resumes, fencesHolder }: Plan,
+  {
+    validator,
+    holder,
+    candidate,
+    cause,
+    neighbours,
+    lower,
+    resumes,
+    fencesHolder,
+    lastResort,
+  }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
   const label = (id: NodeId): string => `${nodeName(config, id)} (${id})`;
   const sharing = neighbours ? ` ${describeSharing(nodeName(config, holder), neighbours)}` : '';
+  const draining = lastResort
+    ? ` The machine of ${nodeName(config, candidate)} is being drained, so it is the last resort.`
+    : '';
   // A hypothetical request has no reason.
-  const reason = cause.reason === '' ? sharing : `${sharing} Reason: ${cause.reason}`;
+  const reason = `${sharing}${draining}${cause.reason === '' ? '' : ` Reason: ${cause.reason}`}`;
   if (lower) {
     return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
@@ -187,6 +200,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
   const { neighbours = [] } = input;
   const isProven = resumes?.keepsTerm === true && lease.phase === 'FENCED';
   const mayCutPower = (candidate !== lease.holder || fencesHolder) && !isProven;
+  const lastResort = candidate !== lease.holder && input.drains?.[candidate ?? ''] !== undefined;
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -206,6 +220,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
     ...(lower ? { lower } : {}),
     ...(resumes && { resumes }),
     ...(fencesHolder && { fencesHolder }),
+    ...(lastResort && { lastResort }),
     ...(mayCutPower && neighbours.length > 0 ? { neighbours: [...neighbours] } : {}),
     config: input.configHash,
   };

@@ -45,10 +45,14 @@ export const listOccupiedNodes = (
   return isMidMove(lease) ? [...new Set([lease.holder, lease.candidate])] : [lease.holder];
 };
 
+/** The candidate of an unfinished move is counted already. */
+export const hasPlace = (lease: Lease, node: NodeId): boolean =>
+  isMidMove(lease) && node === lease.candidate;
+
 export const adviseRoom = (name: string): string =>
   `Move another validator off ${name} with baton switchover, or raise its capacity and run: baton apply validators.yaml`;
 
-export const describeFull = (
+const describeFull = (
   config: Nodes,
   node: NodeId,
   { held, capacity }: MachineLoad,
@@ -60,7 +64,7 @@ export const describeFull = (
 
 /**
  * Returns why this node's machine does not take the validator, or null. The holder may always keep
- * the key, and the candidate of an unfinished move already has its place.
+ * the key.
  * @param options.isDown the validator does not sign, so a machine whose drain has not finished is
  * better than none.
  */
@@ -80,8 +84,8 @@ export const findUnavailability = (
     };
   }
   const load = loads?.[node];
-  const hasPlace = lease !== undefined && isMidMove(lease) && node === lease.candidate;
-  return load && load.held >= load.capacity && !hasPlace ? describeFull(config, node, load) : null;
+  const isFull = load !== undefined && load.held >= load.capacity;
+  return isFull && !(lease && hasPlace(lease, node)) ? describeFull(config, node, load) : null;
 };
 
 const findNode = ({ nodes }: Nodes, id: NodeId): NodeConfig | undefined =>

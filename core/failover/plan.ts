@@ -42,6 +42,8 @@ export const plan = z.strictObject({
   resumes: z.strictObject({ claim: executionName, keepsTerm: z.boolean() }).optional(),
   /** Set if the candidate is the holder, and its guard can continue only after a proof. */
   fencesHolder: z.literal(true).optional(),
+  /** Set if the candidate's machine is being drained, and the validator is down. */
+  lastResort: z.literal(true).optional(),
   /** The other validators that sign on the holder's machine, if Baton may cut its power. */
   neighbours: z.array(validatorId).min(1).optional(),
   /** Set if the plan is one move of this list, whose approval then covers it. */

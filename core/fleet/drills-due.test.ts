@@ -273,3 +273,9 @@ test('the same input gives the same names, and the two legs never share one', ()
     }).length,
   ).toBe(79);
 });
+
+test('a validator with a node on a drained machine has no drill, there or back', () => {
+  expect(findDue([subject()], { drains: { [birch]: 'draining' } }).starts).toEqual([]);
+  expect(findDue([away()], { drains: { [amber]: 'drained' } }).starts).toEqual([]);
+  expect(findDue([subject()], { drains: { [cedar]: 'drained' } }).starts).toHaveLength(1);
+});

@@ -1,6 +1,7 @@
 import type { Policy, ValidatorConfig } from '../config/config.ts';
 import { findOpenWindow } from '../config/daily-window.ts';
 import { drillName, isDrill } from '../failover/execution-names.ts';
+import type { PlacementFacts } from '../failover/placement.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { formatUtc, type EpochMs } from '../safety/time.ts';
@@ -118,9 +119,10 @@ export const findDueDrills = (fleet: {
   readonly seen: readonly DrillSubject[];
   readonly unseen: readonly ValidatorId[];
   readonly running: readonly string[];
+  readonly drains?: PlacementFacts['drains'];
   readonly nowMs: EpochMs;
 }): DrillsDue => {
-  const { seen: subjects, nowMs } = fleet;
+  const { seen: subjects, nowMs, drains = {} } = fleet;
   if (fleet.running.length > 0)
     return noDrill(`No drill: ${fleet.running.slice(0, 5).join(', ')} runs.`);
   if (fleet.unseen.length > 0) {
@@ -130,7 +132,10 @@ export const findDueDrills = (fleet: {
     const blocker = findDrillBlocker(subject);
     if (blocker !== null) return noDrill(`No drill: ${subject.config.id} ${blocker}.`);
   }
-  const candidates = listDrillCandidates(subjects);
+  // A drill could not go to a drained machine, or not come back to one.
+  const candidates = listDrillCandidates(subjects).filter(({ config }) =>
+    config.nodes.every(({ id }) => drains[id] === undefined),
+  );
   const away = candidates.flatMap((candidate) => {
     const to = findReturnNode(candidate);
     return to === undefined ? [] : [{ one: candidate, to }];

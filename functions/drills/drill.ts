@@ -60,6 +60,7 @@ export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, 
     return { execution: null, sentence: 'No validator asks for drills.' };
   }
   await pollGuards(deps, { readings, remainingMs, spareMs }, signal);
+  const drains = await records.drains.readExcluded(signal);
   const nowMs = clock.epochMs();
   const observed = readings.flatMap((reading) => toDrillInput(reading, nowMs));
   const unobserved = fleet.filter(
@@ -71,6 +72,7 @@ export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, 
     seen: observed,
     unseen: unobserved,
     running,
+    drains,
     nowMs,
   });
   for (const planned of starts.slice(0, maxCandidates)) {

@@ -6,6 +6,7 @@ import type { AssessInput } from '../../core/failover/assess-input.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { hashPlanBasis, createAttempt, type Attempt } from '../../core/failover/attempts.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
+import type { PlacementFacts } from '../../core/failover/placement.ts';
 import { isStillPlanned } from '../../core/failover/planned-move.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { findObstacle } from '../../core/failover/stuck-standby.ts';
@@ -25,6 +26,7 @@ import { readFreeze } from '../queries/breaker.ts';
 import { findLostMachine } from '../queries/incident.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { listSigningNeighbours } from '../queries/neighbours.ts';
+import { createLoadReader, listStandbyIds } from '../queries/placement.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
 import { wakeAndWaitForReports, readReports, type Reports } from '../queries/reports.ts';
@@ -92,26 +94,33 @@ const probeMidMove = async (
     : { state, head, waitsFor, upgradeHeight };
 };
 
-/** Waits for the nodes that could get the key. A move in progress prefers its own candidate. */
+/**
+ * Waits for all the nodes that could get the key, so that the preferred one wins even if it reports
+ * last. A move in progress prefers its own candidate.
+ */
 const waitForCandidates = (
   deps: Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease'>,
   options: {
     config: ValidatorConfig;
     lease: Lease | undefined;
     to: NodeId | undefined;
+    drains: NonNullable<PlacementFacts['drains']>;
     isPatient: boolean;
   },
   signal: AbortSignal,
 ): ReturnType<typeof wakeAndWaitForReports> => {
-  const { config, lease, to, isPatient } = options;
+  const { config, lease, to, drains, isPatient } = options;
   const nodes = config.nodes.map(({ id }) => id);
+  // A drained machine may be rebooting, and cannot be chosen anyway.
+  const eligible = nodes.filter((id) => id === lease?.holder || drains[id] !== 'drained');
   if (to !== undefined || !lease || !isMidMove(lease)) {
-    const watched = nodes.filter((id) => (to === undefined ? id !== lease?.holder : id === to));
+    const watched = eligible.filter((id) => (to === undefined ? id !== lease?.holder : id === to));
     return wakeAndWaitForReports(deps, { config, nodes, watched, isPatient }, signal);
   }
   const node = lease.candidate;
   const isEnough = (reports: Reports, silent: readonly NodeId[]): boolean =>
     !silent.includes(node) &&
+    (node === lease.holder || drains[node] === undefined) &&
     explainNotReady({
       config,
       node,
@@ -119,7 +128,7 @@ const waitForCandidates = (
       head: Math.max(...nodes.map((id) => reports[id]?.height ?? 0)),
       build: reports[lease.holder]?.build,
     }) === null;
-  return wakeAndWaitForReports(deps, { config, nodes, watched: nodes, isEnough }, signal);
+  return wakeAndWaitForReports(deps, { config, nodes, watched: eligible, isEnough }, signal);
 };
 
 /**
@@ -156,7 +165,7 @@ const observe = async (
   deps: Pick<Deps, AssessDeps>,
   signal: AbortSignal,
 ): Promise<AssessInput> => {
-  const [{ config, hash }, lease, watchRecord] = await Promise.all([
+  const [{ config, hash }, lease, watchRecord, drains] = await Promise.all([
     requireConfig(deps, input.validator, signal),
     input.onward
       ? requireOwnedLease(
@@ -169,6 +178,7 @@ const observe = async (
     deps.records
       .readWatch(input.validator, homeVantage, signal)
       .catch(logAndReturn('Reading the watch record', undefined)),
+    deps.records.drains.readExcluded(signal),
   ]);
   const nodes = config.nodes.map(({ id }) => id);
   // A failover requested by an operator does not wait for a new block to show that the validator is
@@ -192,7 +202,7 @@ const observe = async (
         ),
     waitForCandidates(
       deps,
-      { config, lease, to: input.to, isPatient: input.kind === 'switchover' },
+      { config, lease, to: input.to, drains, isPatient: input.kind === 'switchover' },
       signal,
     ),
   ]);
@@ -212,6 +222,7 @@ const observe = async (
     claimRunning,
     tableIdentity,
     outage,
+    loads,
   ] = await Promise.all([
     // Read the reports again: the verdict may have taken a while, and its head must not be
     // compared with older heights.
@@ -231,6 +242,7 @@ const observe = async (
           .readOutage(config.id, homeVantage, signal)
           .catch(logAndReturn('Reading the outage', undefined))
       : undefined,
+    createLoadReader(deps, signal)(config, listStandbyIds(config, lease)),
   ]);
   const awaited =
     input.lowerFloor === true ? await deps.chains.findAwaitedDuty(config, signal) : null;
@@ -252,6 +264,8 @@ const observe = async (
     reports,
     silent: guardStatus.silent,
     quarantined,
+    drains,
+    loads,
     verdict: verdict.state,
     head: verdict.head,
     duty: getDutyNumbering(config),

@@ -35,6 +35,7 @@ import { refuseUnlisted, requireListed } from './batch-approval.ts';
 import { precheck, wakeGuards, type PrecheckNeed } from './precheck.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 import { recordFault } from './record-fault.ts';
+import { reservePlace } from './reserve-place.ts';
 import { createStepHandler } from './throwaway.ts';
 
 const describeNextSteps = ({ holder, candidate, lower, resumes }: Plan): string => {
@@ -246,6 +247,7 @@ export const takeTerm: Task<
   if (hasWaited && plan.kind === 'failover') await requireNotHeld(deps, plan, signal);
 
   const write = buildWrite({ plan, config, lease }, reports, attempt);
+  await reservePlace(deps, { config, plan, lease }, signal);
   const [{ validator, term, claim, holder, candidate }] = await Promise.all([
     deps.lease.mustWrite(write, signal),
     recordFault(deps, { config, plan, lease, reports }, signal),

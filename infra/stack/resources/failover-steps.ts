@@ -122,6 +122,8 @@ export const failoverSteps = {
       logVotes,
       // Records how the holder failed, but can neither begin nor end a quarantine.
       putItems('NoteFault', ['quarantine#*#notes']),
+      // Reserves a place on a machine that has a capacity. No proof depends on it.
+      allowItems('ReservePlace', 'dynamodb:UpdateItem', ['config##reservations#*']),
       // Frees the slot of a failover that its last check refused.
       countStarts,
       // Can raise the term and remove the previous term's sealed key, but cannot change `holder`.

@@ -510,6 +510,36 @@ describe('an end reports the real cause', () => {
   });
 });
 
+describe('a candidate whose machine has become unavailable', () => {
+  const displaced = { throws: 'MachineUnavailable' };
+
+  test('is replaced in a new plan, which needs its own approval', async () => {
+    const { result, states } = await execute({ TakeTerm: [displaced, ...happy['TakeTerm']!] });
+    expect(result.status).toBe('SUCCEEDED');
+    const steps = ['Assess', 'RequestApproval', 'TakeTerm'];
+    expect(states.filter((state) => steps.includes(state))).toEqual([...steps, ...steps]);
+  });
+  test('is replaced in an onward move, without forgetting the nodes that were tried', async () => {
+    const [taken] = happy['TakeTerm']!;
+    const { calls } = await execute({
+      Reassess: [proceed],
+      TakeTerm: [taken!, displaced, taken!],
+      Verify: [late, ...happy['Verify']!],
+    });
+    const onward = { first: amber, tried: [birch] };
+    expect(sentTo(calls, 'Assess')).toHaveLength(1);
+    expect(sentTo(calls, 'Reassess')).toMatchObject([{ onward }, { onward }]);
+  });
+  test('ends as a refusal if that keeps happening', async () => {
+    const { result, calls } = await execute({ TakeTerm: [displaced] });
+    expect(sentTo(calls, 'TakeTerm')).toHaveLength(20);
+    expect(result).toMatchObject({
+      error: 'Refused',
+      cause: expect.stringContaining('MachineUnavailable') as string,
+    });
+  });
+});
+
 describe('a new holder that does not sign', () => {
   const onTo = (candidate: string): Script => ({
     Reassess: [proceed],

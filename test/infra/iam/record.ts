@@ -4,9 +4,10 @@ import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
 import { simulate } from '../../safety/sim/simulate.ts';
 import { concurrentRequests, runWithoutRepair } from '../../safety/sim/on-call.ts';
+import { startFleet, type FleetNode } from '../../safety/sim/fleet.ts';
 import { getScenario, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/swarm.ts';
-import { runUnattended } from '../../safety/sim/unattended.ts';
+import { advance, runUnattended } from '../../safety/sim/unattended.ts';
 import { World } from '../../safety/sim/world.ts';
 import { amber, makeApproval } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
@@ -258,6 +259,22 @@ const recordWatchOnly = async (onCall: OnCall): Promise<void> => {
   world.scheduler.end();
 };
 
+/** A move to a spare that has room for only one of two validators. */
+const recordReservation = async (onCall: OnCall): Promise<void> => {
+  const nodes = (): FleetNode[] => ['amber', { name: 'birch', capacity: 1 }];
+  const world = await startFleet({
+    validators: 2,
+    mode: 'auto',
+    nodes,
+    onCall: (call) => {
+      if (call.actor === 'Assess' || call.actor === 'TakeTerm') onCall(call);
+    },
+  });
+  world.startByOperator('switchover', 0);
+  await advance(world, 15_000);
+  world.scheduler.end();
+};
+
 /** The holder relinquishes, but the only accepted proof cannot be had, so it is reinstated. */
 const recordReinstatement = async (onCall: OnCall): Promise<void> => {
   const scenario = { ...getScenario('switchover'), evidence: ['stopped'] };
@@ -420,6 +437,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordVantageCalls(recorder.onCall);
   await recordFenceCalls(recorder.onCall);
   await recordSharedMachineCalls(recorder.onCall);
+  await recordReservation(recorder.onCall);
   recorder.addServices();
   return recorder;
 };

@@ -49,6 +49,8 @@ export const functionItems: readonly Denied[] = [
     ),
     "take-term writes a node's report": writeTerm('node#hub-1#i-1'),
     'take-term writes a list of moves': onTable('PutItem', item('batch#0123456789ab')),
+    'take-term changes a configuration': onTable('UpdateItem', item('config#hub-1')),
+    'take-term undoes a drain': onTable('UpdateItem', item('config##drains')),
     'take-term replaces the lease': onTable('PutItem', item('lease#hub-1')),
     'take-term deletes the lease': onTable('DeleteItem', item('lease#hub-1')),
     'take-term clears the freeze that blocks it': onTable('PutItem', item('breaker#clearance')),

@@ -584,6 +584,24 @@ export const functionBugs: readonly Bug[] = [
     catchers: [test('functions/failover/lower-floor.test.ts')],
   },
   {
+    name: 'last-place-is-reserved-twice',
+    story: 'The condition of a reservation allows one more than the places that were free.',
+    edits: [edit('adapters/aws/reservations.ts', '#count < :limit', '#count <= :limit')],
+    catchers: [test('test/integration/cli/placement.test.ts')],
+  },
+  {
+    name: 'take-term-trusts-assess-about-the-machine',
+    story: 'TakeTerm does not check again whether the machine is drained or full.',
+    edits: [
+      edit(
+        'functions/failover/take-term.ts',
+        'await reservePlace(deps, { config, plan, lease }, signal);',
+        '',
+      ),
+    ],
+    catchers: [test('test/safety/sim/placement.test.ts')],
+  },
+  {
     name: 'recover-takes-an-old-report',
     story: 'recover accepts a synced report from a guard that has since gone silent.',
     edits: [edit('cli/recover/read.ts', 'silent: silent.includes(to.id),', 'silent: false,')],
