@@ -35,7 +35,7 @@ Exit codes:
   3  a drill found two signatures for one duty
   4  refused by the lease, the policy or a person; nothing was changed
   5  AWS did not answer, and the request may or may not have taken effect; or watch cannot tell
-  6  a failover, drill, installation or upgrade did not succeed
+  6  a move, drill, installation or upgrade did not succeed; or drain: not safe to reboot
   7  doctor, fence-test or watch --once found a problem
   8  verify-bundle found a bundle that was changed or contradicts itself
   9  plan --detailed-exitcode: the file would change something

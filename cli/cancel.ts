@@ -1,12 +1,16 @@
 import { BatonError } from '../core/errors.ts';
+import { findDrain } from '../core/drain/record.ts';
 import { parseWith } from '../core/parse.ts';
 import {
+  batchId,
   executionName,
   validatorId,
+  type BatchId,
   type ExecutionName,
   type ValidatorId,
 } from '../core/safety/ids.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
+import { cancelList } from './drain/cancel.ts';
 import type { Context } from './shared/context.ts';
 import { exitCodes } from './shared/exit-codes.ts';
 import type { CommandResult } from './shared/output.ts';
@@ -27,11 +31,20 @@ const hasBegun = async (context: Context, execution: ExecutionName): Promise<boo
   return events.some(({ type, state }) => type.endsWith('StateEntered') && state === 'Assess');
 };
 
+/** The drain or return with this id, or the one that this execution belongs to. */
+const findList = async ({ records }: Context, name: string): Promise<BatchId | undefined> => {
+  const id = /\.(?:drain|return)-([^.]+)$/.exec(name)?.[1];
+  if (id === undefined) return batchId.safeParse(name).data;
+  return findDrain(await records.drains.read(), id)?.id;
+};
+
 /**
- * `baton cancel`: cancels a planned move that is still waiting. The execution is not stopped: it
+ * `baton cancel`: cancels a list of moves, or a planned move that is still waiting. That execution is not stopped: it
  * sees the cancellation when its window opens, and ends.
  */
 export const cancel = async (context: Context, name: string): Promise<CommandResult<'cancel'>> => {
+  const list = await findList(context, name);
+  if (list !== undefined) return cancelList(context, list);
   const execution = parseWith(executionName, name, {
     what: 'EXECUTION',
     code: 'InputInvalid',

@@ -64,7 +64,7 @@ const maxMissingPolls = 30;
 const reportAfterFailures = 5;
 
 /** The approval or attestation that this execution is waiting for, if any. */
-const findOpenQuestion = async (
+export const findOpenQuestion = async (
   { approvals, clock }: Context,
   execution: ExecutionName,
 ): Promise<WaitingRecord | null> => {

@@ -5,6 +5,7 @@ import { watermark } from '../../core/safety/watermark.ts';
 import { adoptJson } from './adopt-table.ts';
 import { alertsJson } from './alerts.ts';
 import { bundleJson, verifyBundleJson } from './bundle.ts';
+import { cancelListJson, moveListJson, undoDrainJson } from './drain.ts';
 import { text, ms, count, validator } from './fields.ts';
 import { gateJson } from './gate.ts';
 import {
@@ -88,10 +89,17 @@ export const cliJson = {
   watch: watchJson,
   doctor: doctorJson,
   failover: moveJson,
-  switchover: moveJson,
+  /** The second form is for --preferred. */
+  switchover: z.union([moveJson, moveListJson]),
+  /** The second form is for --undo. */
+  drain: z.union([moveListJson, undoDrainJson]),
   'lower-floor': moveJson,
   recover: recoverJson,
-  cancel: z.object({ validator, execution: executionName, cancelled: z.boolean(), by: text }),
+  /** The second form is for a drain or a return. */
+  cancel: z.union([
+    z.object({ validator, execution: executionName, cancelled: z.boolean(), by: text }),
+    cancelListJson,
+  ]),
   cost: costJson,
   'export-state': z.object({ validator, format: text, watermark, state: z.unknown() }),
   readmit: z.object({ validator, node: nodeId, readmitted: z.boolean() }),

@@ -12,6 +12,7 @@ import { levels } from '../../core/view/findings.ts';
 import { allVerdictStates } from '../../core/watch/verdict.ts';
 import { healthStates } from '../doctor/finding.ts';
 import { stageNames, stepNames } from '../doctor/stage.ts';
+import { drainStatusJson } from './drain.ts';
 import { healthSummaryJson } from './duty-health.ts';
 import { text, ms, count, validator, lease } from './fields.ts';
 
@@ -37,6 +38,8 @@ export const statusJson = z.object({
       paused: pauseRecord.nullable(),
       /** The next planned move. */
       planned: plannedMove.nullable(),
+      /** Set if this node has a higher priority than the holder. */
+      awayFrom: z.object({ id: nodeId, name: text }).optional(),
       mode: policy.shape.mode,
       health,
       /** Null until Watch has read it. */
@@ -57,6 +60,8 @@ export const statusJson = z.object({
           name: text,
           id: nodeId,
           quarantined: z.boolean(),
+          /** Set while its machine is excluded. */
+          drain: z.enum(['draining', 'drained']).optional(),
           /** `report` is current only while this is `alive`. */
           guard: z.enum(['alive', 'silent', 'never reported', 'unknown']),
           report: nodeReport.nullable(),
@@ -72,6 +77,8 @@ export const statusJson = z.object({
         .nullable(),
     }),
   ),
+  /** For the whole fleet, if a machine is drained or a list of moves runs. Null if unreadable. */
+  drains: z.array(drainStatusJson).nullable().optional(),
   /** The validators that are only monitored or prepared, if there are any. */
   monitored: z
     .array(

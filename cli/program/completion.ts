@@ -57,9 +57,19 @@ const subcommands: Readonly<Record<string, readonly string[]>> = {
   explain: ['policy', 'gates'],
 };
 
-/** Lists the validators, or the nodes of the validators among `typed`. */
+export type NameKind = 'validator' | 'node' | 'machine' | 'label';
+
+/** What to offer, by the placeholder of an argument or option. */
+const kindByPlaceholder: Readonly<Record<string, NameKind>> = {
+  validator: 'validator',
+  node: 'node',
+  machine: 'machine',
+  'key=value': 'label',
+};
+
+/** Lists the names of one kind. Nodes are those of the validators among `typed`. */
 export type NameLister = (
-  kind: 'validator' | 'node',
+  kind: NameKind,
   typed: readonly string[],
   options: GlobalOptions,
 ) => Promise<readonly string[]>;
@@ -81,9 +91,10 @@ const listCandidates = async (
       ({ long, required }) => required && long === word,
     );
   }
-  const listValues = async (kind: string): Promise<readonly string[]> => {
-    if (['file', 'folder', 'template'].includes(kind)) return [filesMarker];
-    if (kind !== 'validator' && kind !== 'node') return [];
+  const listValues = async (placeholder: string): Promise<readonly string[]> => {
+    if (['file', 'folder', 'template'].includes(placeholder)) return [filesMarker];
+    const kind = kindByPlaceholder[placeholder];
+    if (kind === undefined) return [];
     return listNames(kind, [...operands, ...Object.values(given)], {
       ...given,
       json: false,
@@ -91,7 +102,7 @@ const listCandidates = async (
     });
   };
 
-  if (pending) return pending.argChoices ?? listValues(/<(\w+)/.exec(pending.flags)?.[1] ?? '');
+  if (pending) return pending.argChoices ?? listValues(/<([\w=]+)/.exec(pending.flags)?.[1] ?? '');
   if (words.at(-1)?.startsWith('-')) {
     return [...(command() ?? program).options.map(({ long }) => long ?? ''), '--help'];
   }
@@ -99,8 +110,12 @@ const listCandidates = async (
   if (name === 'help' && typed.length === 0) {
     return [...program.commands.map((entry) => entry.name()), 'help'];
   }
-  const argument = command()?.registeredArguments[typed.length];
+  const registered = command()?.registeredArguments ?? [];
+  const argument = registered[typed.length] ?? registered.find(({ variadic }) => variadic);
   if (!argument) return [];
+  if (argument.variadic) {
+    return (await listValues(argument.name())).filter((value) => !typed.includes(value));
+  }
   return (
     argument.argChoices ??
     (typed.length === 0 ? subcommands[name] : undefined) ??

@@ -32,7 +32,8 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Move:': {
     failover: 'move signing away from a failed node',
     switchover: 'move signing from a healthy node to another',
-    cancel: 'cancel a planned move',
+    drain: 'move every validator off a machine',
+    cancel: 'cancel a planned move, or the rest of a drain',
     pause: 'suspend failovers of validators',
     resume: 'end a pause',
     breaker: 'stop all failovers, or allow them again',

@@ -11,6 +11,8 @@ import {
 } from '../../core/view/fleet.ts';
 import { runbookByConcern } from '../../core/view/findings.ts';
 import type { MonitoredSnapshot } from '../../core/view/monitored-status.ts';
+import type { NodeView } from '../../core/view/nodes.ts';
+import { describeAway, returnCommand, summarizeAway } from '../../core/view/preferred.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { formatDuration, formatList } from '../../core/view/format.ts';
@@ -94,9 +96,19 @@ const formatPreparedNodes = ({ snapshot: { prepared } }: MonitoredEntry): string
       `  ${name} (${id}): ${name === prepared?.holder ? 'to be the first holder' : 'to be a standby'}`,
   );
 
+const formatAway = ({ away, validator }: ValidatorStatus): string[] => {
+  if (away === null) return [];
+  const next = away.notReady === null ? [`    next: ${returnCommand} ${validator}`] : [];
+  return [`  ${describeAway(away)}`, ...next];
+};
+
+const formatNode = ({ name, id, drain, text }: NodeView): string =>
+  `  ${name} (${id}): ${drain === null ? '' : `${drain}; `}${text}`;
+
 const formatCustody = ({ snapshot, view, planned }: StatusEntry): string[] => [
   ...(snapshot.config ? formatPlannedMove(snapshot.config, planned) : []),
-  ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
+  ...formatAway(view),
+  ...view.nodes.map(formatNode),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
 ];
 
@@ -115,6 +127,13 @@ const formatCard = ({ title, members }: Card): string[] => {
     `${title}: ${formatList(members.map(({ validator }) => validator))}. The first:`,
     ...first,
   ];
+};
+
+/** Empty for a single validator, whose details say the same. */
+export const formatFleetAway = (entries: readonly StatusEntry[]): string[] => {
+  const away = entries.length > 1 ? summarizeAway(entries.map(({ view }) => view)) : null;
+  if (away === null) return [];
+  return ['', away.text, ...(away.command === null ? [] : [`  next: ${away.command}`])];
 };
 
 /**

@@ -1,10 +1,5 @@
 import { setMaxListeners } from 'node:events';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
-import { Approvals } from '../../adapters/aws/approvals.ts';
-import { BatchReads } from '../../adapters/aws/batch.ts';
-import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { createRecords } from '../../adapters/aws/records.ts';
 import { hasNodes, type ValidatorConfig } from '../../core/config/config.ts';
 import { getUpcomingMove } from '../../core/failover/planned-move.ts';
 import { describeFences } from '../../core/fleet/fence-test.ts';
@@ -15,9 +10,11 @@ import { buildMonitoredStatus } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { downSince, countMissed } from '../../core/view/signing-status.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
+import { readDrainViews } from '../../functions/queries/drain-views.ts';
 import { listMonitored, readMonitoredSnapshots } from '../../functions/queries/monitored.ts';
-import { readSnapshots } from '../../functions/queries/snapshot.ts';
+import { maxWatchShards, readSnapshots } from '../../functions/queries/snapshot.ts';
 import { requireAnyConfig, requireConfig } from '../../functions/queries/validator.ts';
+import { withBatchedReads } from '../shared/batched-reads.ts';
 import { type Context, parseValidator } from '../shared/context.ts';
 import { toExitCode } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
@@ -25,25 +22,13 @@ import type { CommandResult } from '../shared/output.ts';
 import { singleOperatorNotice } from '../shared/single-operator.ts';
 import { formatFrozen } from '../breaker/breaker.ts';
 import { describeHeldBack } from '../breaker/hourly-limit.ts';
-import { type StatusEntry, formatStatus } from './format.ts';
+import { formatDrains, toDrainJson } from './drains.ts';
+import { type StatusEntry, formatFleetAway, formatStatus } from './format.ts';
 
 type ValidatorJson = Extract<JsonOutput<'status'>, { validators: unknown }>['validators'][number];
 
 const readMs = durationMs(60_000);
 const maxConcurrency = 500;
-/** The maximum that the template allows. Health is known while any shard runs. */
-const watchShards = 10;
-
-const withBatchedReads = (context: Context): Context => {
-  const table = { ...context.table, batch: new BatchReads(context.table) };
-  return {
-    ...context,
-    records: createRecords(table),
-    lease: new LeaseStore(table),
-    approvals: new Approvals(table),
-    fenceTests: new FenceTests(table),
-  };
-};
 
 const readFences = async (
   { fenceTests, clock }: Context,
@@ -104,12 +89,14 @@ const toJson = (
       : null,
     paused: snapshot.pause ?? null,
     planned: planned ?? null,
+    ...(view.away && { awayFrom: view.away.preferred }),
     mode: config.policy.mode,
     fences,
-    nodes: view.nodes.map(({ name, id, quarantined, guard }) => ({
+    nodes: view.nodes.map(({ name, id, quarantined, drain, guard }) => ({
       name,
       id,
       quarantined,
+      ...(drain !== null && { drain }),
       guard,
       report: snapshot.reports[id] ?? null,
     })),
@@ -150,16 +137,12 @@ export const status = async (
   const context = name === undefined ? withBatchedReads(baseContext) : baseContext;
   const signal = context.clock.timeout(readMs);
   setMaxListeners(0, signal);
-  const {
-    frozen,
-    table,
-    watchAlive,
-    all: snapshots,
-  } = await readSnapshots(
-    { ...context, watchShards },
+  const fleet = await readSnapshots(
+    { ...context, watchShards: maxWatchShards },
     { validators, concurrency: maxConcurrency },
     signal,
   );
+  const { frozen, table, watchAlive, all: snapshots } = fleet;
   // The fleet lists this validator, but its configuration is missing.
   const unconfigured = snapshots.find(({ config, readErrors }) => !config && !readErrors.error);
   if (unconfigured) await requireConfig(context, unconfigured.validator);
@@ -184,12 +167,19 @@ export const status = async (
       fences: await readFences(context, snapshot.prepared),
     })),
   );
+  // One validator does not show whether a machine is safe to reboot.
+  const drains =
+    name === undefined
+      ? await readDrainViews(context, { ...fleet, monitored: monitoredSnapshots }, signal)
+      : [];
   const restored = table.next === undefined ? [] : [table.sentence, `  next: ${table.next}`];
   const lines = [
     ...restored,
     ...formatFrozen(frozen),
     ...held,
     ...formatStatus([...entries, ...monitored], all),
+    ...formatDrains(drains),
+    ...formatFleetAway(entries),
     ...(context.showsSingleOperator ? [singleOperatorNotice] : []),
   ];
 
@@ -221,6 +211,7 @@ export const status = async (
       frozen: frozen?.sentence ?? null,
       ...(context.showsSingleOperator && { singleOperator: true as const }),
       validators: configured,
+      ...(drains?.length !== 0 && { drains: drains && drains.map(toDrainJson) }),
     };
     return { lines, json: { ...json, ...(monitored.length > 0 && { monitored: monitoredJson }) } };
   }

@@ -87,7 +87,11 @@ export const checkCouldMove = (
   if (assessment.code === 'NoCandidate') return no(assessment.sentence, 'baton recover --help');
   if (assessment.code !== 'CandidateNotReady')
     return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
-  const quarantinedStandby = nodes.find(({ quarantined, holder }) => quarantined && !holder);
+  const standbys = nodes.filter(({ holder }) => !holder);
+  if (standbys.every(({ drain }) => drain !== null)) {
+    return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
+  }
+  const quarantinedStandby = standbys.find(({ quarantined, drain }) => quarantined && !drain);
   return quarantinedStandby
     ? no(
         `No standby: ${quarantinedStandby.name} has not been brought back since the last failover.`,

@@ -1,6 +1,7 @@
 import type { Attempt } from '../failover/attempts.ts';
 import type { Ending } from '../failover/history.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
+import type { DrainView } from './drains.ts';
 import type { ValidatorStatus } from './status.ts';
 
 /**
@@ -15,6 +16,8 @@ export interface FleetView {
   readonly dryRun: boolean;
   /** Why the fleet is frozen, or null. */
   readonly frozen: string | null;
+  /** Null if they cannot be read. */
+  readonly drains: readonly DrainView[] | null;
   readonly rows: readonly ValidatorStatus[];
   readonly headline: string;
 }

@@ -226,6 +226,8 @@ const listNodeFindings = (
   const { validator, lease, config } = snapshot;
   const { name, current } = node;
   const isMoving = snapshot.running.length > 0;
+  // A drained machine is expected to be down.
+  if (node.drain !== null && !node.holder) return [];
   if (node.quarantined && !node.holder) {
     const obstacle =
       snapshot.rejoinObstacles?.[node.id] ?? 'it was fenced, and has not shown yet that it works';
@@ -314,7 +316,8 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
   }
   const isInactive = evaluation.health === 'inactive';
   if (all.length === 0 && !isInactive && couldMove.answer === 'no' && lease && nodes.length > 1) {
-    all.push(warn('short of a standby', couldMove.reason, couldMove.next));
+    const isIntended = nodes.every(({ holder, drain }) => holder || drain !== null);
+    all.push((isIntended ? note : warn)('short of a standby', couldMove.reason, couldMove.next));
   }
   if (!main) all.push(...listWithdrawal(snapshot));
   return sortFindings(all);

@@ -93,6 +93,7 @@ export const buildMonitoredStatus = (
     phase: null,
     execution: null,
     paused: pause !== undefined,
+    away: null,
     last: null,
     remarks,
     level: remarks[0]?.level ?? 'calm',

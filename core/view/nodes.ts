@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
+import { findUnavailability, type DrainState } from '../failover/placement.ts';
 import { explainNotReady } from '../failover/standby.ts';
 import { formatBuild } from '../guard/builds.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
@@ -14,6 +15,8 @@ export interface NodeView {
   readonly id: NodeId;
   readonly holder: boolean;
   readonly quarantined: boolean;
+  /** Set while its machine is excluded. */
+  readonly drain: DrainState | null;
   readonly guard: 'alive' | 'silent' | 'never reported' | 'unknown';
   /** Its report, or null if that may be out of date. */
   readonly current: NodeReport | null;
@@ -75,13 +78,16 @@ const buildNodeView = (
   const quarantined = snapshot.quarantined.includes(id);
   const build = lease && reports[lease.holder]?.build;
   const silent = evaluated.guard === 'silent';
+  const unavailable = findUnavailability({ ...snapshot, config }, lease, id, { isDown: false });
+  const candidate = { config, node: id, report, head, build, silent, quarantined, unavailable };
   return {
     name,
     id,
     holder: id === lease?.holder,
     quarantined,
+    drain: snapshot.drains?.[id] ?? null,
     ...evaluated,
-    notReady: explainNotReady({ config, node: id, report, head, build, silent, quarantined }),
+    notReady: explainNotReady(candidate),
   };
 };
 

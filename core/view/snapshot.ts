@@ -3,6 +3,7 @@ import type { BatonError } from '../errors.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import type { Frozen } from '../failover/breaker.ts';
 import type { Pause } from '../failover/pause.ts';
+import type { PlacementFacts } from '../failover/placement.ts';
 import type { ReportSnapshot } from '../fleet/survey.ts';
 import type { ReportNotes } from '../guard/report-age.ts';
 import type { StoredHealth } from '../health/stored.ts';
@@ -13,7 +14,7 @@ import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 
 /** Everything that was read about one validator. Every view of it is built from this. */
-export interface ValidatorSnapshot {
+export interface ValidatorSnapshot extends PlacementFacts {
   readonly validator: ValidatorId;
   readonly config: ValidatorConfig | undefined;
   readonly lease: Lease | undefined;

@@ -8,6 +8,7 @@ import { listDutyFindings } from './duty-findings.ts';
 import { describeInactive, summarizeHealth } from './duty-health.ts';
 import { buildNodeViews } from './nodes.ts';
 import { describePendingRequest } from './pending-request.ts';
+import { findAway, type Away } from './preferred.ts';
 import {
   type Evaluation,
   type Level,
@@ -43,6 +44,8 @@ export interface ValidatorStatus extends Evaluation {
   /** The running execution, or else the last known one. */
   readonly execution: string | null;
   readonly paused: boolean;
+  /** Set if another node has a higher priority than the holder. */
+  readonly away: Away | null;
   /** The last failover that was settled. */
   readonly last: { readonly execution: string; readonly atMs: number } | null;
   /** Worst first. */
@@ -114,6 +117,7 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     phase: lease?.phase ?? null,
     execution: running[0] ?? snapshot.attempts[0]?.execution ?? last?.execution ?? null,
     paused: snapshot.pause !== undefined,
+    away: findAway(snapshot, nodes),
     last,
     remarks: findings,
     level: findings[0]?.level ?? 'calm',

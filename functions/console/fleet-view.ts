@@ -7,7 +7,7 @@ import type { FleetView } from '../../core/view/failover.ts';
 export const buildFleetView = (
   snapshots: readonly ValidatorSnapshot[],
   options: Pick<FleetView, 'atMs' | 'watchAlive' | 'dryRun'> &
-    Partial<Pick<FleetView, 'silentWatchers'>>,
+    Partial<Pick<FleetView, 'silentWatchers' | 'drains'>>,
   monitored: readonly MonitoredSnapshot[] = [],
 ): FleetView => {
   const rows = [
@@ -16,5 +16,5 @@ export const buildFleetView = (
   ];
   const frozen = snapshots[0]?.frozen?.sentence ?? null;
   const headline = `${fleetHeadline(rows)}${frozen === null ? '' : ' All failovers are stopped.'}`;
-  return { silentWatchers: [], ...options, frozen, rows, headline };
+  return { silentWatchers: [], drains: [], ...options, frozen, rows, headline };
 };

@@ -23,6 +23,7 @@ import {
   tag,
   relativeTime,
 } from './parts.ts';
+import { renderDrains } from './drains.ts';
 import { renderDutyCell, renderRowConditions } from './duty-health.ts';
 import { renderFinding, renderOutage } from './card.ts';
 import { lazyRenderThreshold, matchesWords, renderSearchForm } from './search-form.ts';
@@ -59,6 +60,7 @@ const getSearchText = (row: ValidatorStatus): string =>
     row.phase ?? '',
     row.paused ? 'paused' : '',
     row.waits ? 'waits' : '',
+    row.away ? 'away' : '',
   ]
     .join(' ')
     .toLowerCase();
@@ -155,7 +157,10 @@ const renderRow = (mode: Mode, row: ValidatorStatus, view: FleetView, hidden: bo
     <td role="cell">
       ${healthTag(row.health)}${row.paused && html` <span class="t dim"><i aria-hidden="true">‖</i>paused</span>`}
     </td>
-    <td role="cell"><span class="k">${signerLabel}: </span>${row.signer}</td>
+    <td role="cell">
+      <span class="k">${signerLabel}: </span
+      >${row.signer}${row.away && html`<small>away from ${row.away.preferred.name}</small>`}
+    </td>
     <td role="cell" ${waits === null && html` class="none"`}>
       ${waits ? html`${tag('▲', 'wait', waits.purpose)} ${command(waits.command)}` : html`<span class="dim">nothing</span>`}
     </td>
@@ -232,7 +237,7 @@ export const renderFleetBody = (mode: Mode, view: FleetView, filter: FleetFilter
     </p>`
   }
   ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
-  ${renderAttention(mode, view.rows)} ${renderTable(mode, view, filter)}`;
+  ${renderAttention(mode, view.rows)} ${renderDrains(view)} ${renderTable(mode, view, filter)}`;
 };
 
 export const getWorstLevel = (rows: readonly ValidatorStatus[]): Level =>

@@ -86,6 +86,7 @@ background:linear-gradient(var(--dim),var(--dim)) center/100% 1px no-repeat}
 .bt .card{background:var(--card);border:1px solid var(--line);border-left:4px solid var(--dim);border-radius:8px;padding:11px 14px;display:grid;
 gap:6px;align-content:start;
 overflow-wrap:anywhere;min-width:0}
+.bt progress{width:100%;accent-color:var(--link)}
 .bt .card.dim{color:inherit}
 .bt .card.bad{border-left-color:var(--bad)}
 .bt .card.warn{border-left-color:var(--warn)}

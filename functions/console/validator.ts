@@ -2,6 +2,7 @@ import { formatUtc } from '../../core/safety/time.ts';
 import { formatAttempt } from '../../core/view/attempt.ts';
 import { isDutyFinding } from '../../core/view/duty-findings.ts';
 import type { NodeView } from '../../core/view/nodes.ts';
+import { describeAway, returnCommand } from '../../core/view/preferred.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { renderDutyHealth } from './duty-health.ts';
@@ -30,7 +31,8 @@ const guardSigns: Readonly<Record<NodeView['guard'], readonly [sign: string, ton
   unknown: ['?', 'dim'],
 };
 
-const readyTag = ({ notReady, guard }: NodeView): Html => {
+const readyTag = ({ notReady, guard, drain }: NodeView): Html => {
+  if (drain !== null) return tag('‖', 'dim', drain);
   if (notReady !== null) {
     return html`${tag('✕', 'bad', 'not ready')} <span class="dim">${notReady}</span>`;
   }
@@ -185,9 +187,15 @@ const renderCommands = (view: ValidatorView): Html =>
 const renderDuties = ({ row, atMs }: ValidatorView): Html | null =>
   row.duty && renderDutyHealth(row.duty, atMs);
 
+const renderAway = ({ away, validator }: ValidatorStatus): Html | null =>
+  away &&
+  html`<p class="banner">
+    ${describeAway(away)} ${away.notReady === null && command(`${returnCommand} ${validator}`)}
+  </p>`;
+
 const renderProtected = (mode: Mode, view: ValidatorView): Html =>
   html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
-    ${renderFindings(mode, view.row)} ${renderSummary(mode, view.row)}
+    ${renderFindings(mode, view.row)} ${renderAway(view.row)} ${renderSummary(mode, view.row)}
     ${renderNodeTable(view.row.nodes)} ${renderDuties(view)}
     <div class="cols">
       <section aria-labelledby="bt-gates">

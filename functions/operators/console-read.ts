@@ -7,6 +7,7 @@ import { BatonError } from '../../core/errors.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
+import { readDrainViews } from '../queries/drain-views.ts';
 import { listMonitored, readMonitoredSnapshots } from '../queries/monitored.ts';
 import { readSnapshot, readSnapshots, readWatchers } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -46,17 +47,19 @@ export const readPage = async (
   const readMonitored = (validators: readonly ValidatorId[]) =>
     readMonitoredSnapshots(deps, { validators, concurrency: maxConcurrentValidators }, signal);
   if (request.page === 'fleet') {
-    const { all, watchAlive, silentWatchers } = await readSnapshots(
+    const snapshots = await readSnapshots(
       deps,
       { validators: fleet, concurrency: maxConcurrentValidators },
       signal,
     );
     const monitored = await readMonitored(await listMonitored(deps, fleet, signal));
+    const { all, watchAlive, silentWatchers } = snapshots;
     const view = buildFleetView(
       all,
       {
         watchAlive,
         silentWatchers,
+        drains: await readDrainViews(deps, { ...snapshots, monitored }, signal),
         atMs: clock.epochMs(),
         dryRun: settings.dryRun,
       },

@@ -1,5 +1,6 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { TableSafety } from '../../adapters/aws/table.ts';
+import { getExcludedNodes, type DrainRecord, type ExcludedNodes } from '../../core/drain/record.ts';
 import type { Attempt } from '../../core/failover/attempts.ts';
 import type { Frozen } from '../../core/failover/breaker.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
@@ -33,7 +34,13 @@ export interface FleetFacts {
   readonly silentWatchers: readonly string[];
   /** Null if they could not be read. */
   readonly notes: ReadonlyMap<string, SurveyNote> | null;
+  /** Null if it could not be read. No machine then counts as excluded. */
+  readonly drainRecord: DrainRecord | null;
+  readonly excluded: ExcludedNodes;
 }
+
+/** The maximum that the template allows, for a reader that does not know the stack's value. */
+export const maxWatchShards = 10;
 
 /** Six rounds, which allows for skew in the reader's clock. */
 const watchSilentMs = 30_000;
@@ -65,15 +72,17 @@ export const readFleetFacts = async (
   validators: readonly ValidatorId[],
   signal: AbortSignal,
 ): Promise<FleetFacts> => {
-  const [frozen, table, watchers, notes] = await Promise.all([
+  const [frozen, table, watchers, notes, drainRecord] = await Promise.all([
     readFreeze(sources, signal),
     sources.tableCheck.safety(signal),
     readWatchers(sources, signal),
     sources.records.journal
       .readSurvey(validators, signal)
       .catch(logAndReturn("Reading the survey's notes", null)),
+    sources.records.drains.read(signal).catch(logAndReturn('Reading the drained machines', null)),
   ]);
-  return { frozen, table, ...watchers, notes };
+  const excluded = drainRecord ? getExcludedNodes(drainRecord) : {};
+  return { frozen, table, ...watchers, notes, drainRecord, excluded };
 };
 
 /** An execution counts as running unless Step Functions reports that it has ended. */
@@ -133,6 +142,7 @@ export const buildSnapshot = async (
     ...reading,
     pause: reading.paused ? reading.pause : undefined,
     frozen: facts.frozen,
+    drains: facts.excluded,
     watchAlive: facts.watchAlive,
     restored: facts.table.next !== undefined,
     attempts,

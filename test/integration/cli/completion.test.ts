@@ -10,10 +10,14 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 /** test/infra/package tests completion in real shells. */
 
 const program = buildProgram();
+const names = {
+  validator: ['hub-1'],
+  node: ['amber', 'birch'],
+  machine: ['amber', 'birch', 'cedar'],
+  label: ['site=fra'],
+};
 const offered = (line: string): Promise<string[]> =>
-  listCompletions(program, line.split(' '), async (kind) =>
-    kind === 'node' ? ['amber', 'birch'] : ['hub-1'],
-  );
+  listCompletions(program, line.split(' '), async (kind) => names[kind]);
 
 test.each([
   ['st', 'status'],
@@ -24,12 +28,18 @@ test.each([
   ['--stack prod sta', 'status'],
   ['status --', '--all --watch --help'],
   ['--json status --w', '--watch'],
-  ['pause hub-1 --', '--reason --for --help'],
+  ['pause hub-1 --', '--label --all --reason --for --help'],
   ['pause hub-1 --for ', ''],
   ['status ', 'hub-1'],
   ['status hub-1 ', ''],
   ['failover hub-1 --to b', 'birch'],
   ['pause --reason why ', 'hub-1'],
+  ['drain ', 'amber birch cedar'],
+  ['drain birch ', 'amber cedar'],
+  ['drain amber --to c', 'cedar'],
+  ['drain --label ', 'site=fra'],
+  ['switchover --preferred ', 'hub-1'],
+  ['switchover hub-1 --to ', 'amber birch'],
   ['completion f', 'fish'],
   ['drill --chain ', 'ticker cometbft'],
   ['drill --scenario un', 'unfenceable'],
@@ -75,6 +85,10 @@ test('names come from validators.yaml, and only plain ones reach the shell', asy
   writeFileSync('validators.yaml', stringify(yaml()));
   expect(await listKnownNames('validator', [], options)).toEqual(['hub-1']);
   expect(await listKnownNames('node', ['hub-1'], options)).toEqual(['amber', 'birch']);
+  const nodes = [{ name: 'cedar', labels: { site: 'fra' } }];
+  writeFileSync('validators.yaml', stringify(yaml({ nodes })));
+  expect(await listKnownNames('machine', [], options)).toEqual(['cedar']);
+  expect(await listKnownNames('label', [], options)).toEqual(['site=fra']);
   writeFileSync('validators.yaml', stringify(yaml({ id: '$(date)' })));
   expect(await listKnownNames('validator', [], options)).toEqual([]);
 });

@@ -5,11 +5,13 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { examples } from '../../../cli/program/examples.ts';
-import { attemptId, executionName, nodeId } from '../../../core/safety/ids.ts';
+import { attemptId, batchId, executionName, nodeId } from '../../../core/safety/ids.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 import {
   client,
+  createTestContext,
   dir,
   enrolled,
   executions,
@@ -84,7 +86,8 @@ const interchange = JSON.stringify({
   ],
 });
 const withCedar = (item: Record<string, unknown>): void => {
-  const nodes = item['nodes'] as unknown[];
+  const nodes = item['nodes'] as object[];
+  nodes[0] = { ...nodes[0], labels: { site: 'fra' } };
   nodes.push({
     name: 'cedar',
     id: cedar,
@@ -115,10 +118,12 @@ const substitute = (typed: string): string => {
 const program = buildInertProgram();
 const findCommand = ([name]: readonly string[]) =>
   program.commands.find((command) => command.name() === name);
+/** These take either arguments or an option that selects. */
+const needsSelection = ['drain', 'switchover', 'pause', 'resume'];
 /** False for a command that is mentioned in prose without its required arguments. */
 const isComplete = (args: readonly string[]): boolean => {
   const command = findCommand(args);
-  if (!command) return false;
+  if (!command || (args.length === 1 && needsSelection.includes(command.name()))) return false;
   const needed = command.registeredArguments.filter(({ required }) => required).length;
   const options = command.options.filter(({ mandatory }) => mandatory).map(({ long }) => long);
   try {
@@ -206,8 +211,17 @@ const seedPendingApproval = async (purpose: 'approval' | 'attestation'): Promise
   set({ caller: alex });
 };
 
-/** Stores a planned move for `cancel`. */
+/** Stores a planned move or a drain for `cancel`. */
 const seedPlannedMove = async (name: string): Promise<void> => {
+  const id = batchId.safeParse(name).data;
+  if (id !== undefined) {
+    const drain = { id, kind: 'drain' as const, machines: [cedar], reason: 'Kernel.', moves: [] };
+    await createTestContext(createSilentOutput(() => undefined)).requests.request({
+      want: 'moves',
+      ...drain,
+    });
+    return;
+  }
   const move = {
     to: cedar,
     notBeforeMs: 1_900_000_000_000,
@@ -261,8 +275,9 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
     if (args[0] === 'gate') await seedActiveActive();
     if (args[0] === 'cancel') await seedPlannedMove(args[1] ?? '');
     if (args[0] === 'recover') set({ onSleep: async () => void (await cedarReports()) });
-    // `--watch` runs until it is interrupted.
-    if (args.includes('--watch')) set({ onSleep: async () => interruptNow() });
+    // `--watch` runs until it is interrupted, and so does a drain without Watch.
+    if (args.includes('--watch') || args[0] === 'drain')
+      set({ onSleep: async () => interruptNow() });
     const copy = args.includes('--recovery')
       ? ['--recovery-out', join(dir, `${(sequence += 1)}.age`)]
       : [];

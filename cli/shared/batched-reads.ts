@@ -1,0 +1,18 @@
+import { Approvals } from '../../adapters/aws/approvals.ts';
+import { BatchReads } from '../../adapters/aws/batch.ts';
+import { FenceTests } from '../../adapters/aws/fence-tests.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
+import { createRecords } from '../../adapters/aws/records.ts';
+import type { Context } from './context.ts';
+
+/** For commands that read the items of many validators. */
+export const withBatchedReads = (context: Context): Context => {
+  const table = { ...context.table, batch: new BatchReads(context.table) };
+  return {
+    ...context,
+    records: createRecords(table),
+    lease: new LeaseStore(table),
+    approvals: new Approvals(table),
+    fenceTests: new FenceTests(table),
+  };
+};

@@ -1,0 +1,403 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+import { RouteMissing } from '../../../adapters/aws/approvals-endpoint.ts';
+import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import { drain } from '../../../cli/drain/drain.ts';
+import { createSilentOutput } from '../../../cli/drill/enrol.ts';
+import type { Context } from '../../../cli/shared/context.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { operatorRequest } from '../../../core/failover/request.ts';
+import type { NodeId } from '../../../core/safety/ids.ts';
+import { parseBody } from '../../../functions/middleware/http.ts';
+import {
+  baton,
+  batonTable,
+  batonText,
+  createTestContext,
+  expectError,
+  hub,
+  interruptNow,
+  printedJson,
+  records,
+  set,
+  started,
+  text,
+  useCli,
+} from '../../support/cli-harness.ts';
+import { amber, birch, cedar, makeReport, robin } from '../../support/core.ts';
+import {
+  endList,
+  failMove,
+  finishList,
+  hubs,
+  onEachPoll,
+  putLease,
+  putValidator,
+  readLatestList,
+  requestApproval,
+  settleMoves,
+  startAllWaves,
+} from '../../support/drain-harness.ts';
+
+/** `baton drain` against a table. The tests write what Watch and the executions would. */
+
+useCli();
+
+beforeEach(async () => {
+  for (const id of hubs) await putValidator(id);
+  onEachPoll();
+});
+
+const expectNothingChanged = async (): Promise<void> => {
+  expect(await records().drains.read()).toMatchObject({ drains: [], exclusions: [] });
+  expect(started).toEqual([]);
+};
+
+describe('the plan', () => {
+  test('--dry-run shows the moves, the waves and the approvers, and changes nothing', async () => {
+    expect(await batonText('drain', 'amber', '--dry-run')).toBe(0);
+    expect(text).toMatchInlineSnapshot(`
+      "Drain amber (i-0a11ce0000000001): 3 moves in 2 waves.
+        WAVE  VALIDATOR  FROM   TO
+        1     hub-1      amber  birch
+        2     hub-2      amber  birch
+        2     hub-3      amber  birch
+      One approval covers the whole list. It needs 1 of role/approver. You cannot approve your own request.
+      A validator can miss a duty while it moves.
+      Baton stops choosing amber for any validator until you undo the drain.
+      Nothing was changed.
+      "
+    `);
+    await expectNothingChanged();
+  });
+
+  test('without a confirmation nothing is requested', async () => {
+    expect(await baton('drain', 'amber')).toBe(4);
+    expectError({ reason: 'NotConfirmed' });
+    await expectNothingChanged();
+  });
+
+  test('the request holds exactly the moves that were shown, and the reason', async () => {
+    set({ onConfirm: async () => true });
+    expect(
+      await baton(
+        'drain',
+        '--label',
+        'site=fra',
+        '--to',
+        'cedar',
+        '--reason',
+        'Kernel',
+        '--no-wait',
+      ),
+    ).toBe(0);
+    expect(printedJson).toMatchObject({ state: 'moving', safeToReboot: false, attached: false });
+    expect((await readLatestList()).batch).toMatchObject({
+      requester: robin,
+      reason: 'Kernel',
+      machines: [amber],
+      moves: hubs.map((validator) => ({ validator, from: amber, to: cedar })),
+    });
+  });
+
+  test('a move that became outdated during the question is not requested', async () => {
+    set({ onConfirm: () => putLease('hub-2', { holder: cedar }).then(() => true) });
+    expect(await baton('drain', 'amber')).toBe(4);
+    expectError({ code: 'PlanChanged' });
+    await expectNothingChanged();
+  });
+
+  test('it names what is in the way, and who is left without a standby', async () => {
+    await baton('pause', 'hub-2', '--reason', 'Audit');
+    await putValidator('hub-3', (config) => ({ ...config, nodes: config.nodes.slice(0, 2) }));
+    expect(await batonText('drain', 'amber', '--dry-run')).toBe(6);
+    expect(text).toContain('2 moves in 2 waves');
+    expect(text).toContain('Without a standby until then: hub-3.');
+    expect(text).toContain('hub-2 is paused by robin: Audit.\n    next: baton resume hub-2');
+  });
+
+  test('an active-active validator is in the way only if no other member signs', async () => {
+    await putValidator('pool', (config) => ({ ...config, custody: 'gate' }));
+    expect(await baton('drain', 'amber', '--dry-run')).toBe(0);
+    expect(await baton('drain', 'amber', 'birch', 'cedar', '--dry-run')).toBe(6);
+    expect(printedJson['obstacles']).toContainEqual(
+      expect.objectContaining({ validator: 'pool', code: 'ActiveActive' }),
+    );
+  });
+
+  test('a validator that cannot be read is in the way, and the others still move', async () => {
+    await putItem(batonTable(), itemKeys.lease(hub), { term: 'x' }, null);
+    expect(await baton('drain', 'amber', '--dry-run')).toBe(6);
+    expect(printedJson).toMatchObject({
+      moves: [{ validator: 'hub-2' }, { validator: 'hub-3' }],
+      obstacles: [{ code: 'Unreadable', validator: 'hub-1' }],
+    });
+  });
+
+  test.each([
+    [{ ApprovalRequired: 'false' }, 'No approval is needed: the moves start at once.'],
+    [{ ApprovalRequired: 'true' }, 'You cannot approve your own request.'],
+    [{ ApprovalRequired: 'true', SingleOperator: 'true' }, 'You may approve it yourself.'],
+    [{ DryRun: 'true' }, 'The stack has DryRun=true, so nothing will move.'],
+  ])('in mode auto with %j it says "%s"', async (parameters, expected) => {
+    for (const id of hubs) {
+      await putValidator(id, (config) => ({
+        ...config,
+        policy: { ...config.policy, mode: 'auto' },
+      }));
+    }
+    set({ stack: { parameters: async () => parameters } });
+    await batonText('drain', 'amber', '--dry-run');
+    expect(text).toContain(expected);
+  });
+
+  test('it shows the duties that each move may miss', async () => {
+    const context = createTestContext(createSilentOutput(() => undefined));
+    const describeMissedDuties = async () => 'The move may miss 1 attestation.';
+    const { lines } = await drain(
+      { ...context, chains: { ...context.chains, describeMissedDuties } },
+      ['amber'],
+      { reason: 'Kernel', dryRun: true, wait: true },
+    );
+    expect(lines.filter((line) => line.includes('may miss 1 attestation'))).toHaveLength(3);
+  });
+});
+
+describe('following', () => {
+  test('it prints the command of the approver and each move, and ends with safe to reboot', async () => {
+    onEachPoll(
+      requestApproval,
+      () => settleMoves(1),
+      startAllWaves,
+      settleMoves,
+      () => endList('safe'),
+    );
+    expect(await batonText('drain', 'amber', '--yes')).toBe(0);
+    const { id } = (await readLatestList()).drain;
+    expect(text.slice(text.indexOf('Started')).replaceAll(id, 'ID')).toMatchInlineSnapshot(`
+      "Started the drain of amber (ID).
+      Ctrl-C or a closed terminal stops nothing. To follow it again: baton drain amber. To stop it: baton cancel ID
+      Waiting for approval. Answer by 2023-11-14 22:23:20 UTC, 10 min from now.
+        an approver types: baton approve hub-1 --plan ffffffffffff
+        hub-1 signs on birch.
+      Wave 2 of 2: moving 2 validators.
+        hub-2 signs on birch.
+        hub-3 signs on birch.
+      Checking that no validator depends on what is drained…
+      amber is safe to reboot. 3 of 3 validators moved.
+        afterwards: baton drain amber --undo
+      "
+    `);
+  });
+
+  test('a failed move ends with the cause, what is left and exit code 6', async () => {
+    onEachPoll(async () => {
+      await failMove(0, 'birch is not ready: its guard is silent.', 'baton doctor hub-1');
+      await endList('stopped', 'The move of hub-1 failed.');
+    });
+    expect(await batonText('drain', 'amber', '--yes')).toBe(6);
+    expect(text.slice(text.indexOf('  hub-1 did not'))).toMatchInlineSnapshot(`
+      "  hub-1 did not move to birch: birch is not ready: its guard is silent.
+      amber is NOT safe to reboot. 0 of 3 validators moved.
+        The drain stopped: The move of hub-1 failed.
+          next: baton doctor hub-1
+        Still to move: hub-1, hub-2, hub-3.
+      To plan what is left: baton drain amber
+      To give up: baton drain amber --undo
+      "
+    `);
+  });
+
+  test('after a failure it waits for the other moves of the wave', async () => {
+    const failSecond = async (): Promise<void> => {
+      await startAllWaves();
+      await settleMoves(1);
+      await failMove(1, 'It failed.', 'baton status');
+      await endList('stopped');
+    };
+    onEachPoll(failSecond, settleMoves);
+    expect(await batonText('drain', 'amber', '--yes')).toBe(6);
+    expect(text).toContain('hub-3 signs on birch.');
+  });
+
+  test('Ctrl-C stops nothing, and the same command attaches without a question', async () => {
+    onEachPoll(interruptNow);
+    expect(await batonText('drain', 'amber', '--yes')).toBe(6);
+    expect(text).toContain('It continues without this command.\namber is not safe to reboot yet.');
+    const { drain: running } = await readLatestList();
+    expect(running.end).toBeUndefined();
+
+    expect(await baton('drain', amber, '--no-wait')).toBe(0);
+    expect(printedJson).toMatchObject({ id: running.id, attached: true, safeToReboot: false });
+    expect(started).toHaveLength(1);
+  });
+
+  test('an attached command follows the drain to its end', async () => {
+    await baton('drain', 'amber', '--yes', '--no-wait');
+    onEachPoll(finishList);
+    expect(await baton('drain', 'amber')).toBe(0);
+    expect(printedJson).toMatchObject({ state: 'safe', attached: true, safeToReboot: true });
+  });
+
+  test('a second run plans what is left, and avoids a target that has died', async () => {
+    await baton('drain', 'amber', '--yes', '--no-wait');
+    await settleMoves(1);
+    await endList('stopped');
+    let sequence = 10;
+    set({
+      onSleep: async () => {
+        sequence += 1;
+        for (const validator of hubs) {
+          await records().writeReport(
+            makeReport({ validator, node: cedar, signing: false, sequence }),
+          );
+        }
+      },
+    });
+    expect(await baton('drain', 'amber', '--dry-run')).toBe(0);
+    expect(printedJson['moves']).toMatchObject([
+      { validator: 'hub-2', to: cedar },
+      { validator: 'hub-3', to: cedar },
+    ]);
+  });
+
+  test('a machine that is already safe needs no new drain, unless a validator signs there again', async () => {
+    await baton('drain', 'amber', '--yes', '--no-wait');
+    await finishList();
+    expect(await baton('drain', 'amber')).toBe(0);
+    expect(printedJson).toMatchObject({ safeToReboot: true });
+
+    await putValidator('hub-4');
+    expect(await baton('drain', 'amber', '--dry-run')).toBe(0);
+    expect(printedJson).toMatchObject({ safeToReboot: false, moves: [{ validator: 'hub-4' }] });
+  });
+
+  test('a drain that is undone right after its end is not reported as safe', async () => {
+    onEachPoll(async () => {
+      await finishList();
+      await records().drains.update((record) => ({ ...record, exclusions: [] }));
+    });
+    expect(await baton('drain', 'amber', '--yes')).toBe(6);
+    expect(printedJson).toMatchObject({ safeToReboot: false, obstacles: [{ code: 'Undone' }] });
+  });
+
+  test('it says when Watch is not running', async () => {
+    onEachPoll(...Array.from({ length: 10 }, () => () => undefined), interruptNow);
+    await batonText('drain', 'cedar', '--yes');
+    expect(text).toContain('! Watch is not running');
+  });
+});
+
+describe('--undo and cancel', () => {
+  test('--undo ends the exclusion, moves nothing, and says how to return', async () => {
+    await baton('drain', 'amber', '--yes', '--no-wait');
+    await settleMoves(1);
+    expect(await batonText('drain', 'amber', '--undo')).toBe(0);
+    expect(text).toMatchInlineSnapshot(`
+      "amber can take validators again. Nothing moves back by itself.
+      The drain of amber starts no further move. Moves under way finish.
+      Away from their preferred node: hub-1.
+        next: baton switchover --preferred
+      "
+    `);
+    expect(await records().drains.readExcluded()).toEqual({});
+    expect(started).toHaveLength(1);
+
+    expect(await baton('drain', 'amber', '--undo')).toBe(0);
+    expect(printedJson).toEqual({ undone: [], cancelled: [], away: ['hub-1'] });
+  });
+
+  test('without priorities --undo lists the switchovers', async () => {
+    await putValidator('hub-1', (config) => ({
+      ...config,
+      nodes: config.nodes.map(({ priority: _, ...node }) => node),
+    }));
+    await baton('drain', 'amber', '--yes', '--no-wait');
+    await finishList();
+    await batonText('drain', 'amber', '--undo');
+    expect(text).toContain('  baton switchover hub-1 --to amber\n');
+    expect(text).toContain('Away from their preferred node: hub-2, hub-3.');
+  });
+
+  test('--undo accepts a machine that no validator lists any more', async () => {
+    await baton('drain', 'cedar', '--yes', '--no-wait');
+    for (const id of hubs) {
+      await putValidator(id, (config) => ({ ...config, nodes: config.nodes.slice(0, 2) }));
+    }
+    expect(await baton('drain', 'cedar', '--undo')).toBe(0);
+    expect(await records().drains.readExcluded()).toEqual({});
+  });
+
+  test.each(['its id', 'one of its executions'])(
+    'cancel stops a drain by %s, and keeps the exclusion',
+    async (way) => {
+      await baton('drain', 'amber', '--yes', '--no-wait');
+      await requestApproval();
+      const { id } = (await readLatestList()).drain;
+      expect(await baton('cancel', way === 'its id' ? id : String(started[0]))).toBe(0);
+      expect(printedJson).toEqual({ id, kind: 'drain', cancelled: true, by: robin, underWay: [] });
+      expect(await records().batches.readEnd(id)).toMatchObject({ state: 'cancelled' });
+      expect(await records().drains.readExcluded()).toEqual({ [amber]: 'draining' });
+    },
+  );
+
+  test('cancel refuses a list that has ended, and one that does not exist', async () => {
+    await baton('drain', 'amber', '--yes', '--no-wait');
+    await finishList();
+    expect(await baton('cancel', (await readLatestList()).drain.id)).toBe(4);
+    expect(await baton('cancel', '0123456789ab')).toBe(2);
+    expectError({ code: 'MoveUnknown' });
+  });
+});
+
+describe('bad input', () => {
+  test.each([
+    [[], 'no machine was given', 'baton drain MACHINE'],
+    [['ambre'], 'no node has the name or id "ambre"', 'Did you mean amber?'],
+    [['--label', 'site=fr'], 'no node has the label site=fr', 'Did you mean site=fra?'],
+    [['--label', 'fra'], 'expected one KEY=VALUE', '--label site=fra'],
+    [['amber', '--to', 'amber'], 'which is to be drained', 'leave --to out'],
+    [['amber', '--to', 'brich'], '"brich"', 'Did you mean birch?'],
+    [['ambre', '--undo'], '"ambre"', 'Did you mean amber?'],
+  ])('drain %j', async (args, message, fix) => {
+    expect(await baton('drain', ...args, '--yes')).toBe(2);
+    expectError({ message: expect.stringContaining(message), fix: expect.stringContaining(fix) });
+    await expectNothingChanged();
+  });
+
+  test('a name of two machines is refused, and its id is accepted', async () => {
+    const other = 'i-0ffff000000000009' as NodeId;
+    await putValidator('far', (config) => ({
+      ...config,
+      nodes: config.nodes.map((node) => (node.id === birch ? { ...node, id: other } : node)),
+    }));
+    expect(await baton('drain', 'birch', '--yes')).toBe(2);
+    expectError({ message: expect.stringContaining('birch is the name of 2 machines') });
+    expect(await baton('drain', other, '--dry-run')).toBe(0);
+  });
+});
+
+describe('an older stack', () => {
+  const withoutLists = operatorRequest.options[1];
+  const stacks: Record<string, Context['requests']['request']> = {
+    'has no route': () => Promise.reject(new RouteMissing('InputInvalid', '404', { fix: '' })),
+    'does not know the request': async (request) => {
+      parseBody({ body: JSON.stringify(request) }, withoutLists);
+      return { by: robin };
+    },
+    'allows only a short body': () =>
+      Promise.reject(new BatonError('InputInvalid', 'too long', { field: 'body', fix: '' })),
+  };
+
+  test.each(Object.entries(stacks))('that %s must be upgraded', async (_, request) => {
+    const context = {
+      ...createTestContext(createSilentOutput(() => undefined)),
+      requests: { request },
+    };
+    await expect(
+      drain(context, ['amber'], { reason: 'Kernel', yes: true, wait: true }),
+    ).rejects.toMatchObject({
+      reason: 'UpgradeRequired',
+      fix: expect.stringContaining('baton upgrade'),
+    });
+  });
+});
