@@ -577,3 +577,13 @@ describe('a retry', () => {
     expect(decide(observe({ attempts: [attempt] })).actions).toMatchObject([{ replaces }]);
   });
 });
+
+test.each<[string, Partial<Observed>, Reason]>([
+  ['is older than the move', { nowMs: epochMs(endMs + 19_999) }, 'JustMoved'],
+  ['has outlasted its window', { nowMs: epochMs(endMs + 20_000) }, 'Failover'],
+  ['is about a new outage', { nowMs: epochMs(endMs + 9_000), beganMs: endMs + 1 }, 'Failover'],
+])('after a settled move, a failing verdict that %s', (_, changes, reason) => {
+  const lease = makeLease({ term: t(2), holder: birch, claim: first });
+  const history = [{ execution: first, atMs: endMs }];
+  expect(decide(observe({ lease, history, ...changes })).reason).toBe(reason);
+});

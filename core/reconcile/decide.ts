@@ -71,6 +71,7 @@ export type Reason =
   | 'Denied'
   | 'DryRun'
   | 'BackingOff'
+  | 'JustMoved'
   | 'Failover'
   | 'Retry'
   | 'FinishTerm'
@@ -141,6 +142,16 @@ const holdsSlot = (attempt: Attempt, lease: Lease): boolean =>
   attempt.execution !== lease.claim &&
   (attempt.end?.name !== 'Refused' || attempt.move !== undefined);
 
+/**
+ * True while the verdict still counts duties that the previous holder missed. An execution would only
+ * be refused for the cool-down, and page operators about a validator that signs.
+ */
+const predatesMove = ({ config, history, beganMs, nowMs }: Observed, lease: Lease): boolean => {
+  const settledMs = history.find(({ execution }) => execution === lease.claim)?.atMs ?? -Infinity;
+  const windowMs = config.policy.verdict.window * config.timing.probeMs;
+  return lease.phase === 'HELD' && beganMs < settledMs && Math.abs(nowMs - settledMs) < windowMs;
+};
+
 const decideStart = (observed: Observed, lease: Lease): Decision => {
   const { verdict, episode, beganMs, attempts, nowMs } = observed;
   const { term, phase, claim } = lease;
@@ -185,7 +196,10 @@ const decideExecution = (observed: Observed): Decision => {
   if (withdrawal) return withdrawal;
   if (idle) return idle;
   if (running.length > 0) return wait('Running', `Waiting for ${running.join(' and ')}.`);
-  return paused ? wait('Paused', 'The validator is paused.') : decideStart(observed, lease);
+  if (paused) return wait('Paused', 'The validator is paused.');
+  return predatesMove(observed, lease)
+    ? wait('JustMoved', 'The new holder was seen signing, and the verdict is older than that.')
+    : decideStart(observed, lease);
 };
 
 export const decide = (observed: Observed): Decision => {

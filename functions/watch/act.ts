@@ -9,7 +9,7 @@ import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { startAutomaticFailover } from './hourly-limit.ts';
-import { findMovingIncident, findOrOpenIncident } from './open-incident.ts';
+import { findOrOpenIncident } from './open-incident.ts';
 import { pageOperators } from './page-operators.ts';
 import type { WatchDeps, WatchState } from './watch-state.ts';
 
@@ -87,11 +87,7 @@ const startExecution = async (
     const release = { execution: replaces, calls: false, nowMs };
     await deps.limits.releaseSlot(chainLabel(config.chain), release, signal);
   }
-  const [lost, left] = await Promise.all([
-    findOrOpenIncident(deps, { observed, vantage }, signal),
-    findMovingIncident(deps, observed, signal),
-  ]);
-  const incident = lost ?? left;
+  const incident = await findOrOpenIncident(deps, { observed, vantage }, signal);
   const result = await startAutomaticFailover(deps, { config, name, cause, incident }, signal);
   if (result === 'started') return { requested: name, started: name };
   if (result === 'before') return { requested: name };

@@ -15,7 +15,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { isResponseOverdue } from '../../core/watch/holder-health.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { isStillLost, readIncident } from '../queries/incident.ts';
+import { isStillLost } from '../queries/incident.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
 
 /** Finds out whether a validator that is down has lost its whole machine, and records that. */
@@ -163,21 +163,4 @@ export const findOrOpenIncident = async (
     logAndReturn(`Checking whether the machine of ${config.id} is lost`, undefined),
   );
   return found && findMember(found, config.id)?.term === lease.term ? found : undefined;
-};
-
-/**
- * The open incident that has just moved this validator. Its verdict lags behind that move, and Watch
- * may start one more execution, which Assess refuses. Those of a whole machine must not use up the
- * hourly limit. If the new holder does fail, Assess counts that failover by itself.
- */
-export const findMovingIncident = async (
-  deps: OpenDeps,
-  { config, lease }: Observed,
-  signal: AbortSignal,
-): Promise<Incident | undefined> => {
-  const others = config.nodes.filter(({ id }) => id !== lease?.holder);
-  const incidents = await Promise.all(
-    others.map(({ id }) => readIncident(deps, config, id, signal)),
-  ).catch(logAndReturn(`Reading whether ${config.id} has left a lost machine`, []));
-  return incidents.find((incident) => incident && incident.closedMs === undefined);
 };
