@@ -1826,7 +1826,17 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, quarantine#*, fence#*, fleet, pause#*, breaker#*, watch#* ]
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - quarantine#*
+                      - fence#*
+                      - fleet
+                      - pause#*
+                      - breaker#*
+                      - watch#*
+                      - history#*#attempts
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: CallGuards
                 Effect: Allow

@@ -11,7 +11,6 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
-import type { Neighbour } from './neighbours.ts';
 import {
   decidePowerOn,
   maxPowerOnTries,
@@ -28,17 +27,14 @@ const moved: PowerOnInput = {
   lease: makeLease({ holder: birch, term: t(2) }),
   report: makeReport({ writer }),
   neighbours: [],
+  fencedNext: [],
   hasUncontrolledSigner: false,
   isSuspended: false,
   nowMs: 20_000,
 };
 const fenced = fencing({ phase: 'FENCED', evidence: proof({ atMs: 15_000 }) });
 const other = makeConfig({ id: 'hub-2' });
-const beside = (lease: Lease, change: Partial<Neighbour> = {}): Partial<PowerOnInput> => ({
-  neighbours: [
-    { config: other, node: amber, lease, report: undefined, verdict: undefined, ...change },
-  ],
-});
+const beside = (lease: Lease): Partial<PowerOnInput> => ({ neighbours: [{ node: amber, lease }] });
 const startedByOther = (isDone: boolean): Partial<PowerOnInput> => ({
   shared: {
     version: 3,
@@ -49,7 +45,7 @@ const startedByOther = (isDone: boolean): Partial<PowerOnInput> => ({
     start: { validator: other.id, atMs: 10_000, isDone },
   },
 });
-const failing = beside(makeLease(), { verdict: 'failing' });
+const failing = { fencedNext: [other.id] };
 
 test.each<[string, Partial<PowerOnInput>, string]>([
   ['the key has moved on', {}, 'start'],
@@ -64,11 +60,6 @@ test.each<[string, Partial<PowerOnInput>, string]>([
   ['a neighbour fails there, and has not taken its term yet', failing, 'wait'],
   ['that failover has not begun after two minutes', { ...failing, nowMs: 120_000 }, 'start'],
   ['a neighbour there has missed no duty', beside(makeLease()), 'start'],
-  [
-    'a failing neighbour is only watched',
-    beside(makeLease(), { verdict: 'failing', config: makeConfig({ policy: { mode: 'watch' } }) }),
-    'start',
-  ],
   ['a neighbour is powering it on', startedByOther(false), 'wait'],
   ['that neighbour has not succeeded', { ...startedByOther(false), nowMs: 40_000 }, 'start'],
   ['a neighbour has powered it on', startedByOther(true), 'close'],

@@ -3,7 +3,7 @@ import { term, type NodeId } from '../safety/ids.ts';
 import { isEnded, type Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Neighbour } from './neighbours.ts';
-import { isFenceExpected, type SharedPower } from './shared-power.ts';
+import type { SharedPower } from './shared-power.ts';
 
 /**
  * When Baton powers a fenced machine on again (`policy.powerOn`). This does not undo a fence: a
@@ -42,7 +42,9 @@ export interface PowerOnInput {
   readonly cut: PowerCut;
   readonly lease: Lease;
   readonly report: NodeReport | undefined;
-  readonly neighbours: readonly Neighbour[];
+  readonly neighbours: readonly Pick<Neighbour, 'node' | 'lease'>[];
+  /** The neighbours that are down there, and whose failovers nothing has stopped. */
+  readonly fencedNext: readonly string[];
   /** The latest order to the switch, if other validators share it. */
   readonly shared?: SharedPower | undefined;
   /** A guard on the machine has reported that it does not control all that its unit launches. */
@@ -89,9 +91,9 @@ export const decidePowerOn = (input: PowerOnInput): PowerOnDecision => {
   if (fenced) {
     return { action: 'wait', reason: `the fence of ${fenced.lease?.validator} needs it to be off` };
   }
-  const next = input.neighbours.find(isFenceExpected);
-  if (next && input.nowMs - cut.atMs < neighbourGraceMs) {
-    return { action: 'wait', reason: `${next.config.id} is about to be fenced there too` };
+  const next = input.fencedNext;
+  if (next.length > 0 && input.nowMs - cut.atMs < neighbourGraceMs) {
+    return { action: 'wait', reason: `the failover of ${next.join(', ')} is about to need it off` };
   }
   const isReleaseDue =
     lease.phase === 'FENCED' &&

@@ -8,8 +8,13 @@ import { BatonError } from '../../core/errors.ts';
 import { hasOwnKeyThere, type Neighbour } from '../../core/failover/neighbours.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { decidePowerOn, onPowerOnResult } from '../../core/failover/power-on.ts';
-import { getSwitchKey, type SharedPower } from '../../core/failover/shared-power.ts';
+import {
+  getSwitchKey,
+  isFenceExpected,
+  type SharedPower,
+} from '../../core/failover/shared-power.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
+import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
@@ -31,6 +36,23 @@ const hasFailedStop = async (
 ): Promise<boolean> => {
   const cut = await records.machines.readCut(config.id, node, signal);
   return cut?.hasStopFailed === true && cut.writer === report?.writer;
+};
+
+/** A neighbour that is paused, or whose failover was refused or denied, needs the machine back. */
+const isFencedNext = async (
+  { records, clock }: Pick<Deps, 'records' | 'clock'>,
+  neighbour: Neighbour,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const { config } = neighbour;
+  if (!isFenceExpected(neighbour)) return false;
+  const [pause, [latest], outage] = await Promise.all([
+    records.readPause(config.id, signal),
+    records.journal.readAttempts(config.id, signal),
+    records.journal.readOutage(config.id, homeVantage, signal),
+  ]);
+  const hasEnded = (latest?.end?.atMs ?? -Infinity) >= (outage?.beganMs ?? Infinity);
+  return !hasEnded && getActivePause(pause, clock.epochMs()) === undefined;
 };
 
 /**
@@ -63,9 +85,10 @@ export const restorePower = async (
     guards.map((guard) => records.readClient(guard.config.id, guard.node, signal)),
   );
   const switchKey = getSwitchKey(node, power);
-  const [shared, failedStops] = await Promise.all([
+  const [shared, failedStops, areNext] = await Promise.all([
     neighbours.length > 0 ? records.machines.readSharedPower(switchKey, signal) : undefined,
     Promise.all(neighbours.map((neighbour) => hasFailedStop(deps, neighbour, signal))),
+    Promise.all(neighbours.map((neighbour) => isFencedNext(deps, neighbour, signal))),
   ]);
   const hasUncontrolledSigner =
     neighbours.some(hasOwnKeyThere) ||
@@ -79,6 +102,7 @@ export const restorePower = async (
     lease,
     report,
     neighbours,
+    fencedNext: neighbours.filter((_, index) => areNext[index]).map((other) => other.config.id),
     shared,
     hasUncontrolledSigner,
     isSuspended,

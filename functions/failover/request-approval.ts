@@ -129,6 +129,7 @@ const buildRecord = async (
   const description = listed
     ? describeBatch(listed.batch, {
         maxLength: maxSentenceLength,
+        validator: plan.validator,
         warning: powerOff?.warning ?? describeNeighbours(config, plan),
       })
     : describeRequest(config, input, missed);

@@ -114,6 +114,7 @@ export const fencing = {
         'pause#*',
         'breaker#*',
         'watch#*',
+        'history#*#attempts',
       ]),
       wakeGuards,
       putItems('Quarantine', ['quarantine#*']),

@@ -1,8 +1,9 @@
 import { itemKeys } from '../../../adapters/aws/items.ts';
 import type { OnCall } from '../../safety/sim/clients.ts';
+import { listHolders, startFleet } from '../../safety/sim/fleet.ts';
 import { Neighbour, neighbourId } from '../../safety/sim/neighbour.ts';
 import { advance, startUnattended } from '../../safety/sim/unattended.ts';
-import { amber } from '../../support/core.ts';
+import { amber, birch } from '../../support/core.ts';
 import { storeItem } from './operators.ts';
 
 /**
@@ -16,10 +17,21 @@ export const recordSharedMachineCalls = async (onCall: OnCall): Promise<void> =>
   world.injectFault(amber, 'killNode', 1e9);
   await advance(world, 75_000);
   world.injectFault(amber, 'crash', 0);
-  await advance(world, 120_000);
+  // The neighbour never fails over, and the machine stays off for it for two minutes.
+  await advance(world, 200_000);
   // The survey records the sharing for the neighbour too.
   storeItem(world, itemKeys.fleet(), { validators: [world.config.id, neighbourId] });
   void world.lambda.invoke('Survey', {}, undefined);
   await advance(world, 2_000);
+  world.scheduler.end();
+};
+
+/** A machine with two validators is lost while their standby is away, and is approved once it is back. */
+export const recordLostMachineCalls = async (onCall: OnCall): Promise<void> => {
+  const world = await startFleet({ validators: 2, approveAfterMs: 5_000, onCall });
+  world.injectFault(birch, 'freeze', 25_000);
+  world.injectFault(amber, 'crash', 0);
+  await advance(world, 90_000, () => !listHolders(world).includes('amber'));
+  await advance(world, 15_000);
   world.scheduler.end();
 };

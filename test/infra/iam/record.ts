@@ -16,7 +16,7 @@ import { recordDrainCalls } from './drain.ts';
 import { recordFenceCalls } from './fences.ts';
 import { recordOperatorCalls, storeItem } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
-import { recordSharedMachineCalls } from './power.ts';
+import { recordLostMachineCalls, recordSharedMachineCalls } from './power.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
 import { recordSlackCalls } from './slack.ts';
@@ -116,6 +116,8 @@ const selectStacks = ({ home, away }: Stacks, call: Call): readonly Stack[] => {
   // It also drives the drains, which alone need these.
   const isDrainCall = ['ListExecutions', 'DescribeTable'].includes(call.action);
   if (isDrainCall || /"(config##drains|batch#|survey#|table")/.test(key)) return [home];
+  // Every vantage may record a lost machine.
+  if (key.startsWith('["watch##machine') && call.action === 'PutItem') return [home, away];
   if (/#(home|away)"/.test(key)) return [key.includes('#away"') ? away : home];
   return [home, away];
 };
@@ -437,6 +439,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordVantageCalls(recorder.onCall);
   await recordFenceCalls(recorder.onCall);
   await recordSharedMachineCalls(recorder.onCall);
+  await recordLostMachineCalls(recorder.onCall);
   await recordReservation(recorder.onCall);
   recorder.addServices();
   return recorder;

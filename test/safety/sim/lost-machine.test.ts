@@ -7,7 +7,10 @@ import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { itemKeys } from '../../../adapters/aws/items.ts';
 import { alex, amber, birch, sam } from '../../support/core.ts';
 import type { Call } from './clients.ts';
-import { listHolders, startFleet, type FleetOptions } from './fleet.ts';
+import type { HostFault } from './faults.ts';
+import { getMachineId, listHolders, startFleet, type FleetOptions } from './fleet.ts';
+import { injectHostFault } from './host-faults.ts';
+import type { Machine } from './machine.ts';
 import { advance } from './unattended.ts';
 import type { World } from './world.ts';
 
@@ -56,7 +59,7 @@ const start = async (options: FleetOptions) => {
     listWaiting,
     listPages: () => listNotices().filter(({ kind, isOver }) => kind !== 'answered' && !isOver),
     listResolved: () => listNotices().filter(({ kind, isOver }) => kind === 'trouble' && isOver),
-    loseUntilWaiting: async (count: number, fault: 'crash' | 'freeze' = 'crash', lengthMs = 0) => {
+    loseUntilWaiting: async (count: number, fault: HostFault = 'crash', lengthMs = 0) => {
       world.injectFault(amber, fault, lengthMs);
       await advance(world, 10_000);
       for (let second = 0; second < 60 && listWaiting().length < count; second += 1) {
@@ -223,6 +226,61 @@ test('validators in mode auto do not wait, and one in mode watch stays', async (
   expect(listPages()).toMatchObject([
     { message: expect.stringContaining('also stops hub-4') as string },
   ]);
+});
+
+describe('the machine is powered on', () => {
+  const policy = { powerOn: true };
+
+  test('without waiting for a validator whose failover was refused', async () => {
+    const nodes = (index: number): string[] => ['amber', index === 0 ? 'birch' : 'cedar'];
+    const { world, orders } = await start({ validators: 2, mode: 'auto', policy, nodes });
+    world.injectFault(getMachineId('cedar'), 'crash', 0);
+    world.injectFault(amber, 'crash', 0);
+    await advance(world, 110_000, () => orders.includes('StartInstances stopped'));
+    expect([listHolders(world), orders.at(-1)]).toEqual([
+      ['birch', 'amber'],
+      'StartInstances stopped',
+    ]);
+  });
+
+  test('only after a validator that was found down later has its proof', async () => {
+    const configure: FleetOptions['configure'] = (entry, index) => {
+      if (index === 2)
+        Object.assign(entry['policy'] as object, { verdict: { failing: 20, window: 20 } });
+    };
+    const { world, orders } = await start({
+      validators: 3,
+      answerers: ['honest'],
+      policy,
+      configure,
+    });
+    world.injectFault(amber, 'crash', 0);
+    await advance(world, 180_000, () => orders.includes('StartInstances stopped'));
+    await advance(world, 20_000);
+    expect(listHolders(world)).toEqual(repeat(3, 'birch'));
+    expect(orders.filter((order) => order !== 'StopInstances stopped')).toEqual([
+      'StopInstances running',
+      'StartInstances stopped',
+    ]);
+  });
+});
+
+test('in mode auto, one approval allows the cut under a validator that may still sign', async () => {
+  const { world, orders, listWaiting, loseUntilWaiting, answer } = await start({
+    validators: 3,
+    mode: 'auto',
+  });
+  for (const id of ['hub-1', 'hub-2'])
+    injectHostFault(world.validator(id).machines.get(amber) as Machine, 'killNode', 1e9);
+  await loseUntilWaiting(1, 'cutAws', 1e9);
+  await advance(world, 10_000);
+  expect([listWaiting().length, orders]).toEqual([1, []]);
+  await answer(listWaiting()[0], 'approve');
+  await advance(world, 90_000, () => !listHolders(world).includes('amber'));
+  expect(listHolders(world)).toEqual(repeat(3, 'birch'));
+  expect(world.published.filter(({ attributes }) => attributes['kind'] === 'waiting')).toHaveLength(
+    1,
+  );
 });
 
 describe('one page', () => {
