@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { toJoinedId } from '../../core/approvals/joined.ts';
 import {
   getPostedBlocks,
   listEdits,
@@ -245,6 +246,16 @@ describe('each minute', () => {
     expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(1);
     expect(listEdits(world)).toEqual([[message, 'Expired: hub-1']]);
     expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(0);
+  });
+  test.each([
+    ['a request that Slack has not got is posted', 'b'.repeat(32), 1],
+    ['a request that joins that of its lost machine is not', toJoinedId('b'.repeat(32)), 0],
+  ])('%s', async (_, id, posted) => {
+    const world = makeWaitingWorld({ id });
+    world.approvals = new Map([...world.approvals.values()].map((record) => [id, record]));
+    world.slack.threads.clear();
+    world.executions = [execution];
+    expect(await invokeAnnounce(world, { refresh: true })).toMatchObject({ posted });
   });
   test('stops before the invocation times out', async () => {
     const world = makeWaitingWorld();

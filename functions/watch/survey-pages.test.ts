@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, robin } from '../../test/support/core.ts';
+import { amber, birch, robin } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
+import { makeIncident } from '../../test/support/lost-machine.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
 import { survey } from './survey.ts';
 
@@ -104,4 +105,21 @@ test('the page of a retired validator is resolved', async () => {
   expect(await runForMinutes(8)).toHaveLength(1);
   deps.records.readFleet = async () => fleet.slice(1);
   expect(await runForMinutes(2)).toMatchObject([{ over: true }]);
+});
+
+test.each([
+  ['has been paged', true, ['hub-3']],
+  ['could not be paged', false, ['3 validators']],
+])('the validators of a lost machine that %s', async (_, isPaged, paged) => {
+  const { world, deps, state, minutes: runForMinutes } = await createHarness();
+  const report = deps.records.readReport.bind(deps.records);
+  const incident = makeIncident({ isPaged });
+  const isMember = (id: string): boolean =>
+    incident.members.some(({ validator }) => validator === id);
+  deps.records.readReport = async (id, node) =>
+    node === amber && isMember(id) ? world.reports.get(amber) : report(id, node);
+  await deps.records.incidents.open(incident);
+  state.down = new Set(['hub-1', 'hub-2', 'hub-3']);
+  const subjects = (await runForMinutes(4)).map(({ subject }) => subject);
+  expect(subjects).toEqual(paged.map((name): unknown => expect.stringContaining(name)));
 });

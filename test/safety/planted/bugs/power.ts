@@ -216,6 +216,32 @@ export const powerBugs: readonly Bug[] = [
     catchers: [test('core/failover/neighbours.test.ts')],
   },
   {
+    name: 'shared-order-of-an-earlier-term',
+    story: "A neighbour's power-off order counts although it was sent before this term was taken.",
+    edits: [edit('core/safety/power-proof.ts', ' && entry.term === term', '')],
+    catchers: [quick('power'), test('core/safety/power-proof.test.ts')],
+  },
+  {
+    name: 'shared-order-for-a-later-term',
+    story: 'An order is recorded for the term that a neighbour has not taken yet.',
+    edits: [
+      edit('core/failover/shared-power.ts', "lease?.phase !== 'FENCING' ||", '!lease ||'),
+      edit(
+        'core/failover/shared-power.ts',
+        'term: lease.term }',
+        "term: term.parse(lease.term + Number(lease.phase === 'HELD')) }",
+      ),
+    ],
+    catchers: [test('functions/failover/share-order.integration.test.ts')],
+  },
+  {
+    name: 'list-outlives-the-outage',
+    story:
+      'The approval for a lost machine still moves validators and cuts power after its return.',
+    edits: [edit('functions/queries/incident.ts', 'silent.every(Boolean)', 'silent.length > 0')],
+    catchers: [test('functions/failover/lost-machine.test.ts')],
+  },
+  {
     name: 'uncontrolled-signer-is-powered-on',
     story:
       'Baton boots a fenced machine whose container may start with the keys that it has stored.',
