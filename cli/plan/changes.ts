@@ -15,7 +15,7 @@ import {
   requireNoUnknownFields,
   type FieldChange,
 } from './fields.ts';
-import { diffAllMonitored, type MonitoredChange } from './monitored-changes.ts';
+import { diffAllMonitored, isStackOlder, type MonitoredChange } from './monitored-changes.ts';
 import { readValidatorsText } from '../shared/yaml.ts';
 import { parseValidatorsText } from '../shared/validators-text.ts';
 
@@ -164,6 +164,33 @@ const staysUnenrolled = async (
 };
 
 /**
+ * The functions of an earlier release either ignore these fields, or refuse the whole configuration
+ * and so stop protecting the validator.
+ * @throws BatonError ConfigInvalid.
+ */
+const requirePlacementSupport = async (
+  context: ReadContext,
+  changes: readonly Change[],
+): Promise<void> => {
+  const change = changes.find(
+    ({ kind, config }) =>
+      kind !== 'unchanged' &&
+      config.nodes.some(
+        ({ priority, labels, capacity }) => (priority ?? labels ?? capacity) !== undefined,
+      ),
+  );
+  if (!change || !(await isStackOlder(context))) return;
+  throw new BatonError(
+    'ConfigInvalid',
+    `${change.config.id}: this stack is older than this program, and does not know a node's priority, labels or capacity`,
+    {
+      field: `${change.config.id}.nodes`,
+      fix: 'Upgrade the stack first, or leave those fields out: baton upgrade',
+    },
+  );
+};
+
+/**
  * Reads and validates the whole file, and compares it with what is stored.
  * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable
  * if the table does not respond.
@@ -189,6 +216,10 @@ export const diffText = async (
     if (await staysUnenrolled(context, diff.change, options)) unenrolled.push(config);
     else diffs.push(diff);
   }
+  await requirePlacementSupport(
+    context,
+    diffs.map(({ change }) => change),
+  );
   const configs = diffs.map(({ change }) => change.config);
   const fleet = await context.records.readFleet();
   const monitored = await diffAllMonitored(

@@ -127,16 +127,19 @@ export const formatMonitoredChange = ({ validator, kind, fields }: MonitoredChan
   ...fields.map((field) => `  ${formatFieldChange(field)}`),
 ];
 
-/** Null if the running Watch function monitors validators without nodes, or if that is unknown. */
-export const findStackWarning = async (
-  { records }: ReadContext,
-  changes: readonly Pick<MonitoredChange, 'validator' | 'config'>[],
-): Promise<string | null> => {
-  if (!changes.some(({ config }) => config)) return null;
+/** True only if the running Watch function is known to be of an earlier release. */
+export const isStackOlder = async ({ records }: Pick<ReadContext, 'records'>): Promise<boolean> => {
   const watcher = await records
     .readWatcher(homeVantage)
     .catch(logAndReturn('Reading the watcher', undefined));
-  return watcher === undefined || watcher.owner.startsWith(healthOwnerPrefix)
-    ? null
-    : 'This stack is older than this program. It ignores validators without nodes, and sends no alert about them until you run: baton upgrade';
+  return watcher !== undefined && !watcher.owner.startsWith(healthOwnerPrefix);
+};
+
+/** Null if the running Watch function monitors validators without nodes, or if that is unknown. */
+export const findStackWarning = async (
+  context: ReadContext,
+  changes: readonly Pick<MonitoredChange, 'validator' | 'config'>[],
+): Promise<string | null> => {
+  if (!changes.some(({ config }) => config) || !(await isStackOlder(context))) return null;
+  return 'This stack is older than this program. It ignores validators without nodes, and sends no alert about them until you run: baton upgrade';
 };

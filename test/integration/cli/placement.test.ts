@@ -108,6 +108,15 @@ describe('the fields in validators.yaml', () => {
     );
   });
 
+  test('are refused while the stack is of an earlier release', async () => {
+    await enrolled(withNodes({ amber: {}, birch: {} }));
+    await records().takeWatcher('home', { owner: '0123456789abcdef', plan: '' });
+    const before = await records().readConfig(hub);
+    await baton('apply', writeValidators(withNodes(placed)), '--yes');
+    expectError({ code: 'ConfigInvalid', fix: expect.stringContaining('baton upgrade') as string });
+    expect(await records().readConfig(hub)).toEqual(before);
+  });
+
   test('a label that YAML reads as a number is refused with its position', async () => {
     const source = stringify(yaml(withNodes({ amber: { labels: { rack: 12 } }, birch: {} })));
     const line = source.split('\n').findIndex((entry) => entry.includes('rack')) + 1;
