@@ -191,7 +191,7 @@ export const showPlan = async (
     throw nothingPending(config.id, 'approval');
   }
   const batch = await readPendingBatch(context, record);
-  const { validator, state, decisions, quorum, execution } = record;
+  const { validator, state, decisions, quorum, execution, planHash } = record;
   return {
     lines: [
       ...formatPlan(record, batch),
@@ -204,6 +204,10 @@ export const showPlan = async (
       counted: decisions.length,
       quorum,
       execution,
+      planHash,
+      ...(batch && {
+        moves: batch.moves.map(({ validator, from, to, term }) => ({ validator, from, to, term })),
+      }),
     },
   };
 };

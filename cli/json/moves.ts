@@ -23,6 +23,9 @@ export const decisionJson = z.object({
   counted: count,
   quorum: approvalRecord.shape.quorum,
   execution: executionName.optional(),
+  /** With --show. `moves` is set for a list of moves. */
+  planHash: text.optional(),
+  moves: z.array(z.object({ validator, from: nodeId, to: nodeId, term: count })).optional(),
 });
 
 export const localDrillJson = z.object({

@@ -15,7 +15,7 @@ import {
   text,
   useCli,
 } from '../../support/cli-harness.ts';
-import { alex, makeConfig } from '../../support/core.ts';
+import { alex, amber, birch, makeConfig } from '../../support/core.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 
 useCli();
@@ -51,6 +51,12 @@ describe('a list of moves', () => {
     expect(text).toContain('Still needed: 1 of role/approver; and 1 of user/kim.');
     expect(await baton('approve', 'hub-1', '--show')).toBe(0);
     expect(printedJson).toMatchObject({ state: 'pending', counted: 0 });
+    expect(printedJson).toHaveProperty('moves.999', {
+      validator: 'hub-1000',
+      from: amber,
+      to: birch,
+      term: 1,
+    });
   });
   test('a script that names no plan approves no list', async () => {
     await waitForApproval();
