@@ -3334,7 +3334,6 @@ Resources:
                       - breaker#*
                       - quarantine#*
                       - approvals#*
-                      - batch#*
                       - history#*
                       - watch#*
                       - watcher#*

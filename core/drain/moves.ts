@@ -13,6 +13,10 @@ export interface MoveFacts {
   readonly attempt?: Attempt | undefined;
   /** True if the validator's history shows that the execution settled a term. */
   readonly wasSettled?: boolean;
+  /** True if the validator has no duties. Needed only if the execution ended after its release. */
+  readonly isInactive?: boolean;
+  /** Set if one of the validator's items is malformed. */
+  readonly malformed?: string;
 }
 
 /**
@@ -34,7 +38,7 @@ export type MoveState = (typeof moveStates)[number];
 
 interface MoveOutcome {
   readonly state: MoveState;
-  /** Why it failed or was skipped. */
+  /** Why it failed, was skipped or is unconfirmed. */
   readonly message?: string;
   /** The command to run after a failure. */
   readonly next?: string;
@@ -100,8 +104,14 @@ const evaluateMove = (
 ): MoveOutcome => {
   const { execution } = move;
   const { lease, attempt } = facts;
+  if (facts.malformed !== undefined) {
+    return { state: 'failed', message: facts.malformed, next: `baton status ${move.validator}` };
+  }
   if (isSettledByMove(lease, move, execution)) return { state: 'moved' };
   const ownsTerm = lease?.claim === execution;
+  if (ownsTerm && facts.isInactive === true && lease.holder === move.to) {
+    return { state: 'moved', message: 'It has no duties, so no signature confirms the move.' };
+  }
   if (!ownsTerm && lease?.term !== move.term) return evaluateOvertaken(facts);
   if (attempt?.end) return toFailure(attempt.end);
   if (ownsTerm && lease.phase === 'HELD') {

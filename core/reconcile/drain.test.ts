@@ -54,6 +54,15 @@ const states = {
   byHand: () => ({ lease: makeLease({ ...onBirch, claim: run('by-hand') }) }),
   overtaken: (number) => ({ lease: fencing(), attempt: makeAttempt(number, 'StaleTerm') }),
   movedAndFailing: () => ({ lease: fencing({ term: t(3) }), wasSettled: true }),
+  notSigning: (number) => ({
+    lease: makeLease({ ...onBirch, claim: getName(number), phase: 'RELEASED' }),
+    attempt: makeAttempt(number, 'NotSigning'),
+  }),
+  jailed: (number) => ({
+    lease: makeLease({ ...onBirch, claim: getName(number), phase: 'RELEASED' }),
+    attempt: makeAttempt(number, 'NotSigning'),
+    isInactive: true,
+  }),
   retired: () => ({ lease: undefined }),
 } satisfies Record<string, (number: number) => MoveFacts>;
 type State = keyof typeof states;
@@ -126,7 +135,7 @@ describe('the waves', () => {
     expect(decide(3, ['moved', state], { entry: { started: 1 } })).toBe('advance to 3, start 1');
   });
 
-  test.each<State>(['overtaken', 'movedAndFailing'])(
+  test.each<State>(['overtaken', 'movedAndFailing', 'jailed'])(
     'continue after a move that is %s',
     (state) => {
       expect(decide(12, [...moved(10), state])).toBe('advance to 12, start 1');
@@ -140,6 +149,7 @@ describe('a list stops', () => {
       'stopped: Moved 1 of 12 validators. The move of hub-3 did not succeed: Denied. Next: baton drain amber',
     );
     expect(decide(2, ['reinstated'])).toContain('stopped');
+    expect(decide(2, ['notSigning'])).toContain('stopped');
   });
 
   test('when its lead is overtaken, because the approval was to come with that move', () => {

@@ -20,6 +20,7 @@ import { getActivePause } from '../../core/failover/pause.ts';
 import { estimateReportAge, getGuardLiveness } from '../../core/guard/report-age.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { findQuarantined } from './quarantine.ts';
+import { readVerdict } from './reading.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
 import { readNodesConfig, type NodesConfig } from './validator.ts';
@@ -34,6 +35,9 @@ export type DrainSources = Pick<
 /** The size of one BatchGetItem request. */
 export const maxConcurrentReads = 100;
 
+const isMalformed = (error: unknown): error is BatonError =>
+  error instanceof BatonError && error.code === 'LeaseInvalid';
+
 /** @returns the results, and the validators for which `read` found a malformed item. */
 const readEach = async <T>(
   validators: readonly ValidatorId[],
@@ -42,7 +46,7 @@ const readEach = async <T>(
   const unreadable: ValidatorId[] = [];
   const results = await mapConcurrently(validators, maxConcurrentReads, (validator) =>
     read(validator).catch((error: unknown) => {
-      if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
+      if (!isMalformed(error)) throw error;
       logFailure(`Reading ${validator}`, error);
       unreadable.push(validator);
       return undefined;
@@ -124,7 +128,7 @@ export const readMachineFacts = async (
 };
 
 const readMoveFacts = async (
-  { records, lease: leases }: Pick<Sources, 'records' | 'lease'>,
+  { records, lease: leases, clock }: Pick<Sources, 'records' | 'lease' | 'clock'>,
   { batch, move }: { readonly batch: Batch; readonly move: BatchMove },
   signal: AbortSignal,
 ): Promise<MoveFacts> => {
@@ -140,7 +144,20 @@ const readMoveFacts = async (
   const attempt = attempts.find((entry) => entry.execution === execution);
   // The execution may have settled and ended between the two reads.
   const lease = attempt?.end ? await leases.read(validator, signal) : first;
-  return { lease, attempt, wasSettled: history.some((entry) => entry.execution === execution) };
+  const isUnconfirmed = attempt?.end !== undefined && lease?.phase === 'RELEASED';
+  return {
+    lease,
+    attempt,
+    wasSettled: history.some((entry) => entry.execution === execution),
+    isInactive:
+      isUnconfirmed && (await readVerdict({ records, clock }, validator, signal)) === 'inactive',
+  };
+};
+
+/** A malformed item stops the list, which would otherwise wait for it for ever. */
+export const toMalformedMove = (error: unknown): MoveFacts => {
+  if (!isMalformed(error)) throw error;
+  return { lease: undefined, malformed: error.message };
 };
 
 /** @throws BatonError LeaseInvalid if the list is missing. */
@@ -168,7 +185,10 @@ export const readDrainFacts = async (
   const batch = await requireBatch(sources, drain, signal);
   const moves = new Map<string, MoveFacts>();
   await mapConcurrently(batch.moves.slice(0, drain.started), maxConcurrentReads, async (move) => {
-    moves.set(move.validator, await readMoveFacts(sources, { batch, move }, signal));
+    moves.set(
+      move.validator,
+      await readMoveFacts(sources, { batch, move }, signal).catch(toMalformedMove),
+    );
   });
   const [lead] = batch.moves;
   const mayBeAsking =

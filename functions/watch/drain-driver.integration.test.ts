@@ -200,6 +200,42 @@ describe('the request', () => {
   });
 });
 
+describe('the driver', () => {
+  const startMove = async (): Promise<Stack> => {
+    const stack = await createStack();
+    stack.lease = makeLease();
+    await stack.request({ ...idle, moves: [move] });
+    return stack;
+  };
+
+  test('stops a drain in a dry run with the reason of the refusal', async () => {
+    const stack = await startMove();
+    const cause = { kind: 'operator', by: robin, reason: 'Test.' } as const;
+    const execution = run(stack.started[0]?.name ?? '');
+    const what = 'Dry run: nothing was done.';
+    const end = { name: 'Refused', atMs: 0, what, next: '', answeredBy: [], downMs: null };
+    await stack.records.journal.recordAttempt(v, {
+      ...createAttempt({ execution, cause }, 0),
+      end,
+    });
+    await stack.drive(5);
+    expect(stack.notices.at(-1)).toMatchObject({
+      severity: 'warning',
+      execution,
+      message: expect.stringMatching(/Dry run.*\n.*not safe to reboot amber/) as string,
+    });
+    expect(await stack.records.batches.readEnd(drainId)).toMatchObject({ state: 'failed' });
+  });
+
+  test('stops a drain whose validator has a malformed item', async () => {
+    const stack = await startMove();
+    const Item = { pk: { S: 'history#hub-1#attempts' }, attempts: { S: 'none' } };
+    stack.table.handle('PutItem', { TableName: 'baton', Item }, 'test', null);
+    await stack.drive(5);
+    expect(await stack.getEnd()).toBe('stopped');
+  });
+});
+
 describe('safe to reboot', () => {
   const contender = run('hub-1.t1.by-hand-1');
 

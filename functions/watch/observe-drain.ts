@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import type { MoveProgress } from '../../core/drain/moves.ts';
+import type { MoveFacts, MoveProgress } from '../../core/drain/moves.ts';
 import { listReadyPeers, type MachineFacts, type Tenant } from '../../core/drain/obstacles.ts';
 import { getDrainProgress, type DrainFacts } from '../../core/drain/progress.ts';
 import { getExcludedNodes, type Drain, type DrainRecord } from '../../core/drain/record.ts';
@@ -14,10 +14,16 @@ import {
   type ObservedDrain,
 } from '../../core/reconcile/drain.ts';
 import { toExecutionStatus } from '../../core/reconcile/executions.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
-import { maxConcurrentReads, readDrainFacts, readMachineFacts } from '../queries/drain.ts';
+import {
+  maxConcurrentReads,
+  readDrainFacts,
+  readMachineFacts,
+  toMalformedMove,
+} from '../queries/drain.ts';
 import { idleReportTimeoutMs, waitForNewReports } from '../queries/reports.ts';
 import type { WatchDeps } from './watch-state.ts';
 
@@ -39,14 +45,17 @@ const readWaiting = async (
   const moves = new Map(facts.moves);
   const pauses = new Map<string, Pause>();
   const waiting = facts.batch.moves.slice(facts.drain.started);
-  await mapConcurrently(waiting, maxConcurrentReads, async ({ validator }) => {
+  const read = async (validator: ValidatorId): Promise<MoveFacts> => {
     const [lease, stored] = await Promise.all([
       leases.read(validator, signal),
       records.readPause(validator, signal),
     ]);
-    moves.set(validator, { lease });
     const pause = getActivePause(stored, facts.nowMs);
     if (pause) pauses.set(validator, pause);
+    return { lease };
+  };
+  await mapConcurrently(waiting, maxConcurrentReads, async ({ validator }) => {
+    moves.set(validator, await read(validator).catch(toMalformedMove));
   });
   return { moves, pauses };
 };

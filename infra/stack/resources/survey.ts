@@ -39,7 +39,6 @@ export const survey = {
         'breaker#*',
         'quarantine#*',
         'approvals#*',
-        'batch#*',
         'history#*',
         'watch#*',
         'watcher#*',

@@ -32,6 +32,8 @@ export const unseen: Readonly<Record<string, string>> = {
   ),
   'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
     'the same items as GetItem; a statement of its own would not fit into the policy',
+  'TakeRequestRole ReadItems dynamodb:BatchGetItem':
+    'the same items as GetItem; the function reads them in batches, and the simulator one by one',
   'DoctorPolicy FindStack cloudformation:DescribeStackEvents':
     'read only after a failed deployment, which the simulator does not have',
   'DoctorPolicy SelfTest ': 'the simulator does not run the self-test',

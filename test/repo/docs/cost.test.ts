@@ -20,7 +20,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
   );
   expect(rest).toEqual({
     // The wake-up signal is read 240 times, at half a unit each.
-    stackReads: 146.5,
+    stackReads: 148,
     stackWrites: 17,
     stackMetrics: 12,
     validatorMetrics: 1,
