@@ -2765,6 +2765,8 @@ Resources:
                       - breaker#*
                       - history#*
                       - quarantine#*
+                      - batch#*
+                      - survey#*
                       - !Sub watch#*#${VantageName}
                       - watch#*#home
                       - !Sub watcher#${VantageName}#*
@@ -2866,16 +2868,6 @@ Resources:
                   Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
                 - !Ref AWS::NoValue
               - !If [ Home, { Sid: FindPing, Effect: Allow, Action: ssm:ListCommands, Resource: '*' }, !Ref AWS::NoValue ]
-              - !If
-                - Home
-                - Sid: ReadDrain
-                  Effect: Allow
-                  Action: dynamodb:BatchGetItem
-                  Resource: !GetAtt LeaseTable.Arn
-                  Condition:
-                    ForAllValues:StringLike: { dynamodb:LeadingKeys: [ batch#*, survey#* ] }
-                    'Null': { dynamodb:LeadingKeys: 'false' }
-                - !Ref AWS::NoValue
               - !If
                 - Home
                 - Sid: DriveDrain

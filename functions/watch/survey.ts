@@ -47,10 +47,7 @@ export const survey: Task<
     readAlertTestAge(deps, signal),
   ]);
   const facts = await readFleetFacts(deps, fleet, signal);
-  const { table, frozen } = facts;
-  const excluded = await records.drains
-    .readExcluded(signal)
-    .catch(logAndReturn('Reading the drained machines', {}));
+  const { table, frozen, excluded } = facts;
   const readings = await readAll(deps, { fleet, vantage: input.vantage ?? 'home' }, signal);
   const pagingSignal = AbortSignal.any([
     signal,

@@ -85,6 +85,9 @@ const tableStatements = [
     'breaker#*',
     'history#*',
     'quarantine#*',
+    // For drains. One statement must allow every key of a batch.
+    'batch#*',
+    'survey#*',
     ownState,
     'watch#*#home',
     ownShards,
@@ -111,7 +114,6 @@ const tableStatements = [
 
 /** Only the home stack drives drains. Watch can end a list of moves, but not store one. */
 const drainStatements = [
-  allowItems('ReadDrain', 'dynamodb:BatchGetItem', ['batch#*', 'survey#*']),
   putItems('DriveDrain', ['config##drains', 'batch#*#end']),
   // A machine is safe to reboot only if no execution is on its way there, and the table is current.
   allow('ListExecutions', 'states:ListExecutions', stateMachineArn),
