@@ -11,6 +11,7 @@ import {
   findWorstState,
   type Finding,
 } from './finding.ts';
+import { withDrainFindings } from './check-drains.ts';
 import { checkDryRun } from './check-dry-run.ts';
 import { checkValidators } from './check-nodes.ts';
 import { checkPeople } from './check-people.ts';
@@ -143,7 +144,14 @@ export const doctor = async (
   const only = name === undefined ? undefined : parseValidator(name);
   // First, because it may prompt.
   const people = await checkPeople(context, options);
-  const examination = await examine(context, only, options);
+  const [examined, drains] = await Promise.all([
+    examine(context, only, options),
+    observe(context.records.drains.read(context.clock.timeout(readMs))),
+  ]);
+  const examination = {
+    ...examined,
+    findings: withDrainFindings(examined.findings, examined.readings, drains),
+  };
   const findings = [...people.findings, ...examination.findings];
   const stages = await readStages(context, examination, { only, file: options.file });
   const counts = countByState(findings);

@@ -62,12 +62,12 @@ interface Follower {
 }
 
 const reportMoves = ({ printOnce, getName }: Follower, progress: DrainProgress): void => {
-  const { moves, waves, approval } = progress;
+  const { moves, waves } = progress;
   for (const [wave, members] of Map.groupBy(moves, (move) => move.wave)) {
-    if (!approval && members.some(({ state }) => state === 'moving')) {
+    // The first wave starts before it has requested approval, so it is not announced.
+    if (wave > 1 && members.some(({ state }) => state === 'moving')) {
       const line = `Wave ${wave} of ${waves}: moving ${pluralize(members.length, 'validator')}.`;
-      // The lead starts before it has requested approval.
-      if (waves > 1 && wave > 1) printOnce(`wave ${wave}`, line);
+      printOnce(`wave ${wave}`, line);
     }
     for (const move of members) {
       const text = describeMoveEnd(move, getName);

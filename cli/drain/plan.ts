@@ -92,12 +92,14 @@ const chooseMoves = async (
 const listPlanObstacles = (fleet: FleetState, list: ListGoal, plan: MovePlan): Obstacle[] => {
   const blocked = plan.blocked.filter(({ code }) => code !== 'ActiveActive');
   const covered = new Set([...plan.moves, ...blocked].map(({ validator }) => validator));
-  const others = list.kind === 'drain' ? findObstacles(fleet.facts, fleet.record, list) : [];
+  const isOpen = (validator: ValidatorId): boolean =>
+    !covered.has(validator) && (list.goal.validators?.includes(validator) ?? true);
+  const others = findObstacles(fleet.facts, fleet.record, list);
   const frozen = plan.moves.length > 0 && fleet.frozen;
   return [
     ...(frozen ? [{ code: 'FleetFrozen', message: frozen.sentence, next: 'baton breaker' }] : []),
     ...blocked,
-    ...others.filter(({ validator }) => validator === undefined || !covered.has(validator)),
+    ...others.filter(({ validator }) => validator === undefined || isOpen(validator)),
   ];
 };
 

@@ -25,13 +25,13 @@ import {
   type ListResult,
 } from './run.ts';
 
-/** Without names and labels, every validator that has a lease. */
+/** Without names and labels, every validator that has a lease, or cannot be read. */
 const selectValidators = async (
   context: Context,
   fleet: FleetState,
   names: readonly string[],
   { label = [] }: ListOptions,
-): Promise<FleetState['subjects']> => {
+): Promise<ValidatorId[]> => {
   const named: ValidatorId[] = [];
   for (const name of names) {
     const { config } = await requireConfig(context, parseValidator(name));
@@ -42,9 +42,8 @@ const selectValidators = async (
     selectMachines(fleet.configs, { labels: label.map(parseLabel) }),
   );
   const wanted = new Set([...named, ...labelled]);
-  return fleet.subjects.filter(
-    ({ config, lease }) => lease && (wanted.size === 0 || wanted.has(config.id)),
-  );
+  const leased = fleet.subjects.filter(({ lease }) => lease).map(({ config }) => config.id);
+  return [...leased, ...fleet.facts.unreadable].filter((id) => wanted.size === 0 || wanted.has(id));
 };
 
 const findRunningReturn = async (
@@ -66,8 +65,8 @@ export const returnToPreferred = async (
   const reason = parseFreeText(options.reason, '--reason');
   const context = withBatchedReads(baseContext);
   const fleet = await readFleetState(context);
-  const selected = await selectValidators(context, fleet, names, options);
-  const validators = selected.map(({ config }) => config.id);
+  const validators = await selectValidators(context, fleet, names, options);
+  const selected = fleet.subjects.filter(({ config }) => validators.includes(config.id));
   const again = formatSelection('baton switchover --preferred', names, options);
   const run = { context, options, getName: createNodeNamer(fleet), again };
 

@@ -38,7 +38,7 @@ export interface ListRun {
   readonly context: Context;
   readonly options: ListOptions;
   readonly getName: NodeNamer;
-  /** The command as it was typed, which attaches to the list or plans what is left. */
+  /** The command with its selection, which attaches to the list or plans what is left. */
   readonly again: string;
 }
 
@@ -103,8 +103,10 @@ const describeUnfinished = ({ again }: ListRun, progress: DrainProgress): Outcom
     ...(drain.kind === 'drain'
       ? [`${formatMachinesAre(drain.machines)} not safe to reboot yet.`]
       : []),
-    ...(approval ? [`  an approver types: ${getDecisionCommands(approval).yes}`] : []),
-    `  next: ${again}   (to stop it: baton cancel ${drain.id})`,
+    ...(approval && !drain.end
+      ? [`  an approver types: ${getDecisionCommands(approval).yes}`]
+      : []),
+    `  next: ${again}${drain.end ? '' : `   (to stop it: baton cancel ${drain.id})`}`,
   ];
   return { state, lines, next: again };
 };

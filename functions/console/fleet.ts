@@ -93,9 +93,10 @@ const renderCard = (mode: Mode, { title, members }: Card): Html => {
   </li>`;
 };
 
-const renderAttention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
+const renderAttention = (mode: Mode, { rows, drains }: FleetView): Html | null => {
   const groups = buildCards(rows);
   if (groups.length === 0) {
+    if (drains === null || drains.some(({ level }) => level !== 'note')) return null;
     return html`<p class="rest">
       <span class="t good"><i aria-hidden="true">✓</i>Nothing needs attention.</span>
     </p>`;
@@ -237,7 +238,7 @@ export const renderFleetBody = (mode: Mode, view: FleetView, filter: FleetFilter
     </p>`
   }
   ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
-  ${renderAttention(mode, view.rows)} ${renderDrains(view)} ${renderTable(mode, view, filter)}`;
+  ${renderAttention(mode, view)} ${renderDrains(view)} ${renderTable(mode, view, filter)}`;
 };
 
 export const getWorstLevel = (rows: readonly ValidatorStatus[]): Level =>

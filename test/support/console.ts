@@ -1,12 +1,17 @@
+import type { MoveProgress } from '../../core/drain/moves.ts';
+import { addDrain, noDrains, type Drain, type DrainEnd } from '../../core/drain/record.ts';
+import { listWaveNumbers } from '../../core/drain/waves.ts';
 import type { ReportNotes } from '../../core/guard/report-age.ts';
-import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { batchId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
+import { buildDrainViews, toMachineFacts, type DrainView } from '../../core/view/drains.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 import {
   alex,
   amber,
   birch,
+  cedar,
   makeConfig,
   fencing,
   makeLease,
@@ -245,4 +250,53 @@ export const makeFailoverEvents = (
   stay('Rejoin', 1_300, { state: 'rejoined', sentence: 'amber is a standby again.' });
   events.push({ type: 'ExecutionSucceeded', atMs });
   return events;
+};
+
+const makeDrain = (id: string, machine: Drain['machines'][number], end?: DrainEnd): Drain => ({
+  id: batchId.parse(id.repeat(12)),
+  kind: 'drain',
+  machines: [machine],
+  by: robin,
+  reason: 'Kernel <6.12>',
+  atMs: nowMs - 120_000,
+  started: 11,
+  advancedAtMs: nowMs,
+  ...(end && { end }),
+});
+
+/** The drain of amber has stopped, birch is safe to reboot, and cedar is being drained. */
+export const makeDrainViews = (atMs = nowMs): DrainView[] => {
+  const end = { atMs: nowMs, message: 'alex denied it.', next: 'baton status' };
+  const running = makeDrain('c', { id: cedar, name: 'cedar' });
+  const drains = [
+    makeDrain('a', { id: amber, name: 'amber' }, { ...end, state: 'stopped' }),
+    makeDrain('b', { id: birch, name: 'birch' }, { ...end, state: 'safe' }),
+    running,
+  ];
+  const moves = listWaveNumbers(12).map((wave, index): MoveProgress => ({
+    validator: `hub-${index}` as ValidatorId,
+    from: cedar,
+    to: amber,
+    term: t(1),
+    config: '',
+    execution: run(`move-${index}`),
+    wave,
+    state: index < 5 ? 'moved' : 'moving',
+  }));
+  return buildDrainViews({
+    record: drains.reduce((record, drain) => addDrain(record, drain), noDrains),
+    running: [
+      {
+        drain: running,
+        state: 'moving',
+        moves,
+        wave: 2,
+        waves: 3,
+        approval: undefined,
+        obstacles: [],
+      },
+    ],
+    facts: toMachineFacts([makeSnapshot()], [], { sentence: '' }),
+    nowMs: atMs,
+  });
 };

@@ -171,6 +171,7 @@ describe('doctor', () => {
         'clock',
       ],
       'configuration',
+      'drain',
     ]);
   });
   test('prints its findings as text', async () => {

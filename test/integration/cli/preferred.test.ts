@@ -1,12 +1,15 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
+import type { Finding } from '../../../cli/doctor/finding.ts';
 import {
   baton,
   batonTable,
   batonText,
   expectError,
+  hub,
   printedJson,
   records,
+  set,
   started,
   text,
   useCli,
@@ -25,7 +28,7 @@ import {
   startAllWaves,
 } from '../../support/drain-harness.ts';
 
-/** `baton switchover --preferred`, and what `baton status` shows of drains and preferred nodes. */
+/** `baton switchover --preferred`, and what `status` and `doctor` show of drains and preferred nodes. */
 
 useCli();
 
@@ -92,6 +95,13 @@ describe('switchover --preferred', () => {
     });
   });
 
+  test('a validator that cannot be read is in the way only if it is selected', async () => {
+    await putItem(batonTable(), itemKeys.lease(hub), { term: 'x' }, null);
+    expect(await baton('switchover', '--preferred', 'hub-1')).toBe(6);
+    expect(printedJson).toMatchObject({ obstacles: [{ code: 'Unreadable' }] });
+    expect(await baton('switchover', '--preferred', 'hub-2')).toBe(0);
+  });
+
   test('a second run attaches, and reports the validators outside that list', async () => {
     await baton('switchover', '--preferred', 'hub-1', '--yes', '--no-wait');
     onEachPoll(() => finishList('done'));
@@ -99,6 +109,36 @@ describe('switchover --preferred', () => {
     expect(printedJson).toMatchObject({ attached: true, obstacles: [{ validator: 'hub-3' }] });
     expect(started).toHaveLength(1);
   });
+});
+
+describe('switchover without --preferred', () => {
+  test.each([
+    [[], "missing required argument 'validator'"],
+    [['hub-1', 'hub-2'], 'only --preferred moves several validators'],
+    [['--label', 'site=fra'], '--label needs --preferred'],
+    [['hub-1', '--dry-run'], '--dry-run needs --preferred'],
+    [['--preferred', '--to', 'birch'], "cannot be used with option '--to <node>'"],
+  ])('%j is a usage error', async (args, message) => {
+    await expect(batonText('switchover', ...args)).rejects.toThrow(message);
+    expect(started).toEqual([]);
+  });
+});
+
+test('doctor warns of a drained machine, and does not fail because it is down', async () => {
+  const listStates = async (node: string): Promise<string[]> => {
+    set({ onSleep: async () => undefined });
+    await baton('doctor', 'hub-1');
+    return (printedJson['findings'] as Finding[])
+      .filter(
+        (finding) => finding.node === node && ['drain', 'guard', 'ready'].includes(finding.check),
+      )
+      .map(({ check, state }) => `${check} ${state}`);
+  };
+  expect(await listStates('cedar')).toEqual(['guard fail', 'ready unknown']);
+  await baton('drain', 'amber', 'cedar', '--yes', '--no-wait');
+  expect(await listStates('cedar')).toEqual(['drain warn', 'guard warn', 'ready warn']);
+  // The holder still matters.
+  expect(await listStates('amber')).toEqual(['drain warn', 'guard fail', 'ready unknown']);
 });
 
 describe('status', () => {

@@ -16,6 +16,7 @@ import {
   overdueDays,
   type ValidatorReading,
 } from '../../../cli/doctor/check-validator.ts';
+import { checkPlacement } from '../../../cli/doctor/check-placement.ts';
 import { checkDryRun } from '../../../cli/doctor/check-dry-run.ts';
 import { checkPeople } from '../../../cli/doctor/check-people.ts';
 import { stepNames } from '../../../cli/doctor/stage.ts';
@@ -105,6 +106,13 @@ test('names every check, in order', async () => {
     checkWatchers(deployed, [config]),
     checkSharedKeys([config]),
     ...checkSharedMachines([config, { ...config, id: validatorId.parse('hub-2') }]),
+    ...checkPlacement(
+      ['fra', 'ams'].map((site, index) => {
+        const nodes = config.nodes.map((node) => ({ ...node, labels: { site } }));
+        const id = validatorId.parse(`hub-${index + 1}`);
+        return { ...reading, validator: id, config: { value: { ...config, id, nodes } } };
+      }),
+    ),
     ...(await checkDryRun({ stackReader: createHealthyStack(), clock: new VirtualClock() }, [
       config,
     ])),

@@ -9,7 +9,7 @@ import { buildValidatorView } from '../../../functions/console/validator-view.ts
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import { parsePageRequest } from '../../../cli/local/web/server.ts';
 import { headers } from '../../../cli/shared/page-server.ts';
-import { makeFailoverEvents, nowMs } from '../../support/console.ts';
+import { makeDrainViews, makeFailoverEvents, nowMs } from '../../support/console.ts';
 import { collectPageErrors } from './chromium.ts';
 
 /** Serves console pages for made-up fleets, with the real server's headers but no backend. */
@@ -37,7 +37,9 @@ export const makeFailoverPage = (running: boolean): PageView => ({
 export const buildPage = (snapshots: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = parsePageRequest(address);
   if (wanted.page === 'fleet') {
-    return { page: 'fleet', view: buildFleetView(snapshots, fleetFacts), filter: wanted.filter };
+    const drains = snapshots.some((snapshot) => snapshot.drains) ? makeDrainViews() : [];
+    const view = buildFleetView(snapshots, { ...fleetFacts, drains });
+    return { page: 'fleet', view, filter: wanted.filter };
   }
   if (wanted.page === 'failover') return makeFailoverPage(wanted.execution.endsWith('9c2e'));
   const [found] = snapshots.filter(({ validator }) => validator === wanted.validator);

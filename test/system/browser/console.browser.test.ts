@@ -2,7 +2,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { renderWidget } from '../../../functions/console/page.ts';
 import { makeFleet, nowMs, makeSnapshot, states } from '../../support/console.ts';
-import { makeConfig } from '../../support/core.ts';
+import { birch, makeConfig } from '../../support/core.ts';
 import { launch, saveScreenshot } from './chromium.ts';
 import {
   findAllViolations,
@@ -25,6 +25,12 @@ const appearances = [
   { theme: 'dark', width: 1280 },
 ] as const;
 const everyState = Object.entries(states).map(([state, make]) => make(state));
+/** Both prefer birch and sign on amber. For hub-2, birch is drained. */
+const away = [{}, { [birch]: 'drained' as const }].map((drains, index) => {
+  const config = makeConfig({ id: `hub-${index + 1}` });
+  const nodes = config.nodes.map((node, priority) => ({ ...node, priority }));
+  return makeSnapshot({ validator: config.id, config: { ...config, nodes }, drains });
+});
 
 describe.each(appearances)('in $theme at $width px', (appearance: Appearance) => {
   const name = (pageName: string): string =>
@@ -33,6 +39,8 @@ describe.each(appearances)('in $theme at $width px', (appearance: Appearance) =>
     ['fleet-1', makeFleet(1), '/'],
     ['fleet-12', makeFleet(12), '/'],
     ['fleet-states', everyState, '/'],
+    ['fleet-drains', away, '/'],
+    ['validator-drained', away, '/validator/hub-2'],
     ['failover-running', [], '/failover/hub-1.t1.9c2e'],
     ['failover-ended', [], '/failover/hub-1.t1.old'],
     ['trouble', [], '/validator/nobody'],
