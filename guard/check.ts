@@ -9,6 +9,9 @@ import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
 import { connectToAws } from './aws-connection.ts';
+import { stopAfterGuard } from './companions/after-guard.ts';
+import { checkCompanionUnits } from './companions/check.ts';
+import { openCompanionUnits, setPermit } from './companions/host.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { readMarker } from './hand-over/marker.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
@@ -74,7 +77,10 @@ export const describeCheckedConfig = async (
   const socket = chainModule?.getSocketPath?.(chain) ?? '';
   const standby = chainModule?.standbyRuns === true ? 'yes' : 'no';
   const writes = (chainModule?.getWritablePaths?.(chain) ?? []).join(' ');
-  const warning = chainModule?.getWarning?.(chain);
+  const companionWarnings = await checkCompanionUnits(config, openCompanionUnits(config));
+  const warning = [chainModule?.getWarning?.(chain), ...companionWarnings]
+    .filter(Boolean)
+    .join(' ');
   const facts = {
     validator,
     node,
@@ -88,6 +94,7 @@ export const describeCheckedConfig = async (
     onControlPlaneLoss,
     build,
     ...(listUserCommands(config, machine).length > 0 ? { userCommands: 'yes' } : {}),
+    ...(config.companions?.length ? { companions: config.companions.join(' ') } : {}),
     ...(warning ? { warning } : {}),
   };
   const lines = Object.entries(facts).map(([name, value]) => `${name}=${String(value)}`);
@@ -149,6 +156,20 @@ const stopUnit = async (file: string): Promise<string> => {
   return '';
 };
 
+const stopCompanions = async (file: string): Promise<string> => {
+  const config = loadGuardConfig(file);
+  const lines: string[] = [];
+  await stopAfterGuard({
+    names: config.companions ?? [],
+    units: openCompanionUnits(config),
+    clock: systemClock,
+    hasOwnKey: () => readMarker(config.paths.stateDir) !== null,
+    revokePermit: () => setPermit(config, false),
+    log: (message) => lines.push(`${message}\n`),
+  });
+  return lines.join('');
+};
+
 /**
  * Runs the installer's command and returns its output, or returns null if the guard should start
  * instead.
@@ -167,6 +188,7 @@ export const runInstallerCommand = async (
   if (wantsVersion === true) return `${version}\n`;
   if (typeof argv['check-unit'] === 'string') return checkUnit(argv['check-unit']);
   if (typeof argv['stop-unit'] === 'string') return stopUnit(argv['stop-unit']);
+  if (typeof argv['stop-companions'] === 'string') return stopCompanions(argv['stop-companions']);
   if (typeof held === 'string') return `${await checkHeldHere(held, signal())}\n`;
   return typeof file === 'string'
     ? describeCheckedConfig(file, (keyFiles ?? []) as string[])

@@ -9,6 +9,7 @@ import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { regionName } from '../core/config/site.ts';
 import { BatonError } from '../core/errors.ts';
+import { companionUnit, maxCompanions } from '../core/guard/companions.ts';
 import { parseListenAddress, type ListenAddress } from '../core/listen-address.ts';
 import { nodeId, validatorId } from '../core/safety/ids.ts';
 import { timing } from '../core/safety/timing.ts';
@@ -50,6 +51,8 @@ export const guardConfig = z.strictObject({
   unit: z.string().regex(/^[A-Za-z0-9@._-]{1,100}\.service$/),
   /** What the unit launches, if that cannot be inferred from its commands. */
   launches: launches.optional(),
+  /** Units that run only while the gate is open, such as a price feeder. */
+  companions: z.array(companionUnit).max(maxCompanions).optional(),
   paths: z.strictObject({ keyDir: absolutePath, stateDir: absolutePath }),
   timing: timing.prefault({}),
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
@@ -137,6 +140,19 @@ const checkNames = ({ table, keyId, chain }: GuardConfig): void => {
   }
 };
 
+const checkCompanions = ({ companions = [], unit }: GuardConfig): void => {
+  for (const [index, name] of companions.entries()) {
+    const invalid = (reason: string): BatonError =>
+      new BatonError('ConfigInvalid', `companions names ${name}${reason}`, {
+        field: 'companions',
+        fix: 'Remove that entry. List only services that run beside the validator, each once.',
+      });
+    if (name === unit) throw invalid(", which is the validator's own unit");
+    if (/^baton-(guard|companions)@/.test(name)) throw invalid(", which is one of Baton's units");
+    if (companions.indexOf(name) !== index) throw invalid(' twice');
+  }
+};
+
 /** @throws FieldError GuardRefused, ConfigInvalid or TimingUnsafe. */
 export const validateGuardConfig = (value: unknown, file: string): GuardConfig =>
   checkPart({ path: [] }, () => {
@@ -145,6 +161,7 @@ export const validateGuardConfig = (value: unknown, file: string): GuardConfig =
     checkTiming(config.timing);
     checkPeers(config);
     checkCustody(config);
+    checkCompanions(config);
     getListenAddress(config);
     return config;
   });

@@ -17,6 +17,7 @@ import {
 import { durationMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
+import type { GateState } from './companions/supervisor.ts';
 import { KeptKey } from './kept-key.ts';
 import type { GuardStatus } from './metrics.ts';
 import { describeOpenFailure } from './open-failure.ts';
@@ -89,6 +90,11 @@ export class Guard {
       health,
       isRefusing: distress !== null,
     };
+  }
+
+  get gateState(): GateState {
+    if (this.status.maySign) return 'open';
+    return this.#pacer.lease && !this.#isHolder ? 'closed' : 'pending';
   }
 
   #closeGate(): void {

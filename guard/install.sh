@@ -78,6 +78,9 @@ home="/opt/baton/$validator"
 dropin="/etc/systemd/system/$unit.d"
 # Not in /etc, so that a fence can create its mask there, which takes precedence.
 guard_file="/usr/local/lib/systemd/system/$guard"
+# Stops the companion services when the guard ends.
+companions_unit="baton-companions@$validator.service"
+companions_file="/usr/local/lib/systemd/system/$companions_unit"
 proxy_file="/etc/baton/$validator.proxy"
 state_dir="/var/lib/baton/$validator"
 # While this file exists the validator has its own key (guard/hand-over/marker.ts).
@@ -119,6 +122,19 @@ stop_for() { # KIND
   fi
 }
 
+companion_dropin() { printf '/etc/systemd/system/%s.d/baton-companion.conf' "$1"; }
+list_companions() {
+  grep -lsF "/run/baton-companions/$validator/" /etc/systemd/system/*.d/baton-companion.conf | sed 's|^/etc/systemd/system/\(.*\)\.d/.*|\1|'
+}
+# After the next daemon-reload, the companions no longer depend on the guard.
+release_companions() {
+  for companion in $(list_companions); do
+    rm -f "$(companion_dropin "$companion")"
+    rmdir "/etc/systemd/system/$companion.d" 2>/dev/null || true
+  done
+  rm -f "$companions_file"
+}
+
 # Activates the files of a release. Both units must be stopped.
 switch_to() { # RELEASE
   from="$home/$1/installed"
@@ -128,6 +144,10 @@ switch_to() { # RELEASE
   # A CometBFT node's drop-in binds nothing, and a hand-over by hand needs it.
   if [ "$keeps_key" = no ] || [ "$(read_kind "$1")" = cometbft ]; then place "$from/validator.conf" "$dropin/baton.conf" 0644; fi
   place "$from/facts.env" "/etc/baton/$validator.env" 0644
+  release_companions
+  companions=$(sed -n 's/^companions=//p' "$from/facts")
+  for companion in $companions; do place "$from/companion.conf" "$(companion_dropin "$companion")" 0644; done
+  [ -z "$companions" ] || place "$home/$1/systemd/baton-companions@.service" "$companions_file" 0644
   systemctl daemon-reload
 }
 
@@ -225,7 +245,9 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   # The drop-in goes first, so that the guard's end cannot stop the validator.
   rm -f "$dropin/baton.conf"
   rmdir "$dropin" 2>/dev/null || true
+  release_companions
   systemctl daemon-reload
+  systemctl stop --no-block "$companions_unit" 2>/dev/null || true
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
@@ -275,13 +297,20 @@ if [ "$act" = uninstall ]; then
   held=unknown
   program="$home/current/run"
   if [ -x "$program" ]; then held=$("$program" --held-here "/etc/baton/$validator.json" 2>/dev/null) || held=unknown; fi
+  # Its command is about to be deleted, so the companions are stopped below instead.
+  if [ -e "$companions_file" ]; then
+    rm -f "$companions_file"
+    systemctl daemon-reload
+    systemctl stop --no-block "$companions_unit" 2>/dev/null || true
+  fi
   # The guard demotes the validator and wipes the key as it exits. systemd then removes the key
   # folder.
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
+  for companion in $(list_companions); do systemctl stop --no-block "$companion" || log "Warning: $companion may still run. Stop it yourself."; done
   rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file"
-  rm -rf "/run/baton/$validator" "$home"
+  rm -rf "/run/baton/$validator" "/run/baton-companions/$validator" "$home"
   systemctl daemon-reload
   log "Removed the guard of $validator. $unit is stopped and masked."
   case "$held" in
@@ -291,6 +320,7 @@ if [ "$act" = uninstall ]; then
   esac
   log 'Left on purpose, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
   log "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
+  for companion in $(list_companions); do log "  $(companion_dropin "$companion") keeps $companion from starting."; done
   [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
   [ ! -d "$state_dir/hand-over" ] || log "  $state_dir/hand-over may hold the key file that the hand-over kept."
   log "Take them away only when no other node can sign for $validator, and never the watermark while its key exists."
@@ -376,6 +406,15 @@ socket=$(fact socket)
 require_private_socket "$socket"
 [ -z "$(find_other_owner)" ] || fail "$unit belongs to the guard of another validator: $(find_other_owner)"
 case "$(read_installed_unit)" in '' | "$unit") ;; *) fail "the guard of $validator is for $(read_installed_unit) now: take it away first (--uninstall)" ;; esac
+# A unit can follow only one gate.
+[ ! -e "$(companion_dropin "$unit")" ] || fail "$unit is a companion service of a validator: see $(companion_dropin "$unit")"
+for companion in $(fact companions); do
+  owner=$(grep -lsxF "VALIDATOR_UNIT=$companion" /etc/baton/*.env | head -n 1)
+  [ -z "$owner" ] || fail "companion service $companion is the unit of a validator ($owner): take it out of companions"
+  owner=$(companion_dropin "$companion")
+  [ ! -e "$owner" ] || grep -qF "/run/baton-companions/$validator/" "$owner" ||
+    fail "companion service $companion follows another validator ($owner): give each validator its own unit, or leave a shared one out of companions"
+done
 require_unmasked
 # Drop-ins that sort after ours override it, and could unbind the validator from its guard.
 for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/lib/systemd/system/$unit.d"/*.conf "/usr/lib/systemd/system/$unit.d"/*.conf; do
@@ -443,6 +482,10 @@ fi
 # demotion runs before podman restarts containers.
 if [ "$(fact launches)" = container ]; then
   sed -i -e "s|^Restart=always\$|ExecStopPost=-$command --stop-unit /etc/baton/%i.json\n&|" -e 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
+fi
+if [ -n "$(fact companions)" ]; then
+  sed -i -e "s|^Wants=.*|& $companions_unit|" -e 's|^RuntimeDirectory=.*|& baton-companions/%i|' "$stage/installed/guard.service"
+  sed "s|@VALIDATOR@|$validator|g" "$stage/systemd/companion.conf" >"$stage/installed/companion.conf"
 fi
 if [ "$kind" = cometbft ]; then form='validator-signer.conf'; else form='validator-bound.conf'; fi
 sed -e "s|@VALIDATOR@|$validator|g" -e "s|@SOCKET@|$socket|g" "$stage/systemd/$form" >"$stage/installed/validator.conf"

@@ -28,6 +28,7 @@ const start = (port: number) => {
     readMs: 1_500,
     health: { synced: true, height: 60, distress: null },
     isRefusing: false,
+    companions: [{ unit: 'feeder.service', shouldRun: true, isRunning: false, problem: 'down' }],
   };
   const state = { getStatus: () => status };
   const listening = Promise.withResolvers<string>();
@@ -91,6 +92,8 @@ test('serves metrics', async () => {
     expect.arrayContaining([
       `baton_guard_may_sign${labels} 0`,
       `baton_guard_ready${labels} 1`,
+      `baton_guard_companion_running${labels.replace('}', ',unit="feeder.service"}')} 0`,
+      `baton_guard_companion_failing${labels.replace('}', ',unit="feeder.service"}')} 1`,
       `baton_lease_term${labels} 4`,
       `baton_lease_read_timestamp_seconds${labels} 1.5`,
     ]),

@@ -26,6 +26,8 @@ import { randomHex, systemClock } from '../adapters/os/clock.ts';
 import { connectToAws, requireRegion } from './aws-connection.ts';
 import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
+import { superviseCompanions } from './companions/host.ts';
+import type { CompanionSupervisor } from './companions/supervisor.ts';
 import { getListenAddress, isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import {
   formatFailure,
@@ -177,9 +179,19 @@ const createSharedParts = (
     readHighestTerm: () => readHighestTerm(stateDir),
     onTableRolledBack: restartGuard,
   });
-  const withClientWatch = (guard: Pick<Guard, 'run'>, getStatus: () => GuardStatus): Runnable => ({
-    getStatus,
+  let companions: CompanionSupervisor | undefined;
+  const withClientWatch = (
+    guard: Pick<Guard, 'run' | 'gateState'>,
+    getStatus: () => GuardStatus,
+  ): Runnable => ({
+    getStatus: () => ({ ...getStatus(), companions: companions?.states ?? [] }),
     run: async (signal) => {
+      companions = superviseCompanions(config, signal, {
+        getGate: () => guard.gateState,
+        report: (states) =>
+          records.writeCompanions(config, states, AbortSignal.any([signal, timeout()])),
+        log,
+      });
       const check = await getChain({ id: config.validator, chain: config.chain }).clientCheck?.();
       const watch = {
         chain: config.chain,
@@ -405,6 +417,7 @@ const main = async (): Promise<void> => {
     restart: { type: 'string' },
     'check-unit': { type: 'string' },
     'stop-unit': { type: 'string' },
+    'stop-companions': { type: 'string' },
     hand: { type: 'string' },
     state: { type: 'string' },
     home: { type: 'string' },

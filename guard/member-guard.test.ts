@@ -11,6 +11,7 @@ import { amber, t, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { runDuring } from '../test/support/guard-harness.ts';
 import { MemberGuard } from './member-guard.ts';
+import type { GateState } from './companions/supervisor.ts';
 import type { GuardStatus } from './metrics.ts';
 import type { ReportFields } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
@@ -79,6 +80,7 @@ interface Harness {
   readonly loops: Set<Loop>;
   maySign: () => boolean;
   getStatus: () => GuardStatus;
+  getGate: () => GateState;
   during: (ms: number) => Promise<void>;
 }
 
@@ -109,6 +111,7 @@ const withGuard = async (act: (harness: Harness) => Promise<void>): Promise<Harn
     loops: new Set(),
     maySign: () => false,
     getStatus: () => guard.status,
+    getGate: () => guard.gateState,
     during: (ms) => clock.sleep(durationMs(ms)),
   };
   const guard: MemberGuard = new MemberGuard({
@@ -313,5 +316,18 @@ test('a node that is not a member opens no key', async () => {
     harness.member = buildMember();
     await harness.during(2_000);
     expect(signs(harness)).toBe(true);
+  });
+});
+
+test("a member's companions run while it has the key, also when a read fails", async () => {
+  await withGuard(async (harness) => {
+    expect(harness.getGate()).toBe('pending');
+    await harness.during(5_000);
+    harness.reachable = false;
+    await harness.during(5_000);
+    expect([harness.getGate(), harness.getStatus().maySign]).toEqual(['open', false]);
+    Object.assign(harness, { reachable: true, member: undefined });
+    await harness.during(5_000);
+    expect(harness.getGate()).toBe('closed');
   });
 });

@@ -8,6 +8,7 @@ import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
 import { logAndReturn, logFailure } from '../adapters/os/failure-log.ts';
+import type { GateState } from './companions/supervisor.ts';
 import type { GuardStatus } from './metrics.ts';
 import { isAcknowledged, type Reporter } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
@@ -81,6 +82,12 @@ export class MemberGuard {
       health,
       isRefusing: distress !== null,
     };
+  }
+
+  /** Unlike `status`, it ignores a failed read, which is no reason to restart a companion. */
+  get gateState(): GateState {
+    if (this.#maySignNow()) return 'open';
+    return this.#readMs !== null && this.#memberVersion === null ? 'closed' : 'pending';
   }
 
   #log(message: string): void {

@@ -1,5 +1,6 @@
 import type { Health } from '../chains/driver.ts';
 import { chainLabel } from '../core/config/config.ts';
+import type { CompanionState } from '../core/guard/companions.ts';
 import { buildInfo, formatMetrics, toSeconds, type Metric } from '../core/prometheus.ts';
 import type { GuardConfig } from './config.ts';
 import { guardVersion } from './version.ts';
@@ -17,7 +18,13 @@ export interface GuardStatus {
   readonly health: Health;
   /** The guard itself has refused or failed to open the gate. */
   readonly isRefusing: boolean;
+  readonly companions?: readonly CompanionState[];
 }
+
+const perCompanion =
+  (read: (state: CompanionState) => boolean): Metric<GuardStatus>['read'] =>
+  ({ companions = [] }) =>
+    companions.map((state) => ({ labels: { unit: state.unit }, value: read(state) }));
 
 export const guardMetrics: readonly Metric<GuardStatus>[] = [
   {
@@ -34,6 +41,16 @@ export const guardMetrics: readonly Metric<GuardStatus>[] = [
     name: 'baton_guard_node_height',
     help: "The node's own block or slot.",
     read: ({ health }) => health.height,
+  },
+  {
+    name: 'baton_guard_companion_running',
+    help: '1 while the companion service is active.',
+    read: perCompanion(({ isRunning }) => isRunning),
+  },
+  {
+    name: 'baton_guard_companion_failing',
+    help: '1 if the companion service does not follow the gate, or could not.',
+    read: perCompanion(({ problem }) => problem !== null),
   },
   { name: 'baton_lease_term', help: 'The term in the last read.', read: ({ term }) => term },
   {

@@ -6,6 +6,7 @@ import {
   type QuarantineNotes,
 } from '../../core/failover/quarantine.ts';
 import { clientInfo, type ClientInfo } from '../../core/guard/client.ts';
+import { companionStates, type CompanionState } from '../../core/guard/companions.ts';
 import { keyFiles, type KeyFiles } from '../../core/guard/key-files.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
@@ -21,6 +22,10 @@ import { matchExactly, putReport } from './report.ts';
 const clientItem = z.strictObject({ client: clientInfo });
 /** The attribute has this name because a node's policy lists the names that it may write. */
 const keyFilesItem = z.object({ client: keyFiles });
+const companionsItem = z.object({ client: companionStates });
+
+const companionsKey = (validator: ValidatorId, node: NodeId): string =>
+  `${itemKeys.node(validator, node)}#companions`;
 
 const notesKey = (validator: ValidatorId, node: NodeId): string =>
   `${itemKeys.quarantine(validator, node)}#notes`;
@@ -117,6 +122,24 @@ export const nodeRecords = (table: Table) => ({
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(table, itemKeys.keyFiles(validator, node), { client: found }, null, signal);
+  },
+
+  async readCompanions(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<readonly CompanionState[] | undefined> {
+    return (await readParsed(table, companionsKey(validator, node), companionsItem, signal))
+      ?.client;
+  },
+
+  /** Not the report's `distress`, which would count against the node in a failover. */
+  async writeCompanions(
+    { validator, node }: NodeKey,
+    states: readonly CompanionState[],
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(table, companionsKey(validator, node), { client: states }, null, signal);
   },
 
   readQuarantine(

@@ -33,7 +33,12 @@ const getExitCode = (error: { readonly code?: unknown } | null): number => {
  */
 export const runCommand = (
   argv: readonly string[],
-  options: { timeoutMs: number; env?: Readonly<Record<string, string>>; input?: Buffer },
+  options: {
+    timeoutMs: number;
+    env?: Readonly<Record<string, string>>;
+    input?: Buffer;
+    signal?: AbortSignal | undefined;
+  },
 ): Promise<CommandResult> =>
   new Promise((resolve) => {
     const [program = '', ...args] = argv;
@@ -42,7 +47,13 @@ export const runCommand = (
     const child = execFile(
       program,
       args,
-      { timeout, killSignal: 'SIGKILL', maxBuffer: maxOutputBytes, env: environment(options.env) },
+      {
+        timeout,
+        killSignal: 'SIGKILL',
+        maxBuffer: maxOutputBytes,
+        env: environment(options.env),
+        signal: options.signal,
+      },
       (error, stdout) => {
         const code = getExitCode(error);
         resolve({ exitCode: code, stdout });

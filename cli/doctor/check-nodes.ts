@@ -1,9 +1,12 @@
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { registry } from '../../chains/registry.ts';
 import { reportsDistress } from '../../core/compat/legacy-text.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { readCompanions } from '../../functions/queries/companions.ts';
 import type { Context } from '../shared/context.ts';
 import { readSingleOperator } from '../shared/single-operator.ts';
 import { checkClients } from './check-client.ts';
+import { checkCompanions } from './check-companions.ts';
 import { checkKeyFiles } from './check-key-files.ts';
 import { checkOutage } from './check-outage.ts';
 import { checkMachines } from './check-stack.ts';
@@ -14,6 +17,7 @@ import { observe, readClients, readMachines } from './read.ts';
 
 /** Validators read concurrently. */
 const maxConcurrency = 20;
+const readMs = durationMs(10_000);
 
 /** Until the hand-over the holder has its own key, which is then no reason to call it not ready. */
 const expectOwnKey = (reading: ValidatorReading): ValidatorReading => {
@@ -38,17 +42,19 @@ export const checkValidators = async (
   const readings = await Promise.all(firstReadings.map((first) => watchReports(context, first)));
   const isHomeRegion = (region: string): boolean =>
     context.stackReader.at({ region }) === undefined;
-  const machines = await mapConcurrently(readings, maxConcurrency, async ({ config }) => {
+  const machines = await mapConcurrently(readings, maxConcurrency, async ({ config, reports }) => {
     const loaded = observedValue(config);
     if (!loaded) return [];
-    const [facts, clients] = await Promise.all([
+    const [facts, clients, companions] = await Promise.all([
       readMachines(context, loaded),
       readClients(context, loaded),
+      readCompanions(context, observedValue(reports)?.after ?? {}, context.clock.timeout(readMs)),
     ]);
     return [
       ...checkOutage(loaded, isHomeRegion),
       ...checkMachines(facts, loaded),
       ...checkClients(loaded, clients),
+      ...checkCompanions(loaded, companions),
       ...(await checkKeyFiles(context, loaded)),
     ];
   });

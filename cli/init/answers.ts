@@ -4,6 +4,7 @@ import { node } from '../../core/config/config.ts';
 import { FieldError, type FieldPath } from '../../core/config/field-error.ts';
 import { readJson } from '../../core/config/json-text.ts';
 import { parseFields } from '../../core/config/parse-fields.ts';
+import { companionUnit, maxCompanions } from '../../core/guard/companions.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 
 /** The answers to `baton init`, from a terminal or from a JSON file. */
@@ -24,6 +25,8 @@ export const unitAnswer = z
   .transform((name) => (/\.(service|socket|target|timer)$/.test(name) ? name : `${name}.service`))
   .pipe(unit);
 
+export const companions = z.array(unitAnswer.pipe(companionUnit)).max(maxCompanions);
+
 export const feeRecipients = z
   .array(z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'expected 0x and 40 hex digits'))
   .min(1, 'expected at least one address')
@@ -34,6 +37,7 @@ const guardSettings = z.record(z.string(), z.unknown());
 /** These go into the guards' files and the next steps, not into validators.yaml. */
 const installFields = {
   unit: unitAnswer.optional(),
+  companions: companions.optional(),
   socket: socket.optional(),
   feeRecipients: feeRecipients.optional(),
   /** Fields of `chain` for every guard, and for single guards by the name of their node. */

@@ -10,7 +10,7 @@ import { isRecord } from '../../core/config/chain-rules.ts';
 import type { ChainConfig, Vantage } from '../../core/config/config.ts';
 import { listVantageWarnings, toBaseUrl } from '../../core/config/vantage.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { feeRecipients, socket, unitAnswer, type InstallAnswers } from './answers.ts';
+import { companions, feeRecipients, socket, unitAnswer, type InstallAnswers } from './answers.ts';
 import { proposeSocket, proposeUnit, type GuardSettings } from './guard-settings.ts';
 import type { LookupDeps } from './lookup.ts';
 import { prompt, splitList, type Question, type Terminal } from './terminal.ts';
@@ -22,7 +22,9 @@ export interface GuardSubject {
   readonly vantages: readonly Vantage[];
   readonly names: readonly string[];
   /** The file of a node that the validator has already. Its values are the defaults. */
-  readonly sibling?: { readonly unit?: unknown; readonly chain?: unknown } | undefined;
+  readonly sibling?:
+    | { readonly unit?: unknown; readonly chain?: unknown; readonly companions?: unknown }
+    | undefined;
 }
 
 interface Session extends GuardSubject {
@@ -301,5 +303,11 @@ export const promptGuards = async (
   const answers = await chainQuestions[chain.kind]?.({ ...subject, terminal, deps, unit, ask });
   // The node's own RPC has a default, and so no question.
   const rpc = toFallback(readPath(sibling?.chain, 'rpc'));
-  return { unit, ...answers, guard: { ...(rpc !== undefined && { rpc }), ...answers?.guard } };
+  const inherited = companions.safeParse(sibling?.companions).data;
+  return {
+    unit,
+    ...(inherited && { companions: inherited }),
+    ...answers,
+    guard: { ...(rpc !== undefined && { rpc }), ...answers?.guard },
+  };
 };

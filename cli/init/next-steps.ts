@@ -111,6 +111,7 @@ export const buildNodeSteps = (
       ...(activeActive ? { custody: config.custody } : {}),
       chain: guardChain,
       unit,
+      ...(install.companions && { companions: install.companions }),
       paths: { keyDir: `/run/baton/${config.id}`, stateDir: `/var/lib/baton/${config.id}` },
       timing: config.timing,
       onControlPlaneLoss: config.policy.onControlPlaneLoss,

@@ -29,6 +29,14 @@ test('node add takes the file as init wrote it, but a guard refuses its placehol
   );
 });
 
+test("companions pass from init's answers to node add, which checks them", () => {
+  const write = (companions: string[]): string =>
+    JSON.stringify(buildNodeSteps(config, node, { ...install, companions }).guard);
+  expect(read(write(['feeder.service']))['companions']).toEqual(['feeder.service']);
+  expect(() => read(write(['gaiad.service']))).toThrow("the validator's own unit");
+  expect(read(written)).not.toHaveProperty('companions');
+});
+
 test.each([
   ['"leaseMs"', '"leasMs"', 'timing has no field "leasMs"'],
   ['"leaseMs": 15000', '"leaseMs": 5000', 'unsafe timing'],

@@ -24,6 +24,7 @@ const letters = {
   custody: 'U',
   onControlPlaneLoss: 'O',
   keyId: 'Y',
+  companions: 'N',
 } as const;
 export type Setting = keyof typeof letters;
 type Settings = Partial<Record<Setting, unknown>>;
@@ -51,12 +52,14 @@ export const digestSettings = (file: {
   readonly custody: string;
   readonly onControlPlaneLoss: string;
   readonly keyId: string;
+  readonly companions?: readonly string[] | undefined;
 }): string => {
   const settings: Settings = {
     ...listChainSettings(file.chain),
     custody: file.custody,
     onControlPlaneLoss: file.onControlPlaneLoss,
     keyId: normalizeKeyId(file.keyId),
+    companions: file.companions?.length ? file.companions : undefined,
   };
   return allSettings
     .filter((setting) => settings[setting] !== undefined)
@@ -64,16 +67,24 @@ export const digestSettings = (file: {
     .join('');
 };
 
-/** False if the guard reports no such setting, as the guards of earlier releases never do. */
-const differsFromAll = (build: string, setting: Setting, values: readonly unknown[]): boolean => {
+/** Null if the guard reports no such setting, as the guards of earlier releases never do. */
+const findReportedHash = (build: string, setting: Setting): string | null => {
   const digest = findSettingsDigest(build);
   for (let start = 0; start + entryLength <= digest.length; start += entryLength) {
-    if (digest[start] !== letters[setting]) continue;
-    const reported = digest.slice(start + 1, start + entryLength);
-    return values.length > 0 && !values.some((value) => hashValue(value) === reported);
+    if (digest[start] === letters[setting]) return digest.slice(start + 1, start + entryLength);
   }
-  return false;
+  return null;
 };
+
+const differsFromAll = (build: string, setting: Setting, values: readonly unknown[]): boolean => {
+  const reported = findReportedHash(build, setting);
+  if (reported === null || values.length === 0) return false;
+  return !values.some((value) => hashValue(value) === reported);
+};
+
+/** Whether the guard that reports this build has companion services. */
+export const hasCompanions = (build: string): boolean =>
+  findReportedHash(build, 'companions') !== null;
 
 /** The settings in which the file of the guard that reports this build differs from `config`. */
 export const listDifferentSettings = (config: ValidatorConfig, build: string): Setting[] => {

@@ -44,6 +44,8 @@ export const runbookByConcern = {
   'short of a standby': 'StandbyNotReady',
   inactive: 'DutyHealthCritical',
   'in poor duty health': 'DutyHealthCritical',
+  'missing a companion service': 'DutyHealthCritical',
+  'affected by a faulty companion service': 'DutyHealthCritical',
   'without duty health': 'DutyHealthSilent',
   paused: 'FleetPaused',
   recovered: 'ApprovalWaiting',

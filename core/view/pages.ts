@@ -16,6 +16,8 @@ const pagesAfterMs: Partial<Record<Concern, number>> = {
   stuck: 45_000,
   unreadable: 45_000,
   'in distress': 45_000,
+  'missing a companion service': 45_000,
+  'affected by a faulty companion service': 45_000,
   'missing a guard': 105_000,
 };
 

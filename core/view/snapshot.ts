@@ -12,6 +12,7 @@ import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
+import type { CompanionSnapshot } from './companion-findings.ts';
 
 /** Everything that was read about one validator. Every view of it is built from this. */
 export interface ValidatorSnapshot extends PlacementFacts {
@@ -41,6 +42,7 @@ export interface ValidatorSnapshot extends PlacementFacts {
   /** True if the table was restored from a backup and has not been adopted. */
   readonly restored: boolean;
   readonly reports: ReportSnapshot;
+  readonly companions?: CompanionSnapshot;
   readonly notes: readonly ReportNotes[];
   /** A height of the holder that predates every live standby's report, or null. */
   readonly head: number | null;

@@ -3,6 +3,7 @@ import { isPending } from '../approvals/decision.ts';
 import type { Phase } from '../safety/lease.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
+import { listCompanionFindings } from './companion-findings.ts';
 import { checkCouldMove } from './could-move.ts';
 import { listDutyFindings } from './duty-findings.ts';
 import { describeInactive, summarizeHealth } from './duty-health.ts';
@@ -100,6 +101,7 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
   };
   const findings = sortFindings([
     ...listFindings(snapshot, evaluation),
+    ...listCompanionFindings(snapshot.companions ?? {}, nodes),
     ...listDutyFindings(duty, health === 'inactive'),
   ]);
   const [last = null] = snapshot.history.toSorted((a, b) => b.atMs - a.atMs);

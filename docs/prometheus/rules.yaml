@@ -107,3 +107,12 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} of {{ $labels.validator }} is not ready'
           description: 'baton status {{ $labels.validator }} shows the reason.'
+
+      - alert: BatonCompanionFailing
+        expr: baton_guard_companion_failing == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Companion service {{ $labels.unit }} of {{ $labels.validator }} on {{ $labels.node }} has a problem'
+          description: 'baton status {{ $labels.validator }} shows the reason.'

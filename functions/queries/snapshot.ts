@@ -11,6 +11,7 @@ import { formatSigningStatus } from '../../core/view/signing-status.ts';
 import { homeVantage, watcherName } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readFreeze } from './breaker.ts';
+import { readCompanions } from './companions.ts';
 import { type Reading, readValidator } from './reading.ts';
 import { readRejoinObstacles } from './quarantine.ts';
 import type { Sources } from './sources.ts';
@@ -150,6 +151,7 @@ export const buildSnapshot = async (
     rejoinObstacles: await readRejoinObstacles(sources, validator, quarantined, signal),
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
+    companions: await readCompanions(sources, reading.polls[0] ?? {}, signal),
     notes: [note?.reports, outage?.reports].filter((reports) => reports !== undefined),
     head: note?.heads[1] ?? null,
     atMs: reading.atMs,

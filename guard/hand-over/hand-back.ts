@@ -270,6 +270,12 @@ export const handBack = async (machine: NodeMachine, options: HandOptions): Prom
   if (canStart && record.wasEnabled) await systemctl('enable', unit);
   const starts = canStart && (record.wasRunning || lease !== undefined);
   if (starts) await systemctl('start', '--no-block', unit);
+  const { companions = [] } = config;
+  for (const companion of starts ? companions : []) {
+    await systemctl('start', '--no-block', companion).catch(() => {
+      print(`Warning: ${companion} does not start. See: systemctl status ${companion}`);
+    });
+  }
   // The record goes first: without it, a second run changes nothing.
   rmSync(join(getKeptFolder(paths.stateDir), 'record.json'));
   rmSync(getKeptFolder(paths.stateDir), { recursive: true });
@@ -278,5 +284,10 @@ export const handBack = async (machine: NodeMachine, options: HandOptions): Prom
     print('Give it its key and its own settings again, and a sign state that covers every duty.');
   }
   if (!starts) print(`Then: sudo systemctl enable --now ${unit}`);
+  if (companions.length > 0) {
+    print(
+      `The guard no longer starts its companions: sudo systemctl enable --now ${companions.join(' ')}`,
+    );
+  }
   if (lease) print(`Next: baton node remove --all --validator ${validator}`);
 };

@@ -2,6 +2,7 @@ import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Progress } from '../../chains/hand-over.ts';
 import { ownKey } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
+import type { GateState } from '../companions/supervisor.ts';
 import type { GuardStatus } from '../metrics.ts';
 import { isAcknowledged, type Reporter } from '../reporter.ts';
 
@@ -25,6 +26,7 @@ export interface ObserverOptions {
 }
 
 export class Observer {
+  readonly gateState: GateState = 'own-key';
   readonly #options: ObserverOptions;
   #lastReason = '';
 

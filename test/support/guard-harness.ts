@@ -14,6 +14,7 @@ import {
 } from '../../core/safety/writer-record.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { Guard } from '../../guard/guard.ts';
+import type { GateState } from '../../guard/companions/supervisor.ts';
 import type { GuardStatus } from '../../guard/metrics.ts';
 import type { GuardOptions } from '../../guard/options.ts';
 import { Reporter } from '../../guard/reporter.ts';
@@ -184,6 +185,7 @@ export interface GuardHarness {
   reporter: Reporter | null;
   maySign: () => boolean;
   getStatus: () => GuardStatus;
+  getGate: () => GateState;
   opens: number;
   /** Writers that marked a report as contested because they could not overwrite it. */
   rivalMarks: string[];
@@ -233,6 +235,7 @@ export const withGuard = async (
     reporter: null,
     maySign: () => false,
     getStatus: () => guard.status,
+    getGate: () => guard.gateState,
     opens: 0,
     rivalMarks: [],
     rollbackExits: 0,

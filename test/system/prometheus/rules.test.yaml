@@ -161,3 +161,17 @@ tests:
             exp_annotations:
               summary: Node b of hub is not ready
               description: baton status hub shows the reason.
+
+  - name: a companion service that keeps failing alerts
+    interval: 1m
+    input_series:
+      - { series: 'baton_guard_companion_failing{validator="hub", node="a", unit="x"}', values: 0 1 1 1 }
+      - { series: 'baton_guard_companion_failing{validator="hub", node="b", unit="x"}', values: 1 0 0 1 }
+    alert_rule_test:
+      - alertname: BatonCompanionFailing
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { validator: hub, node: a, unit: x, severity: critical }
+            exp_annotations:
+              summary: Companion service x of hub on a has a problem
+              description: baton status hub shows the reason.

@@ -35,7 +35,8 @@ const sh = async (script: string): Promise<string> =>
 const writeConfig = (validator: string, unit: string, chain: object): void => {
   const paths = { keyDir: `/run/baton/${validator}`, stateDir: `/var/lib/baton/${validator}` };
   const stack = { node: amber, region: 'us-east-1', table: 'baton', keyId: 'k', build: 'b' };
-  const config = { validator, unit, chain, paths, ...stack };
+  const companions = [`feeder@${validator}.service`];
+  const config = { validator, unit, chain, paths, companions, ...stack };
   writeFileSync(join(dir, `${validator}.json`), JSON.stringify(config));
 };
 
@@ -46,6 +47,7 @@ const onNode = (validator: ValidatorId, unit: string) => ({
       `sh /files/guard/install.sh --validator ${validator} --unit ${unit} ${options} 2>&1; echo "exit $?"`,
     ),
   readPid: (): Promise<string> => sh(`systemctl show -p MainPID --value ${unit}`),
+  readFeederPid: (): Promise<string> => sh(`systemctl show -p MainPID --value feeder@${validator}`),
   restartGuard: (): Promise<string> => sh(`systemctl restart baton-guard@${validator}`),
   readReport: () => createRecords(table).readReport(validator, amber),
   readKeyFiles: () => createRecords(table).readKeyFiles(validator, amber),
@@ -74,7 +76,9 @@ beforeAll(async () => {
   });
   // Every service has the table's address, so that a request for a key is refused there.
   await sh(`useradd -m gaia; systemctl set-environment AWS_ENDPOINT_URL=${dynamo.endpoint} \
-    AWS_ACCESS_KEY_ID=${localCredentials.credentials.accessKeyId} AWS_SECRET_ACCESS_KEY=local AWS_EC2_METADATA_DISABLED=true`);
+    AWS_ACCESS_KEY_ID=${localCredentials.credentials.accessKeyId} AWS_SECRET_ACCESS_KEY=local AWS_EC2_METADATA_DISABLED=true
+    printf '[Service]\\nExecStart=/bin/sleep 8888\\n' >/etc/systemd/system/feeder@.service
+    systemctl start feeder@hub-1 feeder@hub-2`);
 }, 700_000);
 
 afterAll(async () => {
@@ -207,12 +211,16 @@ describe('a CometBFT validator whose unit names no home', () => {
   });
 
   test('keeps running when its guard is removed', async () => {
-    const pid = await node.readPid();
+    const pids = [await node.readPid(), await node.readFeederPid()];
+    // The hand-back has started the feeder, which the guard stopped when the lease named another node.
+    expect(pids).not.toContain('0');
     expect(await node.install('--uninstall')).toMatch(/keeps its own key.*\nexit 0$/);
-    expect(await node.readPid()).toBe(pid);
-    expect(await sh('ls -d /etc/systemd/system/gaiad* /etc/baton/hub-1* /opt/baton/hub-1')).toBe(
-      '/etc/systemd/system/gaiad.service',
-    );
+    expect([await node.readPid(), await node.readFeederPid()]).toEqual(pids);
+    expect(
+      await sh(
+        'ls -d /etc/systemd/system/feeder@hub-1* /etc/systemd/system/gaiad* /etc/baton/hub-1* /opt/baton/hub-1',
+      ),
+    ).toBe('/etc/systemd/system/gaiad.service');
   });
 
   test('as a standby, it is pointed at its guard by the installation', async () => {
@@ -265,6 +273,7 @@ describe('a daemon of kind systemd', () => {
       printf '[Service]\\nExecStart=/bin/sleep 9999\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/daemon.service
       systemctl daemon-reload; systemctl enable --now daemon`);
     const pid = await node.readPid();
+    const feederPid = await node.readFeederPid();
     expect(await node.install('--config /files/hub-2.json --keep-running')).toMatch(
       /only reports.*\nexit 0$/,
     );
@@ -273,6 +282,9 @@ describe('a daemon of kind systemd', () => {
     expect(await node.install('--config /files/hub-2.json')).toMatch(/only reports.*\nexit 0$/);
     await expect.poll(node.readReport, soon).toMatchObject({ ...ownKey, height: 8 });
     expect([await node.readPid(), await readUnit()]).toEqual([pid, 'active enabled']);
+    expect(await node.readFeederPid()).toBe(feederPid);
+    await sh('systemctl restart feeder@hub-2');
+    expect(await node.readFeederPid()).not.toBe('0');
   });
 
   test('is refused before it stops, unless its key file is named', async () => {
