@@ -3,7 +3,7 @@ import { hashJson } from '../canonical.ts';
 import { getMoveExecution, type Batch } from '../failover/batch.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import { dayMs } from '../safety/time.ts';
-import { endWithPeriod, formatDuration, formatList, pluralize } from '../view/format.ts';
+import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';
 import {
   formatMachineNames,
   getRetryCommand,

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { namedNode } from '../failover/plan.ts';
 import { batchId, nodeId, type BatchId, type NodeId } from '../safety/ids.ts';
 import { toOneLine } from '../safety/text.ts';
-import { formatList } from '../view/format.ts';
+import { formatList } from '../format.ts';
 
 /**
  * The drained machines, and the lists of moves that Watch drives. One item holds them all, so that

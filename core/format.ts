@@ -1,0 +1,26 @@
+/** Formats durations, counts and lists for messages. */
+
+/** Such as `42 s`, `1 min 20 s` or `3 h 5 min`. */
+export const formatDuration = (ms: number): string => {
+  const seconds = Math.max(0, Math.round(ms / 1_000));
+  const parts = [
+    [Math.floor(seconds / 86_400), 'd'],
+    [Math.floor(seconds / 3_600) % 24, 'h'],
+    [Math.floor(seconds / 60) % 60, 'min'],
+    [seconds % 60, 's'],
+  ] as const;
+  const first = parts.findIndex(([count]) => count > 0);
+  const significant = parts.slice(first, first + 2).filter(([count]) => count > 0);
+  return significant.map((part) => part.join(' ')).join(' ') || '0 s';
+};
+
+export const endWithPeriod = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
+
+export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : plural}`;
+
+const maxNamed = 20;
+
+export const formatList = (names: readonly string[]): string =>
+  names.slice(0, maxNamed).join(', ') +
+  (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '');
