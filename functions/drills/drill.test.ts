@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, makeConfig, makeLease, proof, run, t } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
+import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
 import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
@@ -38,6 +39,14 @@ describe('a drill', () => {
     };
     expect(world.inputs).toEqual([input]);
     expect(contract.executionInput.parse(input)).toEqual(input);
+  });
+  test('does not go to a drained machine, whose silence blocks no other drill', async () => {
+    const world = dueWorld();
+    const machines = [{ id: birch, name: 'birch' }];
+    await world.deps().records.drains.replace(makeDrainRecord(makeDrain({ machines })));
+    expect(await runDrill(world)).toEqual({ execution: null, sentence: 'No drill is due now.' });
+    world.silent.add(birch);
+    expect(await runDrill(world)).toEqual({ execution: null, sentence: 'No drill is due now.' });
   });
   test('moves back to the node that was fenced', async () => {
     const world = dueWorld();

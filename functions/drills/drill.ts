@@ -1,3 +1,4 @@
+import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { findDueDrills, type DrillSubject, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../queries/breaker.ts';
@@ -21,9 +22,9 @@ const maxCandidates = 20;
 /** Time reserved after the last poll for starting a drill. */
 const spareMs = durationMs(10_000);
 
-const toDrillInput = (reading: Reading, nowMs: EpochMs): DrillSubject[] => {
+const toDrillInput = (reading: Reading, nowMs: EpochMs, drains: ExcludedNodes): DrillSubject[] => {
   const { config, lease, verdict, history } = reading;
-  const assessment = evaluateReading(reading, nowMs);
+  const assessment = evaluateReading(reading, nowMs, drains);
   return config && lease && assessment
     ? [{ config, lease, verdict, judgement: assessment, history }]
     : [];
@@ -62,7 +63,7 @@ export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, 
   await pollGuards(deps, { readings, remainingMs, spareMs }, signal);
   const drains = await records.drains.readExcluded(signal);
   const nowMs = clock.epochMs();
-  const observed = readings.flatMap((reading) => toDrillInput(reading, nowMs));
+  const observed = readings.flatMap((reading) => toDrillInput(reading, nowMs, drains));
   const unobserved = fleet.filter(
     (validator) => !observed.some(({ config }) => config.id === validator),
   );

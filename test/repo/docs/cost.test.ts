@@ -27,7 +27,7 @@ test('counts the calls in an idle minute of four validators with two nodes each'
     startupMetrics: 10,
     metricLines: 13,
     surveySeconds: expect.closeTo(0, 0) as number,
-    pageOwnReads: 9,
+    pageOwnReads: 10,
     pageSeconds: expect.closeTo(0, 0) as number,
   });
   expect([...validators.values()]).toEqual(
