@@ -1,16 +1,15 @@
 /**
- * A list moves in growing waves. The lead goes alone, so that a mistake stops one validator and not
- * all of them.
+ * A list moves in waves. The lead goes alone, so that a mistake stops one validator and not all of
+ * them.
  */
 
-const growth = 10;
 /** Each move runs one function at a time, so a wave uses a tenth of Lambda's default concurrency. */
 const maxWaveSize = 100;
 
-/** For 120 moves: 1, 10, 100 and 9. */
+/** For 120 moves: 1, 100 and 19. */
 export const listWaveSizes = (moves: number): number[] => {
   const sizes: number[] = [];
-  for (let left = moves, size = 1; left > 0; size = Math.min(maxWaveSize, size * growth)) {
+  for (let left = moves, size = 1; left > 0; size = maxWaveSize) {
     sizes.push(Math.min(size, left));
     left -= size;
   }

@@ -103,14 +103,14 @@ const decide = (...args: Parameters<typeof observe>): string =>
 const moved = (count: number): State[] => Array.from({ length: count }, () => 'moved');
 
 describe('the waves', () => {
-  test('grow from the lead alone to a hundred', () => {
+  test('are the lead alone, and then up to a hundred', () => {
     expect([0, 1, 3, 12, 100, 250].map(listWaveSizes)).toEqual([
       [],
       [1],
       [1, 2],
-      [1, 10, 1],
-      [1, 10, 89],
-      [1, 10, 100, 100, 39],
+      [1, 11],
+      [1, 99],
+      [1, 100, 100, 49],
     ]);
   });
 
@@ -119,16 +119,21 @@ describe('the waves', () => {
   });
 
   test('continue once the previous one signs, although its executions still run', () => {
-    expect(decide(12, ['moved'])).toBe('advance to 11, start 10');
-    expect(decide(12, [...moved(10), 'released'])).toBe('wait');
-    expect(decide(12, moved(11))).toBe('advance to 12, start 1');
+    expect(decide(12, ['moved'])).toBe('advance to 12, start 11');
+    expect(decide(102, [...moved(100), 'released'])).toBe('wait');
+    expect(decide(102, moved(101))).toBe('advance to 102, start 1');
   });
 
   test('start 25 moves a second, without waiting for those of the same wave', () => {
-    expect(decide(100, moved(11))).toBe('advance to 36, start 25');
-    const begun = [...moved(11), ...Array.from({ length: 25 }, () => 'fencing' as const)];
+    expect(decide(100, moved(1))).toBe('advance to 26, start 25');
+    const begun = [...moved(1), ...Array.from({ length: 25 }, () => 'fencing' as const)];
     expect(decide(100, begun, { entry: { advancedAtMs: 9_500 } })).toBe('wait');
-    expect(decide(100, begun, { entry: { advancedAtMs: 9_000 } })).toBe('advance to 61, start 25');
+    expect(decide(100, begun, { entry: { advancedAtMs: 9_000 } })).toBe('advance to 51, start 25');
+  });
+
+  test('wake the guards of the moves that follow in the same wave, once', () => {
+    expect(decideDrain(observe(120, moved(1)))).toHaveProperty('upcoming.length', 75);
+    expect(decideDrain(observe(120, moved(26)))).toHaveProperty('upcoming.length', 0);
   });
 
   test.each<State>(['byHand', 'retired'])('pass over a validator that is %s', (state) => {
@@ -138,7 +143,7 @@ describe('the waves', () => {
   test.each<State>(['overtaken', 'movedAndFailing', 'jailed'])(
     'continue after a move that is %s',
     (state) => {
-      expect(decide(12, [...moved(10), state])).toBe('advance to 12, start 1');
+      expect(decide(102, [...moved(100), state])).toBe('advance to 102, start 1');
     },
   );
 });

@@ -34,8 +34,16 @@ export interface ObservedDrain extends DrainFacts {
 export type DrainStep =
   /** `Settling` waits for something outside the list, and each of its polls reads the fleet. */
   | { readonly kind: 'wait'; readonly reason: 'Moving' | 'Settling' }
-  /** Stores `started`, and then starts the moves. */
-  | { readonly kind: 'advance'; readonly started: number; readonly moves: readonly MoveProgress[] }
+  /**
+   * Stores `started`, and then starts the moves. `upcoming` is the rest of a wave that begins now.
+   * Their guards are woken meanwhile, so that Assess need not wait for them.
+   */
+  | {
+      readonly kind: 'advance';
+      readonly started: number;
+      readonly moves: readonly MoveProgress[];
+      readonly upcoming: readonly MoveProgress[];
+    }
   /** Starts the moves whose watcher stopped between those two steps. */
   | { readonly kind: 'start'; readonly moves: readonly MoveProgress[] }
   | { readonly kind: 'record'; readonly move: MoveProgress; readonly attempt: Attempt }
@@ -154,11 +162,13 @@ const decideTurn = ({ drain, nowMs }: ObservedDrain, progress: DrainProgress): D
   if (!isTurnDue(progress) || (isSameWave && nowMs - drain.advancedAtMs < 1_000)) {
     return { kind: 'wait', reason: 'Moving' };
   }
-  const turn = rest.filter(({ wave }) => wave === rest[0]?.wave).slice(0, maxStartsPerSecond);
+  const inWave = rest.filter(({ wave }) => wave === rest[0]?.wave);
+  const turn = inWave.slice(0, maxStartsPerSecond);
   return {
     kind: 'advance',
     started: drain.started + turn.length,
     moves: turn.filter(({ state }) => state === 'waiting'),
+    upcoming: isSameWave ? [] : inWave.slice(turn.length),
   };
 };
 

@@ -128,8 +128,9 @@ export class DrainDriver {
       case 'advance': {
         const change = { started: step.started, advancedAtMs: clock.epochMs() };
         // Stored first, so that an undo that came in between starts nothing.
-        if (await this.#store(changeDrain(record, id, change)))
-          await this.#start(batch, step.moves);
+        if (await this.#store(changeDrain(record, id, change))) {
+          await Promise.all([this.#start(batch, step.moves), this.#wakeGuards(step.upcoming)]);
+        }
         return atOnce;
       }
       case 'start':
@@ -153,6 +154,14 @@ export class DrainDriver {
         return atOnce;
       }
     }
+  }
+
+  /** A lost signal only costs time. */
+  async #wakeGuards(moves: readonly MoveProgress[]): Promise<void> {
+    const { lease, randomHex } = this.#deps;
+    await Promise.all(
+      moves.map(({ validator }) => lease.sendWakeSignal(validator, randomHex(8), this.#signal)),
+    );
   }
 
   /** A start that fails is repeated when its execution is found missing. */

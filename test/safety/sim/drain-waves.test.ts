@@ -27,22 +27,21 @@ const countPublished = (world: World, kind: string): number =>
   world.published.filter(({ attributes }) => attributes['kind'] === kind).length;
 
 describe('a drain', () => {
-  it('moves 12 validators in three waves on one approval, with two watchers, and pages nobody', async () => {
+  it('moves 12 validators in two waves on one approval, with two watchers, and pages nobody', async () => {
     const world = await startFleet({ validators: 12 });
     world.startWatch('home', 7_000);
     world.startWatch('away', 1_000);
     const request = planDrain(world, amber, birch);
     const progress = await runDrain(world, request);
 
-    expect(progress).toMatchObject({ state: 'safe', wave: 3, waves: 3, obstacles: [] });
+    expect(progress).toMatchObject({ state: 'safe', wave: 2, waves: 2, obstacles: [] });
     expect(new Set(listHolders(world))).toEqual(new Set(['birch']));
     expect(await readExcluded(world)).toEqual({ [amber]: 'drained' });
     world.injectFault(amber, 'reboot', 40_000);
     await advance(world, 60_000);
     expect(listNotices(world)).toEqual([
       'the drain of amber has begun',
-      'wave 2 of 3 of the drain of amber',
-      'wave 3 of 3 of the drain of amber',
+      'wave 2 of 2 of the drain of amber',
       'safe to reboot amber',
     ]);
     expect([countPublished(world, 'waiting'), countPublished(world, 'ended')]).toEqual([1, 0]);
