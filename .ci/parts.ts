@@ -89,10 +89,11 @@ export const defaultParts: readonly CiPart[] = [
   {
     name: 'sim',
     description:
-      '300 simulator seeds and 150 operator runs; 50 seeds of active-active, and its controls',
+      '300 simulator seeds, 150 operator runs and 9 on shared machines; 50 seeds of active-active, and its controls',
     needs: [],
     jobs: [
       ...[1, 101, 201].map((from) => sim(`--seeds 100 --from ${from}`)),
+      sim('--machines'),
       sim('--gate --seeds 50'),
       ...Object.keys(plants).map((plant) =>
         simControl(`--gate --seeds 5 --plant ${plant}`, /^Violated: two signatures/m),
@@ -157,6 +158,12 @@ export const fullParts: readonly CiPart[] = [
     description: 'the long scenarios of the simulator, drills, chains, accounts and recovery',
     needs: ['cometbft'],
     jobs: [{ ...alone('vitest run --project long'), vitest: true }],
+  },
+  {
+    name: 'machines',
+    description: '90 more seeds of drains, lost machines and capacities',
+    needs: [],
+    jobs: [10, 55].map((from) => sim(`--machines --seeds 45 --from ${from}`)),
   },
   {
     name: 'watch-days',
@@ -231,6 +238,7 @@ export const fullParts: readonly CiPart[] = [
     description: 'the short form of each benchmark',
     needs: [...rigNeeds, 'cometbft'],
     jobs: [
+      { command: npm('bench:drain', '--runs 1') },
       alone(npm('bench:gate-chain', '--quick')),
       alone(npm('bench:gate-chain', '--quick --kms')),
       alone(npm('bench:gate-chain', '--control')),

@@ -13,6 +13,7 @@ import { readWriterId } from './documents.ts';
 import type { SimEc2 } from './ec2.ts';
 import { publicKey as enrolledKey } from './enrolment.ts';
 import type { Machine } from './machine.ts';
+import { countFreePlaces, isDeclaredSafe } from './machines/checker.ts';
 import type { Execution } from './step-functions.ts';
 import type { Table } from './table.ts';
 
@@ -134,10 +135,17 @@ const isHealthy = (deployment: Deployment, machine: Machine): boolean => {
   return evidence.includes('stopped') || (powerOn && canPowerOff(deployment, machine));
 };
 
+/** Operators have declared the machine off limits, or allowed it no further key. */
+const isClosed = ({ table, lease }: Deployment, machine: Machine): boolean =>
+  machine.id !== lease.holder &&
+  (isDeclaredSafe(table, machine.id) || countFreePlaces(table, machine) <= 0);
+
 const hasHealthyNode = (deployment: Deployment): boolean =>
   deployment.config.nodes.some(({ id }) => {
     const machine = deployment.machines.get(id);
-    return machine !== undefined && isHealthy(deployment, machine);
+    return (
+      machine !== undefined && isHealthy(deployment, machine) && !isClosed(deployment, machine)
+    );
   });
 
 /** True if the holder can sign again itself, or can be proven fenced without an operator. */

@@ -98,6 +98,7 @@ interface GuardHost {
   readonly disk: SimDisk;
   readonly daemon: Daemon | null;
   readonly name: string;
+  readonly label: string;
   readonly place: string;
   readonly identity: string | null;
   readonly line: typeof connected;
@@ -231,7 +232,7 @@ export class GuardRun {
     const { options, credentials: source } = this.#machine;
     const caller: Caller = {
       proc: this.proc,
-      actor: `guard ${this.#machine.name}`,
+      actor: `guard ${this.#machine.label}`,
       arn: options.node.principal,
       timeoutMs: config.timing.readTimeoutMs,
       line: () => this.#machine.line,

@@ -1,4 +1,5 @@
 import { simulate, replayFlags, type Outcome } from './simulate.ts';
+import { runMachines } from './machines/run.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
 import { planFaultPairs, planSingleFaults } from './fault-plans.ts';
@@ -11,6 +12,8 @@ export interface Batch {
   readonly seeds: number;
   /** Runs with two stacks and a careless operator. Their seeds also begin at `from`. */
   readonly operatorSeeds: number;
+  /** Runs with several validators on shared machines. */
+  readonly machineSeeds: number;
   readonly from: number;
   readonly singles: boolean;
   readonly pairs: boolean;
@@ -25,6 +28,7 @@ export interface Failure {
 export interface Tally {
   seeds: number;
   operatorSeeds: number;
+  machineSeeds: number;
   singles: number;
   pairs: number;
   sites: number;
@@ -47,6 +51,7 @@ export interface Tally {
 export const emptyTally = (): Tally => ({
   seeds: 0,
   operatorSeeds: 0,
+  machineSeeds: 0,
   singles: 0,
   pairs: 0,
   sites: 0,
@@ -137,26 +142,30 @@ export const runBatch = async (
     tally.pairs = await runAll(jobs, share, tally, onFailure);
   }
   const startMs = nowMs();
-  for (
-    let seed = batch.from + share.index;
-    seed < batch.from + batch.seeds && tally.failures.length < maxFailures;
-    seed += share.of
-  ) {
+  const runSeeds = async (count: number, run: (seed: number) => Promise<void>): Promise<number> => {
+    let ran = 0;
+    for (
+      let seed = batch.from + share.index;
+      seed < batch.from + count && tally.failures.length < maxFailures;
+      seed += share.of
+    ) {
+      await run(seed);
+      ran += 1;
+      await yieldToEventLoop();
+    }
+    return ran;
+  };
+  tally.seeds = await runSeeds(batch.seeds, async (seed) => {
     add(tally, await simulate(swarmOptions(seed)), `--seed ${seed}`, onFailure);
-    tally.seeds += 1;
-    await yieldToEventLoop();
-  }
+  });
   tally.seedsMs = nowMs() - startMs;
-  for (
-    let seed = batch.from + share.index;
-    seed < batch.from + batch.operatorSeeds && tally.failures.length < maxFailures;
-    seed += share.of
-  ) {
+  tally.operatorSeeds = await runSeeds(batch.operatorSeeds, async (seed) => {
     const outcome = await runOperator(seed);
     add(tally, outcome, `--operator --seed ${seed}`, onFailure);
     addCounts(tally.commands, outcome.commands);
-    tally.operatorSeeds += 1;
-    await yieldToEventLoop();
-  }
+  });
+  tally.machineSeeds = await runSeeds(batch.machineSeeds, async (seed) => {
+    add(tally, await runMachines({ seed }), `--machines --seed ${seed}`, onFailure);
+  });
   return tally;
 };

@@ -78,6 +78,11 @@ export class Machine {
     return this.options.node.name;
   }
 
+  /** Its name, and its validator's if the host has several. */
+  get label(): string {
+    return this.host.nodes.length > 1 ? `${this.name} ${this.options.config.id}` : this.name;
+  }
+
   /** Identifies the current boot. */
   get place(): string {
     return `${this.name} boot ${this.host.boots}`;

@@ -18,6 +18,7 @@ import {
   type DecisionResponse,
   type DecisionRequest,
 } from '../../../core/approvals/decision.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { parseAttestedNode } from '../../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
@@ -271,14 +272,12 @@ export class Operators {
   }
 
   /** Ends the quarantine of every machine. A failure is left to the next try. */
-  async readmitAll(by: string): Promise<void> {
+  async readmitAll(by: string, { id, nodes }: ValidatorConfig): Promise<void> {
     const context = this.createContext(by);
-    for (const node of this.#world.machines.keys()) {
-      await readmit(context, validator, node, { reason: 'It is well again.' }).catch(
-        (error: unknown) => {
-          this.#world.log(`${node} stays in quarantine: ${(error as Error).name}.`);
-        },
-      );
+    for (const { id: node } of nodes) {
+      await readmit(context, id, node, { reason: 'It is well again.' }).catch((error: unknown) => {
+        this.#world.log(`${node} stays in quarantine: ${(error as Error).name}.`);
+      });
     }
   }
 

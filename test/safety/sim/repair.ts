@@ -2,6 +2,7 @@ import { clearBreaker } from './breaker.ts';
 import { isRecovered } from './liveness.ts';
 import { jo, robin } from './operators.ts';
 import { adoptRestored } from './restore.ts';
+import type { SimValidator } from './validator.ts';
 import type { World } from './world.ts';
 
 /** The operator who repairs what Baton must not or cannot recover by itself. */
@@ -13,12 +14,15 @@ const patienceMs = 20_000;
 const settleMs = 20_000;
 const longSettleMs = 36_000;
 
-const isHealthy = (world: World): boolean => isRecovered(world.inspect());
+const listUnhealthy = (world: World): SimValidator[] =>
+  world.validators.filter((entry) => !isRecovered(entry.inspect()));
+const isHealthy = (world: World): boolean =>
+  world.validators.every((entry) => isRecovered(entry.inspect()));
 
 /** They look again once the guards have started, because only then does a guard name its rival. */
 const repairMachines = (world: World): void => {
   const heal = (): void => {
-    for (const machine of world.machines.values()) machine.heal();
+    for (const machine of world.nodes) machine.heal();
   };
   heal();
   world.scheduler.after(guardStartMs, 'operator', heal);
@@ -31,6 +35,7 @@ const operate = (world: World): void => {
   let idleMs = 0;
   let episode = 0;
   const poll = (): void => {
+    if (!world.repairing) return;
     idleMs = world.states.running ? 0 : idleMs + operatorPollMs;
     if (idleMs > patienceMs && idleMs <= patienceMs + operatorPollMs && !isHealthy(world)) {
       // An earlier command may have arrived late, so they check the machines again.
@@ -48,14 +53,16 @@ const operate = (world: World): void => {
         world.states.redrive(abandoned);
       } else {
         // They have checked the machines, so a fenced one may take over again.
-        world.operators
-          .readmitAll(robin)
-          .then(() => clearBreaker(world, robin))
-          .then(() => adoptRestored(world, jo))
-          .then(() => world.operators.failover('failover', robin, `runbook-${episode}`))
-          .catch((error: unknown) => {
-            world.log(`The failover by hand is refused: ${(error as Error).name}.`);
-          });
+        for (const entry of listUnhealthy(world)) {
+          world.operators
+            .readmitAll(robin, entry.config)
+            .then(() => clearBreaker(world, robin))
+            .then(() => adoptRestored(world, jo))
+            .then(() => world.operators.failover('failover', robin, `runbook-${episode}`, entry.id))
+            .catch((error: unknown) => {
+              world.log(`The failover by hand is refused: ${(error as Error).name}.`);
+            });
+        }
       }
     }
     world.scheduler.after(operatorPollMs, 'operator', poll);
@@ -63,7 +70,7 @@ const operate = (world: World): void => {
   poll();
 };
 
-/** Repairs every machine and follows the runbook. The validator must then recover. */
+/** Repairs every machine and follows the runbook. Every validator must then recover. */
 export const repair = async (world: World): Promise<void> => {
   const { scheduler, checker } = world;
   world.log('An operator repairs every machine.');
@@ -73,8 +80,9 @@ export const repair = async (world: World): Promise<void> => {
   const progressed = await scheduler.run(
     scheduler.nowMs + maxRepairMs,
     () => checker.violations.length > 0 || isHealthy(world),
-    () => checker.afterEvent(),
+    () => world.afterEvent(),
   );
+  world.repairing = false;
   if (progressed) return;
   checker.violate(
     `no progress: ${maxRepairMs / 60_000} minutes after everything was repaired nobody signs with the lease HELD`,

@@ -5,6 +5,8 @@ import { parsePlannedFault } from './faults.ts';
 import { runActiveActive } from './active-active-run.ts';
 import { emptyTally, runBatch, type Batch, type Failure, type Share, type Tally } from './jobs.ts';
 import { simulate, type Outcome } from './simulate.ts';
+import { runMachines } from './machines/run.ts';
+import { machineScenarios } from './machines/scenarios.ts';
 import { addCounts, type CommandCounts } from './operator/operator.ts';
 import { runOperator } from './operator/run.ts';
 import { getScenario } from './scenarios.ts';
@@ -24,6 +26,11 @@ import { swarmOptions } from './swarm.ts';
  * Only the runs with random commands:
  *
  *     npm run sim -- --operator [--seed N] [--seeds N] [--from N]
+ *
+ * Only the runs with drains and shared machines. `--calm` injects no random faults:
+ *
+ *     npm run sim -- --machines [--seed N [--scenario S] [--validators N] [--calm]]
+ *                    [--seeds N] [--from N]
  */
 
 const { values } = parseArgs({
@@ -39,6 +46,9 @@ const { values } = parseArgs({
     workers: { type: 'string', default: '1' },
     gate: { type: 'boolean', default: false },
     operator: { type: 'boolean', default: false },
+    machines: { type: 'boolean', default: false },
+    validators: { type: 'string' },
+    calm: { type: 'boolean', default: false },
     plant: { type: 'string' },
     verbose: { type: 'boolean', default: false },
   },
@@ -71,6 +81,10 @@ const printCommands = (commands: CommandCounts): void => {
 
 const runOne = async (seed: number): Promise<Outcome> => {
   if (values.operator) return runOperator(seed);
+  if (values.machines) {
+    const validators = values.validators === undefined ? undefined : Number(values.validators);
+    return runMachines({ seed, scenario: values.scenario, validators, isCalm: values.calm });
+  }
   if (values.scenario === undefined) return simulate(swarmOptions(seed));
   return simulate({
     seed,
@@ -115,6 +129,7 @@ const sum = (tallies: readonly Tally[]): Tally => {
     for (const key of [
       'seeds',
       'operatorSeeds',
+      'machineSeeds',
       'singles',
       'pairs',
       'events',
@@ -148,13 +163,18 @@ const buildBatch = (): Batch => {
           ? 0
           : defaultSeeds
       : Number(values.seeds);
-  return {
-    seeds: values.operator ? 0 : seeds,
-    operatorSeeds: values.operator ? seeds : Math.ceil(seeds / seedsPerOperatorRun),
+  const common = {
     from: Number(values.from),
     singles: values.singles || values.ci,
     pairs: values.pairs || values.ci,
   };
+  // Each run with shared machines costs as much as ten others, so a batch has one for each scenario.
+  const machineSeeds = values.seeds === undefined && !only ? machineScenarios.length : 0;
+  if (values.machines) {
+    return { ...common, seeds: 0, operatorSeeds: 0, machineSeeds: machineSeeds || seeds };
+  }
+  if (values.operator) return { ...common, seeds: 0, operatorSeeds: seeds, machineSeeds: 0 };
+  return { ...common, seeds, operatorSeeds: Math.ceil(seeds / seedsPerOperatorRun), machineSeeds };
 };
 
 const runMany = async (): Promise<boolean> => {

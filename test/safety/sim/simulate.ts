@@ -62,7 +62,10 @@ const watch = (world: World): void => {
   if (!world.watchers.has(homeVantage)) world.startWatch(homeVantage, 0);
 };
 
-const planOutage = (world: World, { service, kind, state, lengthMs }: PlannedOutage): void => {
+export const planOutage = (
+  world: World,
+  { service, kind, state, lengthMs }: PlannedOutage,
+): void => {
   world.beforeState(state, () => {
     if (world.healing) return;
     world.faults.struck.push(`enter ${state}#1=${service} ${kind}`);
@@ -93,6 +96,27 @@ const checkRecovery = async (world: World): Promise<Liveness[]> => {
   return [...first, ...(await requireRecovery(world))];
 };
 
+/** Ends the run. */
+export const getOutcome = (world: World, liveness: readonly Liveness[]): Outcome => {
+  const { scheduler, checker } = world;
+  scheduler.end();
+  scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);
+  return {
+    violations: checker.violations,
+    hash: scheduler.hash,
+    events: scheduler.events,
+    virtualMs: scheduler.nowMs,
+    lines: world.lines,
+    seen: world.faults.seen,
+    struck: world.faults.struck,
+    ends: [...world.states.executions.values()].map(({ status, error }) =>
+      status === 'SUCCEEDED' ? status : error,
+    ),
+    signatures: world.validators.reduce((sum, entry) => sum + entry.checker.signatures, 0),
+    liveness,
+  };
+};
+
 export const simulate = async (options: RunOptions): Promise<Outcome> => {
   const world = new World(options);
   const { scheduler, checker, scenario } = world;
@@ -120,22 +144,7 @@ export const simulate = async (options: RunOptions): Promise<Outcome> => {
   await scheduler.run(startMs + maxSafetyMs + 2 * world.config.timing.leaseMs, quiet, afterEach);
   world.endFaults();
   const liveness = await checkRecovery(world);
-  scheduler.end();
-  scheduler.mix(`${checker.signatures} signatures, version ${world.lease().version}`);
-  return {
-    violations: checker.violations,
-    hash: scheduler.hash,
-    events: scheduler.events,
-    virtualMs: scheduler.nowMs,
-    lines: world.lines,
-    seen: world.faults.seen,
-    struck: world.faults.struck,
-    ends: [...world.states.executions.values()].map(({ status, error }) =>
-      status === 'SUCCEEDED' ? status : error,
-    ),
-    signatures: checker.signatures,
-    liveness,
-  };
+  return getOutcome(world, liveness);
 };
 
 /** The flags that replay exactly this run. */

@@ -32,12 +32,23 @@ const outageServices = ['dynamo', 'kms', 'ssm', 'ec2', 'sfn', 'lambda', 'vantage
 const outageStates = ['Assess', 'TakeTerm', 'Fence', 'ReleaseKey', 'Verify', 'Settle', 'Rejoin'];
 
 /** Most of these outlast the retries of the workflow. */
-const drawOutage = (random: Prng): PlannedOutage => ({
+export const drawOutage = (random: Prng): PlannedOutage => ({
   service: random.chance(0.25) ? 'dynamo' : random.pick(outageServices),
   kind: random.pick(['down', 'errors', 'brownout'] as const),
   state: random.pick(outageStates),
   lengthMs: Math.round(random.between(20_000, 130_000)),
 });
+
+export const drawChances = (random: Prng): Record<string, number> => {
+  const chances: Record<string, number> = {};
+  for (const [family, kinds] of Object.entries(familyKinds)) {
+    const scale = family === 'sdk' ? 0.02 : family === 'task' ? 0.06 : 0.03;
+    for (const kind of kinds) {
+      if (random.chance(0.35)) chances[`${family}.${kind}`] = scale * random.next() ** 2 * 4;
+    }
+  }
+  return chances;
+};
 
 /** A different stream from the run's own, which starts from the same seed. */
 const planStream = 0x5eed;
@@ -47,13 +58,7 @@ export const swarmOptions = (seed: number): RunOptions => {
   const first = random.pick(scenarios);
   // The long scenario costs as much as five others.
   const scenario = first.name === 'drifting' && random.chance(0.7) ? random.pick(scenarios) : first;
-  const chances: Record<string, number> = {};
-  for (const [family, kinds] of Object.entries(familyKinds)) {
-    const scale = family === 'sdk' ? 0.02 : family === 'task' ? 0.06 : 0.03;
-    for (const kind of kinds) {
-      if (random.chance(0.35)) chances[`${family}.${kind}`] = scale * random.next() ** 2 * 4;
-    }
-  }
+  const chances = drawChances(random);
   const evidence = drawEvidence(random, scenario);
   const drawn: Scenario = {
     ...scenario,

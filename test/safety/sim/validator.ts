@@ -20,6 +20,8 @@ export class SimValidator {
   /** By node id. */
   readonly machines = new Map<string, Machine>();
   readonly signatures = new SignatureLog();
+  /** Each is called when one of its nodes has signed. */
+  readonly signatureListeners: ((machine: Machine) => void)[] = [];
   readonly checker: InvariantChecker;
   readonly #world: World;
   /** Tells its log lines from those of the other validators. */
@@ -110,6 +112,7 @@ export class SimValidator {
           // A node that died while its vote waited sends nothing.
           if (!machine.nodeUp) return;
           chain.onSigned(node.name, duty, key);
+          for (const listener of this.signatureListeners) listener(machine);
           if (key === this.key.publicKey) this.signatures.add(scheduler.nowMs, Number(duty.height));
         },
         onDurable: (text) => {

@@ -452,7 +452,9 @@ export class World {
         const [nodeName = '', hostFault = ''] = kind.split('_');
         if (hostFault !== '') {
           const id = nodeIds[nodeName as keyof typeof nodeIds];
-          const machine = this.#getSubject(execution).machines.get(id) ?? this.machine(id);
+          // In a fleet without that machine, the fault strikes the validator's first holder.
+          const { machines, config } = this.#getSubject(execution);
+          const machine = machines.get(id) ?? this.machine(getFirstHolder(config));
           injectHostFault(machine, hostFault as HostFault, lengthMs);
         } else {
           this.#injectOperatorFault(execution, kind, lengthMs);

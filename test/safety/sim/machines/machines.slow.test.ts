@@ -1,0 +1,32 @@
+import { describe, expect, it } from 'vitest';
+import { Recorder, stacksForCalls } from '../../../infra/iam/record.ts';
+import { runMachines } from './run.ts';
+import { machineScenarios } from './scenarios.ts';
+
+describe('machines with 12 validators', () => {
+  it.each(machineScenarios.map(({ name }) => name))(
+    '%s has exactly its expected outcome, and the template allows its calls',
+    async (scenario) => {
+      const recorder = new Recorder(stacksForCalls());
+      const { violations, liveness } = await runMachines({
+        seed: 1,
+        scenario,
+        validators: 12,
+        isCalm: true,
+        // The recorder knows the node roles of one validator only.
+        onCall: (call) => {
+          if (!call.actor.startsWith('guard ')) recorder.onCall(call);
+        },
+      });
+      expect(violations).toEqual([]);
+      expect(liveness.filter(({ result }) => result !== 'recovered')).toEqual([]);
+      const refused = (await recorder.answers()).filter(({ allowed }) => !allowed);
+      expect(refused.map(({ who, question }) => `${who}: ${JSON.stringify(question)}`)).toEqual([]);
+    },
+  );
+
+  it('replays a seed exactly', async () => {
+    const options = { seed: 3, validators: 2 };
+    expect((await runMachines(options)).hash).toBe((await runMachines(options)).hash);
+  });
+});

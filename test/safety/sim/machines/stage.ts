@@ -1,0 +1,130 @@
+import { injectHostFault } from '../host-faults.ts';
+import { getMachineId, listHolders, requireFleetRecovery } from '../fleet.ts';
+import type { Liveness } from '../liveness.ts';
+import type { Machine } from '../machine.ts';
+import type { Prng } from '../prng.ts';
+import { repair } from '../repair.ts';
+import { advance } from '../unattended.ts';
+import type { Published, World } from '../world.ts';
+import { isDeclaredSafe } from './checker.ts';
+import { startDrain, type Command } from './commands.ts';
+
+/** What a scenario for machines is written with. */
+
+const maxCommandMs = 300_000;
+/** For a repaired machine to boot, catch up and leave its quarantine. */
+const rejoinMs = 70_000;
+const maxDrains = 3;
+
+/** As adapters/alerts/alert.ts rates it. */
+const isPage = ({ attributes: { kind, severity, over } }: Published): boolean =>
+  over !== 'true' && (severity ? severity === 'critical' : kind === 'trouble' || kind === 'ended');
+
+export class Stage {
+  readonly world: World;
+  /** For the scenario's own choices. */
+  readonly random: Prng;
+  /** No random faults are injected, so the scenario can expect one exact outcome. */
+  readonly isCalm: boolean;
+  readonly liveness: Liveness[] = [];
+  /** The StopInstances calls that met a running machine. */
+  powerOrders = 0;
+
+  constructor(world: World, random: Prng, isCalm: boolean) {
+    this.world = world;
+    this.random = random;
+    this.isCalm = isCalm;
+  }
+
+  machine(name: string): Machine {
+    return this.world.machine(getMachineId(name));
+  }
+
+  /** Lets time pass. After a violation none does. */
+  wait(lengthMs: number, isOver: () => boolean = () => false): Promise<void> {
+    return advance(this.world, lengthMs, () => this.world.violations.length > 0 || isOver());
+  }
+
+  async finish(command: Command): Promise<Command> {
+    await this.wait(maxCommandMs, () => command.isOver);
+    command.kill();
+    return command;
+  }
+
+  expect(what: string, actual: number | boolean, expected: number | boolean): void {
+    if (actual === expected || this.world.violations.length > 0) return;
+    this.world.checker.violate(`${what}: expected ${expected}, found ${actual}`);
+  }
+
+  expectIfCalm(...args: Parameters<Stage['expect']>): void {
+    if (this.isCalm) this.expect(...args);
+  }
+
+  countHeldBy(name: string): number {
+    return listHolders(this.world).filter((holder) => holder === name).length;
+  }
+
+  /** The requests for approval that approvers were notified of. */
+  countRequests(): number {
+    const requests = this.world.published.filter(
+      ({ attributes: { kind, over } }) => kind === 'waiting' && over !== 'true',
+    );
+    return new Set(requests.map((request) => request.attributes['page'] ?? request)).size;
+  }
+
+  /** The incidents that a pager would have opened. */
+  countPages(sinceMs = 0): number {
+    const pages = this.world.published.filter((entry) => entry.atMs >= sinceMs && isPage(entry));
+    return new Set(pages.map((page) => page.attributes['page'] ?? page)).size;
+  }
+
+  /** Waits for a random moment of a drain: shortly after some validator's term is taken. */
+  async waitForMiddle(): Promise<void> {
+    const { world, random } = this;
+    let terms = 1 + random.int(world.validators.length);
+    world.writeListeners.push(({ pk, before, after }) => {
+      if (pk.startsWith('lease#') && before?.['term']?.N !== after?.['term']?.N) terms -= 1;
+    });
+    await this.wait(90_000, () => terms <= 0);
+    await this.wait(random.between(0, random.chance(0.5) ? 500 : 5_000));
+  }
+
+  /** It stays down for good, or comes back by itself. */
+  kill(name: string): void {
+    const fault = this.random.pick(['crash', 'crash', 'powerOff', 'reboot', 'freeze'] as const);
+    injectHostFault(this.machine(name), fault, this.random.between(5_000, 60_000));
+  }
+
+  /** Ends the faults. Every validator must sign again: by itself, or after a repair if exempt. */
+  async recover(): Promise<void> {
+    const { world } = this;
+    const results = await requireFleetRecovery(world);
+    this.liveness.push(...results);
+    if (world.violations.length > 0 || results.every(({ result }) => result === 'recovered'))
+      return;
+    await repair(world);
+  }
+
+  /** After the faults, running the command again must empty the machine. */
+  async drainAgain(name: string): Promise<void> {
+    const machine = this.machine(name);
+    for (let run = 0; run < maxDrains && this.world.violations.length === 0; run += 1) {
+      if ((await this.finish(startDrain(this.world, [name]))).isSafeToReboot) {
+        this.expect(
+          `the record of ${name} is safe`,
+          isDeclaredSafe(this.world.table, machine.id),
+          true,
+        );
+        return;
+      }
+      await this.repairMachines();
+    }
+    this.expect(`${name} is safe to reboot after ${maxDrains} more drains`, false, true);
+  }
+
+  async repairMachines(): Promise<void> {
+    this.world.log('An operator repairs every machine.');
+    for (const node of this.world.nodes) node.heal();
+    await this.wait(rejoinMs);
+  }
+}
