@@ -41,6 +41,8 @@ const latencies = file.parse(
   JSON.parse(readFileSync(join(import.meta.dirname, 'profile.json'), 'utf8')),
 );
 
+export const awsLatencies = latencies.aws;
+
 export const getCloudPace = (name: ProfileName): CloudPace => ({
   settleMs: 0,
   betweenTasksMs: name === 'zero' ? 0 : latencies.aws.betweenTasks.ms,
