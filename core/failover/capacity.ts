@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
-import type { Machine } from '../fleet/machines.ts';
-import { executionName, term } from '../safety/ids.ts';
+import { indexMachines, listMachines, type Machine } from '../fleet/machines.ts';
+import { executionName, term, type NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { listOccupiedNodes } from './placement.ts';
+import { listOccupiedNodes, type PlacementFacts } from './placement.ts';
 
 /**
  * Counts the places that are in use on a machine. The leases show who holds a place. A reservation
@@ -46,3 +46,42 @@ export const countPlacesInUse = (
       listOccupiedNodes(tenant.config, tenant.lease).some((id) => machine.ids.includes(id)) ||
       isReserved(tenant, nowMs),
   ).length;
+
+type Holding = Pick<Tenant, 'config' | 'lease'>;
+
+export interface FleetOccupancy {
+  readonly getMachine: (node: NodeId) => Machine | undefined;
+  /** The validators that take up a place on the machine. */
+  readonly listHeld: (machine: Machine | undefined) => readonly ValidatorConfig[];
+}
+
+/** For a caller that has read every lease already. It leaves reservations out. */
+export const getFleetOccupancy = (fleet: readonly Holding[]): FleetOccupancy => {
+  const machines = indexMachines(listMachines(fleet.map(({ config }) => config)));
+  const getMachine = (node: NodeId): Machine | undefined => machines.get(node);
+  const places = fleet.flatMap(({ config, lease }) =>
+    [...new Set(listOccupiedNodes(config, lease).map(getMachine))].map((machine) => ({
+      machine,
+      config,
+    })),
+  );
+  const byMachine = Map.groupBy(places, ({ machine }) => machine);
+  return {
+    getMachine,
+    listHeld: (machine) => byMachine.get(machine)?.map(({ config }) => config) ?? [],
+  };
+};
+
+/** The loads of the machines for which this validator states a capacity. */
+export const getLoads = (
+  { getMachine, listHeld }: FleetOccupancy,
+  config: ValidatorConfig,
+): PlacementFacts['loads'] =>
+  Object.fromEntries(
+    config.nodes.flatMap(({ id, capacity }) => {
+      if (capacity === undefined) return [];
+      const machine = getMachine(id);
+      const held = listHeld(machine).filter((other) => other.id !== config.id).length;
+      return [[id, { held, capacity: machine?.capacity ?? capacity }]];
+    }),
+  );

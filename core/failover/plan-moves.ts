@@ -1,11 +1,12 @@
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
-import { indexMachines, listMachines, type Machine } from '../fleet/machines.ts';
+import type { Machine } from '../fleet/machines.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { NodeId, Term, ValidatorId } from '../safety/ids.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { assignPlaces } from './assign-places.ts';
 import { findOwnKeyRefusal } from './candidate.ts';
+import { getFleetOccupancy } from './capacity.ts';
 import {
   adviseRoom,
   compareNodes,
@@ -190,19 +191,6 @@ const listTargets = (
   };
 };
 
-const countHeld = (
-  fleet: readonly MoveSubject[],
-  getMachine: Planner['getMachine'],
-): ((machine: Machine | undefined) => number) => {
-  const occupied = Map.groupBy(
-    fleet.flatMap(({ config, lease }) => [
-      ...new Set(listOccupiedNodes(config, lease).map(getMachine)),
-    ]),
-    (machine) => machine,
-  );
-  return (machine) => occupied.get(machine)?.length ?? 0;
-};
-
 /**
  * A place that one of the moves frees is not used for another, so the moves can run in any order.
  * @param fleet every validator that has a node on a machine involved, so that its load is known.
@@ -212,10 +200,10 @@ export const planMoves = (
   goal: MoveGoal,
   drains?: PlacementFacts['drains'],
 ): MovePlan => {
-  const machines = indexMachines(listMachines(fleet.map(({ config }) => config)));
-  const getMachine = (node: NodeId): Machine | undefined => machines.get(node);
+  const { getMachine, listHeld } = getFleetOccupancy(fleet);
   const leaving = new Set(goal.kind === 'return' ? [] : goal.nodes.map(getMachine));
-  const isLeaving = (node: NodeId): boolean => machines.has(node) && leaving.has(getMachine(node));
+  leaving.delete(undefined);
+  const isLeaving = (node: NodeId): boolean => leaving.has(getMachine(node));
   const planner = { goal, drains, getMachine, isLeaving };
 
   const subjects = fleet
@@ -228,7 +216,7 @@ export const planMoves = (
       const targets = findObstruction(subject, source) ?? listTargets(planner, subject, lease);
       return [{ config: subject.config, lease, source, targets }];
     });
-  const getHeld = countHeld(fleet, getMachine);
+  const getHeld = (machine: Machine | undefined): number => listHeld(machine).length;
   const getCapacity = (machine: Machine | undefined): number => machine?.capacity ?? Infinity;
   const places = assignPlaces(
     subjects.map(({ targets }) => (Array.isArray(targets) ? targets.map(getMachine) : [])),

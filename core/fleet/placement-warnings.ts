@@ -1,17 +1,10 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { formatLabel, listLabels } from '../config/placement.ts';
 import { assignPlaces } from '../failover/assign-places.ts';
-import { listOccupiedNodes } from '../failover/placement.ts';
+import { getFleetOccupancy } from '../failover/capacity.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import {
-  formatList,
-  indexMachines,
-  listMachines,
-  listValidatorsOn,
-  type Machine,
-  type MachineNode,
-} from './machines.ts';
+import { formatList, type Machine, type MachineNode } from './machines.ts';
 
 /** What `baton plan` and `baton doctor` warn about in the labels and capacities of a fleet. */
 
@@ -109,26 +102,18 @@ export const listPlacementWarnings = (
   fleet: readonly ValidatorConfig[],
   leases: ReadonlyMap<ValidatorId, Lease | undefined>,
 ): PlacementWarning[] => {
-  const machines = listMachines(fleet);
-  const byNode = indexMachines(machines);
-  const configs = new Map(fleet.map((config) => [config.id, config]));
-  const held = new Map(
-    machines.map((machine) => [
-      machine,
-      listValidatorsOn([machine])
-        .flatMap((id) => configs.get(id) ?? [])
-        .filter((config) =>
-          listOccupiedNodes(config, leases.get(config.id)).some((id) => byNode.get(id) === machine),
-        ),
-    ]),
+  const { getMachine, listHeld } = getFleetOccupancy(
+    fleet.map((config) => ({ config, lease: leases.get(config.id) })),
   );
+  const listOwnMachines = ({ nodes }: ValidatorConfig): Machine[] =>
+    nodes.flatMap(({ id }) => getMachine(id) ?? []);
   const getRoom = (machine: Machine): number =>
-    (machine.capacity ?? Infinity) - (held.get(machine)?.length ?? 0);
-  return [...held].flatMap(([machine, holders]) => {
+    (machine.capacity ?? Infinity) - listHeld(machine).length;
+  return [...new Set(fleet.flatMap(listOwnMachines))].flatMap((machine) => {
+    const holders = listHeld(machine);
     const choices = holders
       .filter(({ custody }) => custody === 'release')
-      .map(({ nodes }) => nodes.flatMap(({ id }) => byNode.get(id) ?? []))
-      .map((own) => own.filter((other) => other !== machine))
+      .map((config) => listOwnMachines(config).filter((other) => other !== machine))
       .filter((others) => others.length > 0);
     return [
       ...checkLabels(machine),

@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ExcludedNodes } from '../drain/record.ts';
+import { findUnavailability, type PlacementFacts } from '../failover/placement.ts';
 import { explainNotReady } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
@@ -110,7 +111,7 @@ export const shouldPollAgain = (
     (!activeActive && findContinuousSigners(nodes, snapshots.polls).length > 1));
 
 /** Everything that the survey read about one validator. */
-export interface SurveyedValidator extends ReportSnapshots {
+export interface SurveyedValidator extends ReportSnapshots, Pick<PlacementFacts, 'loads'> {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly verdict?: VerdictState;
@@ -186,6 +187,7 @@ const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[
         head,
         build: holderReport?.build,
         quarantined: quarantined.includes(id),
+        unavailable: findUnavailability(surveyed, lease, id, { isDown: true }),
       }) === null,
   );
   return standbys.length > 0 && ready.length === 0;

@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { type Assessment, assessRequest } from '../failover/assess.ts';
+import { findUnavailability } from '../failover/placement.ts';
 import type { Cause } from '../failover/plan.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
@@ -88,7 +89,9 @@ export const checkCouldMove = (
   if (assessment.code !== 'CandidateNotReady')
     return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
   const standbys = nodes.filter(({ holder }) => !holder);
-  if (standbys.every(({ drain }) => drain !== null)) {
+  const isUnavailable = ({ id }: NodeView): boolean =>
+    findUnavailability({ ...snapshot, config }, snapshot.lease, id, { isDown: false }) !== null;
+  if (standbys.every(isUnavailable)) {
     return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
   }
   const quarantinedStandby = standbys.find(({ quarantined, drain }) => quarantined && !drain);

@@ -2,6 +2,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getActivePause, type Pause } from '../../core/failover/pause.ts';
+import type { PlacementFacts } from '../../core/failover/placement.ts';
 import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import { deriveVerdict, type StoredHealth } from '../../core/health/stored.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
@@ -19,7 +20,7 @@ import { isClaimActive } from './validator.ts';
  * reads.
  */
 
-export interface Reading {
+export interface Reading extends Pick<PlacementFacts, 'loads'> {
   readonly validator: ValidatorId;
   /** When the reports were first read. */
   readonly atMs: number;

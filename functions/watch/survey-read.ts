@@ -1,5 +1,6 @@
 import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { maxDescriptionLength } from '../../core/failover/breaker.ts';
+import { getFleetOccupancy, getLoads } from '../../core/failover/capacity.ts';
 import {
   surveyPollIntervalMs,
   isLivenessUnknown,
@@ -31,12 +32,12 @@ export type SurveyDeps = 'clock' | 'records' | 'lease' | 'approvals' | 'workflow
  * Reads every validator, and caches its reports for the next survey.
  * @returns readings in fleet order, each with the reports from the previous survey.
  */
-export const readAll = (
+export const readAll = async (
   deps: Pick<Deps, SurveyDeps | 'lastReports'>,
   { fleet, vantage }: { readonly fleet: readonly ValidatorId[]; readonly vantage: string },
   signal: AbortSignal,
-): Promise<Reading[]> =>
-  mapConcurrently(fleet, maxConcurrentValidators, async (validator) => {
+): Promise<Reading[]> => {
+  const readings = await mapConcurrently(fleet, maxConcurrentValidators, async (validator) => {
     const reading = await readValidator(
       deps,
       {
@@ -50,6 +51,14 @@ export const readAll = (
     if (first) deps.lastReports.save(validator, first, deps.clock.monotonicMs());
     return reading;
   });
+  const occupancy = getFleetOccupancy(
+    readings.flatMap(({ config, lease }) => (config ? [{ config, lease }] : [])),
+  );
+  return readings.map((reading) => ({
+    ...reading,
+    loads: reading.config && getLoads(occupancy, reading.config),
+  }));
+};
 
 const needsAnotherPoll = (reading: Reading): boolean =>
   reading.polls.length > 0 &&

@@ -14,7 +14,14 @@ import {
 } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
 import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
-import { getMetric, runSurvey, remaining, makeHealthyWorld } from '../../test/support/survey.ts';
+import { makePlaced } from '../../test/support/placement.ts';
+import {
+  getMetric,
+  runSurvey,
+  remaining,
+  makeFleetDeps,
+  makeHealthyWorld,
+} from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -386,3 +393,22 @@ describe('the fences', () => {
     expect(getMetric(world, 'SurveyDone')).toBe(1);
   });
 });
+
+test.each([
+  [1, 1],
+  [2, 0],
+])(
+  'with one validator on a spare of capacity %i, %i others lack a standby',
+  async (capacity, expected) => {
+    const world = makeHealthyWorld();
+    const deps = makeFleetDeps(world, 2);
+    deps.records.readConfig = async (id) => ({
+      config: makePlaced(id, { amber: {}, birch: { capacity } }),
+      hash: 'x',
+    });
+    const read: Deps['lease']['read'] = async (validator) =>
+      makeLease({ validator, holder: validator === 'hub-0' ? birch : amber });
+    await runSurvey(world, { ...deps, lease: { ...deps.lease, read } });
+    expect(getMetric(world, 'StandbysNotReady')).toBe(expected);
+  },
+);
