@@ -12,7 +12,8 @@ import { homeVantage, watcherName } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readFreeze } from './breaker.ts';
 import { readCompanions } from './companions.ts';
-import { type Reading, readValidator } from './reading.ts';
+import { createLoadReader, listStandbyIds } from './placement.ts';
+import { type Reading, readValidator, tryRead } from './reading.ts';
 import { readRejoinObstacles } from './quarantine.ts';
 import type { Sources } from './sources.ts';
 
@@ -167,8 +168,13 @@ export const readSnapshots = async (
   signal: AbortSignal,
 ): Promise<FleetFacts & { readonly all: ValidatorSnapshot[] }> => {
   const facts = await readFleetFacts(sources, validators, signal);
+  const readLoads = createLoadReader(sources, signal);
   const all = await mapConcurrently(validators, concurrency, async (validator) => {
-    const reading = await readValidator(sources, { validator, vantage: homeVantage }, signal);
+    const own = await readValidator(sources, { validator, vantage: homeVantage }, signal);
+    const { config, lease, readErrors } = own;
+    const loads =
+      config && (await tryRead(readErrors, readLoads(config, listStandbyIds(config, lease))));
+    const reading = { ...own, loads };
     return buildSnapshot(sources, { reading, facts, withHistory: validators.length === 1 }, signal);
   });
   return { ...facts, all };

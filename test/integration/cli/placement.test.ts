@@ -154,7 +154,7 @@ describe('the fields in validators.yaml', () => {
       cwd: releasedTree('0f1f427'),
       encoding: 'utf8',
     });
-    expect(output.trim()).toBe(`${(await records().readConfig(hub))?.hash} amber,birch`);
+    expect(output.trim()).toBe(`${Item?.['hash']?.S} amber,birch`);
   });
 });
 
@@ -166,6 +166,10 @@ describe('commands that predict a move', () => {
     const full = 'its machine is full (capacity 1, in use 1)';
     await batonText('explain', 'policy', 'hub-1');
     expect(text).toContain(`birch: not ready, ${full}`);
+    await records().takeWatcher('home', { owner: 'watch', plan: '' });
+    await records().keepWatcher('home', { owner: 'watch', atMs: new VirtualClock().epochMs() });
+    await batonText('status', 'hub-1');
+    expect(text).toContain(full);
     await baton('drill', '--real', '--validator', 'hub-1', '--yes');
     expectError({ code: 'DrillRefused', message: expect.stringContaining(full) as string });
     expect(started).toEqual([]);
