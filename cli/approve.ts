@@ -147,7 +147,7 @@ const formatPlan = (
 /**
  * For an approver who did not give the plan's digits: shows the plan, and prompts if there is a
  * terminal.
- * @throws BatonError ApprovalInvalid for a list of moves without a terminal, because a script that
+ * @throws BatonError ApprovalInvalid for a list of planned moves without a terminal, because a script that
  * names one validator may expect one move.
  */
 const confirmPlan = async (context: Context, record: WaitingRecord): Promise<boolean> => {
@@ -157,7 +157,8 @@ const confirmPlan = async (context: Context, record: WaitingRecord): Promise<boo
   const subject = batch ? `this list of ${formatMoveCount(batch.moves.length)}` : 'this plan';
   const typed = await context.ask(`Approve ${subject}? [y/N]`);
   if (typed !== null) return isYes(typed);
-  if (!batch) return true;
+  // Such a script approves each failover of a lost machine anyway, and only what is down moves.
+  if (!batch || batch.kind === 'lost-machine') return true;
   throw new BatonError('ApprovalInvalid', `there is no terminal to confirm ${subject}`, {
     reason: 'NotConfirmed',
     field: '--plan',

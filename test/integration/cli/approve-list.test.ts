@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
+import type { BatchKind } from '../../../core/failover/batch.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { describeBatch } from '../../../core/view/batch.ts';
 import { makeBatch, makeBatchApproval, proposeMove } from '../../support/batch.ts';
@@ -23,7 +24,9 @@ useCli();
 const plan = 'f'.repeat(12);
 
 /** A drain of hub-1 to hub-1000 waits. The last validator has its own approvers. */
-const waitForApproval = async (options: { isStoredListOther?: boolean } = {}): Promise<void> => {
+const waitForApproval = async (
+  options: { isStoredListOther?: boolean; kind?: BatchKind } = {},
+): Promise<void> => {
   await enrolled();
   const config = makeConfig();
   const last = makeConfig({ id: 'hub-1000', policy: { approvers: ['user/kim'] } });
@@ -31,7 +34,10 @@ const waitForApproval = async (options: { isStoredListOther?: boolean } = {}): P
     ...config,
     id: `hub-${index + 1}` as ValidatorId,
   }));
-  const batch = makeBatch({ moves: [...others, last].map((entry) => proposeMove(entry)) });
+  const batch = makeBatch({
+    kind: options.kind ?? 'drain',
+    moves: [...others, last].map((entry) => proposeMove(entry)),
+  });
   await records().batches.store(options.isStoredListOther ? makeBatch() : batch);
   await putPendingApproval(
     new Approvals({ client, table: 'baton' }),
@@ -58,10 +64,15 @@ describe('a list of moves', () => {
       term: 1,
     });
   });
-  test('a script that names no plan approves no list', async () => {
+  test('a script that names no plan approves no drain', async () => {
     await waitForApproval();
     expect(await batonText('approve', 'hub-1')).not.toBe(0);
     expect(text).toContain('there is no terminal to confirm this list of 1000 moves');
+  });
+  test('a script that names no plan still approves the failovers of a lost machine', async () => {
+    await waitForApproval({ kind: 'lost-machine' });
+    expect(await baton('approve', 'hub-1')).toBe(0);
+    expect(printedJson).toMatchObject({ counted: 1 });
   });
   test('the execution goes on only when every policy is met', async () => {
     await waitForApproval();
