@@ -2765,6 +2765,7 @@ Resources:
                       - breaker#*
                       - history#*
                       - quarantine#*
+                      - approvals##incident#*
                       - batch#*
                       - survey#*
                       - !Sub watch#*#${VantageName}

@@ -85,6 +85,7 @@ const tableStatements = [
     'breaker#*',
     'history#*',
     'quarantine#*',
+    'approvals##incident#*',
     // For drains. One statement must allow every key of a batch.
     'batch#*',
     'survey#*',

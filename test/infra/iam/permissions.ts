@@ -37,9 +37,12 @@ export const listPermissions = (stack: Stack): readonly string[] =>
     )
     .filter((item, index, all) => all.indexOf(item) === index);
 
+const toCharacterPattern = (character: string): string =>
+  character === '?' ? '.' : character.replace(/\W/, '\\$&');
+
 const matches = (pattern: string, value: string): boolean =>
   new RegExp(
-    `^${pattern.replaceAll(/\$\{[^}]*\}|\*|[^*]/g, (part) => (part === '*' || part.startsWith('${') ? '.*' : part.replace(/\W/, '\\$&')))}$`,
+    `^${pattern.replaceAll(/\$\{[^}]*\}|\*|[^*]/g, (part) => (part === '*' || part.startsWith('${') ? '.*' : toCharacterPattern(part)))}$`,
   ).test(value);
 
 /** The permissions that no recorded call needed. */

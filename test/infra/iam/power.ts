@@ -26,9 +26,13 @@ export const recordSharedMachineCalls = async (onCall: OnCall): Promise<void> =>
   world.scheduler.end();
 };
 
-/** A machine with two validators is lost while their standby is away, and is approved once it is back. */
+/** A machine with two validators is lost. Their failovers are refused until the standby is back. */
 export const recordLostMachineCalls = async (onCall: OnCall): Promise<void> => {
-  const world = await startFleet({ validators: 2, approveAfterMs: 5_000, onCall });
+  // The recorded nodes are tagged for hub-1 only, and their guards call nothing new here.
+  const skipGuards: OnCall = (call) => {
+    if (!call.actor.startsWith('guard ')) onCall(call);
+  };
+  const world = await startFleet({ validators: 2, approveAfterMs: 5_000, onCall: skipGuards });
   world.injectFault(birch, 'freeze', 25_000);
   world.injectFault(amber, 'crash', 0);
   await advance(world, 90_000, () => !listHolders(world).includes('amber'));
