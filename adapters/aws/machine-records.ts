@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { fenceProgress, type FenceProgress } from '../../core/failover/fence-progress.ts';
 import { powerCut, type PowerCut } from '../../core/failover/power-on.ts';
 import { sharedPower, type SharedPower } from '../../core/failover/shared-power.ts';
-import { listMachines, listValidatorsOn } from '../../core/fleet/machines.ts';
+import { listMachines, listValidatorsOn } from '../../core/failover/machines.ts';
 import { validatorId, type NodeId, type Term, type ValidatorId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../os/map-concurrently.ts';
 import { absent, itemKeys, putIf, putItem, readParsed, type Table } from './items.ts';

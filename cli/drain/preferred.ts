@@ -2,7 +2,7 @@ import { parseLabel } from '../../core/config/placement.ts';
 import { listRunningDrains } from '../../core/drain/record.ts';
 import type { Batch } from '../../core/failover/batch.ts';
 import { findPreferredNode } from '../../core/failover/placement.ts';
-import { listValidatorsOn, selectMachines } from '../../core/fleet/machines.ts';
+import { listValidatorsOn, selectMachines } from '../../core/failover/machines.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { withBatchedReads } from '../shared/batched-reads.ts';

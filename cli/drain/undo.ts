@@ -7,7 +7,7 @@ import {
   type Drain,
 } from '../../core/drain/record.ts';
 import { listPreferredNodes } from '../../core/failover/placement.ts';
-import { selectMachines } from '../../core/fleet/machines.ts';
+import { selectMachines } from '../../core/failover/machines.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatMachinesAre, nameList } from '../../core/view/drains.ts';
 import { formatList } from '../../core/view/format.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
-import { indexMachines, listMachines, type Machine } from '../fleet/machines.ts';
+import { indexMachines, listMachines, type Machine } from './machines.ts';
 import { executionName, term, type NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { listOccupiedNodes, type PlacementFacts } from './placement.ts';

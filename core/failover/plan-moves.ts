@@ -1,5 +1,5 @@
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
-import type { Machine } from '../fleet/machines.ts';
+import type { Machine } from './machines.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { NodeId, Term, ValidatorId } from '../safety/ids.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';

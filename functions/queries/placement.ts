@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { countPlacesInUse, type Tenant } from '../../core/failover/capacity.ts';
 import type { MachineLoad, PlacementFacts } from '../../core/failover/placement.ts';
-import { listMachines } from '../../core/fleet/machines.ts';
+import { listMachines } from '../../core/failover/machines.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Sources } from './sources.ts';

@@ -2,7 +2,7 @@ import type { NodeConfig, ValidatorConfig } from '../config/config.ts';
 import { formatLabel, listLabels, type Label } from '../config/placement.ts';
 import { suggest } from '../config/suggest.ts';
 import { BatonError } from '../errors.ts';
-import { listMachineKeys } from '../failover/neighbours.ts';
+import { listMachineKeys } from './neighbours.ts';
 import { maxShownLength, truncate } from '../parse.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 
