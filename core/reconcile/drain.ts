@@ -8,7 +8,7 @@ import type { Pause } from '../failover/pause.ts';
 import { getPrincipalName } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { formatUtc } from '../safety/time.ts';
-import { endWithPeriod, pluralize } from '../view/format.ts';
+import { endWithPeriod, pluralize } from '../format.ts';
 import { listUnrecordedEnds, type ExecutionStatus } from './executions.ts';
 
 /**
