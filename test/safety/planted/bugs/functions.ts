@@ -470,8 +470,9 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/hourly-limit.ts',
-        'await takeSlots(deps, { chain, execution: name }, signal);',
-        "await takeSlots(deps, { chain, execution: name }, signal).catch(() => 'lifted' as const);",
+        'await takeSlots(deps, { chain, execution }, signal);',
+        "await takeSlots(deps, { chain, execution }, signal).catch(() => 'lifted' as const);",
+        [1, 2],
       ),
     ],
     catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
@@ -482,7 +483,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/assess.ts',
-        'const limitReason = await checkHourlyLimit(deps, startRequest, signal);',
+        'const limitReason = await checkHourlyLimit(deps, { ...startRequest, incident }, signal);',
         'const limitReason = null as string | null;',
       ),
     ],
