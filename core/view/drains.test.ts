@@ -1,6 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { makeDrainViews, makeSnapshot, nowMs, states } from '../../test/support/console.ts';
-import { amber, birch, cedar, makeConfig, makeReport, withCedar } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  makeConfig,
+  makeReport,
+  run,
+  withCedar,
+} from '../../test/support/core.ts';
 import { dayMs } from '../safety/time.ts';
 import { updateProblems } from './pages.ts';
 import { summarizeAway } from './preferred.ts';
@@ -50,6 +58,15 @@ describe('a validator with a node on a drained machine', () => {
       remarks: [{ concern: 'down', command: 'baton drain birch --undo' }],
     });
   });
+});
+
+test.each([
+  ['hub-1.t1.drain-0123456789ab', 'healthy', 'note'],
+  ['hub-1.t1.drain-0123456789ab', 'failing', 'look'],
+  ['hub-1.t1.9c2e', 'healthy', 'look'],
+] as const)('while %s moves a %s validator, its level is %s', (execution, verdict, level) => {
+  const snapshot = makeSnapshot({ verdict, running: [run(execution)] });
+  expect(buildValidatorStatus(snapshot).level).toBe(level);
 });
 
 describe('a validator that is away', () => {

@@ -1,3 +1,4 @@
+import { isDrainMove } from '../drain/moves.ts';
 import { getEndReason, hasYielded, type Attempt } from '../failover/attempts.ts';
 import type { Pause } from '../failover/pause.ts';
 import { describeDifferentSettings, listDifferentSettings } from '../guard/settings-digest.ts';
@@ -185,6 +186,10 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
       'No key is released until people adopt the restored table.',
       'baton adopt-table validators.yaml',
     );
+  }
+  if (running && isDrainMove(running) && health !== 'failing') {
+    const text = 'A drain or a return to its preferred node is moving it.';
+    return note('failing over', text, `baton explain ${running}`);
   }
   if (running) return warn('failing over', 'A failover is running.', `baton explain ${running}`);
   // Its first signature after it has returned to the set settles the term.

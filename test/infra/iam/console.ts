@@ -14,7 +14,7 @@ import { getScenario } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { fencing, makeApproval, run } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
-import { directWire, nobody, buildServices, storeItem } from './operators.ts';
+import { directWire, nobody, buildServices, storeItem, storeRunningDrain } from './operators.ts';
 
 /**
  * Renders each console page against the simulated services, with a pending approval and a failover
@@ -28,6 +28,7 @@ export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
   storeItem(world, itemKeys.approval(record.id), record);
   storeItem(world, itemKeys.approvals(validator), { open: record.id });
   storeItem(world, itemKeys.lease(validator), fencing({ validator }));
+  storeRunningDrain(world);
   world.table.restore(world.table.copy(), 1);
   const caller = {
     ...nobody,

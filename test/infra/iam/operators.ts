@@ -41,6 +41,10 @@ import { recover } from '../../../cli/recover/recover.ts';
 import { report } from '../../../cli/report/report.ts';
 import { retire } from '../../../cli/retire.ts';
 import { seal } from '../../../cli/seal/seal.ts';
+import { drain } from '../../../cli/drain/drain.ts';
+import { addDrain, noDrains } from '../../../core/drain/record.ts';
+import { createBatch } from '../../../core/failover/batch.ts';
+import { batchId, nodeId } from '../../../core/safety/ids.ts';
 import { status } from '../../../cli/status/status.ts';
 import { plan } from '../../../cli/plan/plan.ts';
 import { undo } from '../../../cli/undo.ts';
@@ -126,6 +130,22 @@ const extraResponses: Readonly<Record<string, unknown>> = {
   DescribeInstanceInformation: { InstanceInformationList: [] },
 };
 const empty = (): unknown => ({});
+
+/** A running drain of a machine that holds nothing, so that views read its list. */
+export const storeRunningDrain = (world: World): void => {
+  const machine = { id: nodeId.parse('i-0d0d0d0d'), name: 'dogwood' };
+  const base = { id: batchId.parse('0123456789ab'), kind: 'drain', reason: 'Kernel.' } as const;
+  const batch = createBatch({
+    ...base,
+    machines: [machine.id],
+    requester: robin,
+    moves: [],
+    nowMs: 1,
+  });
+  const entry = { ...base, machines: [machine], by: robin, atMs: 1, started: 0, advancedAtMs: 1 };
+  storeItem(world, itemKeys.batch(base.id), batch);
+  storeItem(world, itemKeys.drains(), { ...addDrain(noDrains, entry), version: 1 });
+};
 
 export const buildServices = (world: World): Services => ({
   ...world.services,
@@ -366,8 +386,10 @@ export const recordOperatorCalls = async (
   await breaker(requester, { trip: true });
   await breaker(requester, { clear: '2', reason: 'The view was right.' });
   await breaker(requester, { lift: validator, reason: 'The view was right.' });
+  storeRunningDrain(world);
   await status(requester, undefined);
   await status(requester, validator);
+  await drain(requester, [String(node)], { reason: 'Kernel.', dryRun: true, wait: true });
   await pause(requester, [validator], { reason: 'Upgrade.', for: '2h' });
   await resume(requester, [validator], {});
   await pause(requester, [], { all: true, reason: 'Upgrade.' });
