@@ -133,12 +133,14 @@ const describeFailure = (
   const { left, others } = splitObstacles(obstacles);
   const failed = moves.find(({ state }) => state === 'failed');
   const remedy = isStopped ? (failed?.next ?? drain.end?.next) : undefined;
+  // When Watch stops a list, its message begins with the count.
+  const omitsCount = counts.total === 0 || progress.state === 'stopped';
   const verdict =
     drain.kind === 'drain'
       ? `${formatMachinesAre(drain.machines)} NOT safe to reboot.`
       : 'Not every validator is on its preferred node.';
   const lines = [
-    `${verdict}${counts.total === 0 ? '' : ` ${formatMoved(counts)}.`}`,
+    omitsCount ? verdict : `${verdict} ${formatMoved(counts)}.`,
     ...(isStopped
       ? [`  The ${drain.kind} stopped: ${endWithPeriod(drain.end?.message ?? '')}`]
       : []),

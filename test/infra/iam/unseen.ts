@@ -32,6 +32,8 @@ export const unseen: Readonly<Record<string, string>> = {
   ),
   'CustodianPolicy ReadItems dynamodb:BatchGetItem ':
     'the same items as GetItem; a statement of its own would not fit into the policy',
+  'CustodianPolicy ReadItems dynamodb:GetItem batch#*':
+    'the same statement as BatchGetItem, with which baton status reads a list of moves',
   'TakeRequestRole ReadItems dynamodb:BatchGetItem':
     'the same items as GetItem; the function reads them in batches, and the simulator one by one',
   'DoctorPolicy FindStack cloudformation:DescribeStackEvents':

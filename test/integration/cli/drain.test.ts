@@ -192,13 +192,13 @@ describe('following', () => {
   test('a failed move ends with the cause, what is left and exit code 6', async () => {
     onEachPoll(async () => {
       await failMove(0, 'birch is not ready: its guard is silent.', 'baton doctor hub-1');
-      await endList('stopped', 'The move of hub-1 failed.');
+      await endList('stopped', 'Moved 0 of 3 validators. The move of hub-1 failed.');
     });
     expect(await batonText('drain', 'amber', '--yes')).toBe(6);
     expect(text.slice(text.indexOf('  hub-1 did not'))).toMatchInlineSnapshot(`
       "  hub-1 did not move to birch: birch is not ready: its guard is silent.
-      amber is NOT safe to reboot. 0 of 3 validators moved.
-        The drain stopped: The move of hub-1 failed.
+      amber is NOT safe to reboot.
+        The drain stopped: Moved 0 of 3 validators. The move of hub-1 failed.
           next: baton doctor hub-1
         Still to move: hub-1, hub-2, hub-3.
       To plan what is left: baton drain amber
@@ -360,7 +360,10 @@ describe('bad input', () => {
     [['ambre', '--undo'], '"ambre"', 'Did you mean amber?'],
   ])('drain %j', async (args, message, fix) => {
     expect(await baton('drain', ...args, '--yes')).toBe(2);
-    expectError({ message: expect.stringContaining(message), fix: expect.stringContaining(fix) });
+    expectError({
+      message: expect.stringContaining(message) as string,
+      fix: expect.stringContaining(fix) as string,
+    });
     await expectNothingChanged();
   });
 
@@ -371,7 +374,7 @@ describe('bad input', () => {
       nodes: config.nodes.map((node) => (node.id === birch ? { ...node, id: other } : node)),
     }));
     expect(await baton('drain', 'birch', '--yes')).toBe(2);
-    expectError({ message: expect.stringContaining('birch is the name of 2 machines') });
+    expectError({ message: expect.stringContaining('birch is the name of 2 machines') as string });
     expect(await baton('drain', other, '--dry-run')).toBe(0);
   });
 });
@@ -397,7 +400,7 @@ describe('an older stack', () => {
       drain(context, ['amber'], { reason: 'Kernel', yes: true, wait: true }),
     ).rejects.toMatchObject({
       reason: 'UpgradeRequired',
-      fix: expect.stringContaining('baton upgrade'),
+      fix: expect.stringContaining('baton upgrade') as string,
     });
   });
 });
