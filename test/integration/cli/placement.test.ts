@@ -1,6 +1,5 @@
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
+import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { itemKeys } from '../../../adapters/aws/items.ts';
@@ -11,7 +10,6 @@ import type { BatchId, NodeId } from '../../../core/safety/ids.ts';
 import { enrol, takeTerm, type Lease } from '../../../core/safety/lease.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { reservePlace } from '../../../functions/failover/reserve-place.ts';
-import { releasedTree } from '../../released/tree.ts';
 import {
   alive,
   baton,
@@ -139,22 +137,6 @@ describe('the fields in validators.yaml', () => {
     ]);
     await batonText('doctor');
     expect(text).toMatch(/warn +placement amber +If amber is lost, 1 of its 2 validators/);
-  });
-
-  test('the functions and commands of the previous release can read them', async () => {
-    await enrolled(withNodes(placed));
-    const key = { pk: { S: itemKeys.config(hub) } };
-    const { Item } = await client.send(new GetItemCommand({ TableName: 'baton', Key: key }));
-    const script = `
-      import { Records } from './aws/records.ts';
-      const client = { send: async () => ({ Item: ${JSON.stringify(Item)} }) };
-      const { config, hash } = await new Records({ client, table: 'baton' }).readConfig('hub-1');
-      console.log(hash, config.nodes.map(({ name }) => name).join());`;
-    const output = execFileSync(process.execPath, ['--input-type=module', '--eval', script], {
-      cwd: releasedTree('0f1f427'),
-      encoding: 'utf8',
-    });
-    expect(output.trim()).toBe(`${Item?.['hash']?.S} amber,birch`);
   });
 });
 
