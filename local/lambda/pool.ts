@@ -135,6 +135,8 @@ export class LambdaPool {
         POWERTOOLS_DEV: 'false',
       },
       stdio: ['pipe', 'pipe', 'pipe'],
+      // Linux shares the CPU by session, so cold starts in this one would starve the table.
+      detached: true,
     });
     const sandbox: Sandbox = { id, spec, child, waiting: null, job: null };
     this.#sandboxes.add(sandbox);
