@@ -221,6 +221,12 @@ export const fullParts: readonly CiPart[] = [
     ],
   },
   {
+    name: 'drain-chain',
+    description: 'a drain of three validators on real CometBFT, which must miss no block',
+    needs: ['cometbft'],
+    jobs: [alone(npm('bench:drain-chain', '--commit-ms 5000'))],
+  },
+  {
     name: 'clients',
     description:
       'real CometBFT, Cosmos SDK and Ethereum clients; simulated Solana, NEAR and Polkadot',
