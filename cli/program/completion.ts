@@ -2,6 +2,7 @@ import { Argument, type CommandUnknownOpts, type Option } from 'commander';
 import type { GlobalOptions } from '../shared/global-options.ts';
 import type { CommandResult } from '../shared/output.ts';
 import type { Program, RunOffline } from './action.ts';
+import type { NameKind } from './known-names.ts';
 
 /**
  * Shell completion. Each shell's script passes the typed words to `baton completion SHELL --
@@ -56,8 +57,6 @@ const subcommands: Readonly<Record<string, readonly string[]>> = {
   gate: ['show', 'add', 'remove', 'close'],
   explain: ['policy', 'gates'],
 };
-
-export type NameKind = 'validator' | 'node' | 'machine' | 'label';
 
 /** What to offer, by the placeholder of an argument or option. */
 const kindByPlaceholder: Readonly<Record<string, NameKind>> = {

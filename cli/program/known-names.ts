@@ -6,11 +6,12 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { isStackSpecified, type GlobalOptions } from '../shared/global-options.ts';
 import { createOutput } from '../shared/output.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
-import type { NameKind } from './completion.ts';
 
 /**
  * Names for shell completion: from the stack if one is specified, or else from ./validators.yaml.
  */
+
+export type NameKind = 'validator' | 'node' | 'machine' | 'label';
 
 const timeoutMs = durationMs(3_000);
 /** If no validator has been typed yet, the nodes of this many validators are offered. */
