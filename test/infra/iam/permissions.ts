@@ -8,7 +8,7 @@ import { toArray, type Stack, type Statement } from './stack.ts';
 
 const listConditionValues = (condition: Statement['Condition'], key: string): readonly string[] =>
   Object.entries(condition ?? {}).flatMap(([operator, conditions]) =>
-    operator === 'Null' ? [] : toArray(conditions[key]),
+    operator === 'Null' || operator.includes('Not') ? [] : toArray(conditions[key]),
   );
 
 const formatPermission = (
@@ -58,10 +58,12 @@ export const findUnusedPermissions = (
     })),
   );
   return listPermissions(stack).filter((permission) => {
-    const [holder = '', sid = '', action = '', detail] = permission.split(' ');
+    const [holder = '', sid = '', action = '', ...words] = permission.split(' ');
+    // A policy variable with a default contains a space.
+    const detail = words.join(' ');
     return !used.some(({ begin, keys, attributes }) => {
       if (begin !== `${holder} ${sid} ${action}`) return false;
-      if (detail === undefined) return true;
+      if (detail === '') return true;
       return detail.startsWith('.')
         ? attributes.includes(detail.slice(1))
         : keys.some((key) => matches(detail, key));

@@ -62,11 +62,11 @@ export interface EvaluatedRequest {
 }
 
 /**
- * A node with one validator, and nodes whose role names that validator in each of the additional
- * tags.
+ * A node with one validator, and nodes whose role names that validator in the second or the last
+ * tag. node-tags.test.ts covers every tag.
  */
 const listNodeIdentities = (node: string): Identity[] =>
-  ['', '-2', '-3', '-4'].map((suffix) => {
+  ['', '-2', '-16'].map((suffix) => {
     const tags = {
       'baton-node': node,
       'baton-validator': 'other',

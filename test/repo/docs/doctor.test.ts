@@ -17,6 +17,7 @@ import {
   type ValidatorReading,
 } from '../../../cli/doctor/check-validator.ts';
 import { checkPlacement } from '../../../cli/doctor/check-placement.ts';
+import { checkCompanions } from '../../../cli/doctor/check-companions.ts';
 import { checkDryRun } from '../../../cli/doctor/check-dry-run.ts';
 import { checkPeople } from '../../../cli/doctor/check-people.ts';
 import { stepNames } from '../../../cli/doctor/stage.ts';
@@ -123,6 +124,7 @@ test('names every check, in order', async () => {
     ),
     ...checkOutage(config, () => true),
     ...checkMachines(machines, config),
+    ...checkCompanions(config, { [amber]: null }),
     ...checkClients(config, {
       [amber]: { value: { release: null, setting: { state: 'off', sentence: '', fix: '' } } },
       [birch]: {
