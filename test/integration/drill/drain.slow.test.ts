@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { root } from '../../../adapters/os/installation.ts';
 import { parseConfig } from '../../../chains/systemd/config.ts';
 import { cliJson } from '../../../cli/json/index.ts';
+import { statusJson } from '../../../cli/json/inspect.ts';
 import { exitCodes } from '../../../cli/shared/exit-codes.ts';
 import { parseValidatorsText } from '../../../cli/shared/validators-text.ts';
 import {
@@ -40,7 +41,7 @@ const readApproval = async (command: Command): Promise<string> =>
   (await waitUntilPrinted(command, /baton (approve \S+ --plan \w+)/))[1] ?? '';
 
 const readStatus = async () =>
-  cliJson.status.parse(JSON.parse(await terminal.run('status --json'))).validators;
+  statusJson.parse(JSON.parse(await terminal.run('status --json'))).validators;
 
 /** How many validators each machine holds, with a lease that has settled. */
 const countHolders = async (): Promise<Record<string, number>> => {
