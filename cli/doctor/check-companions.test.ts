@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CompanionSnapshot } from '../../core/view/companion-findings.ts';
+import type { CompanionSnapshot } from '../../core/guard/companions.ts';
 import { amber, birch, makeConfig } from '../../test/support/core.ts';
 import { checkCompanions } from './check-companions.ts';
 

@@ -1,6 +1,9 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { describeCompanionProblem, type CompanionState } from '../../core/guard/companions.ts';
-import type { CompanionSnapshot } from '../../core/view/companion-findings.ts';
+import {
+  describeCompanionProblem,
+  type CompanionSnapshot,
+  type CompanionState,
+} from '../../core/guard/companions.ts';
 import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
 
 /** Checks the companion services. No failover depends on them, so the worst result is a warning. */

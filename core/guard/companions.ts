@@ -37,6 +37,9 @@ export type CompanionState = z.infer<typeof companionState>;
 
 export const companionStates = z.array(companionState).max(maxCompanions);
 
+/** By node id, for the nodes whose guards have companions. Null if the item could not be read. */
+export type CompanionSnapshot = Readonly<Record<string, readonly CompanionState[] | null>>;
+
 /** @param subject the unit, and its node where that is not obvious. */
 export const describeCompanionProblem = (subject: string, problem: CompanionProblem): string =>
   `Companion service ${subject} ${problemTexts[problem]}.`;

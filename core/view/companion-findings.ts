@@ -1,11 +1,12 @@
-import { describeCompanionProblem, type CompanionState } from '../guard/companions.ts';
+import {
+  describeCompanionProblem,
+  type CompanionSnapshot,
+  type CompanionState,
+} from '../guard/companions.ts';
 import type { Finding } from './findings.ts';
 import type { NodeView } from './nodes.ts';
 
 /** The findings about companion services. They change neither the verdict nor a node's readiness. */
-
-/** By node id, for the nodes whose guards have companions. Null if the item could not be read. */
-export type CompanionSnapshot = Readonly<Record<string, readonly CompanionState[] | null>>;
 
 interface Problem {
   readonly node: string;

@@ -12,7 +12,7 @@ import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import type { CompanionSnapshot } from './companion-findings.ts';
+import type { CompanionSnapshot } from '../guard/companions.ts';
 
 /** Everything that was read about one validator. Every view of it is built from this. */
 export interface ValidatorSnapshot extends PlacementFacts {

@@ -1,7 +1,7 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import { hasCompanions } from '../../core/guard/settings-digest.ts';
-import type { CompanionSnapshot } from '../../core/view/companion-findings.ts';
+import type { CompanionSnapshot } from '../../core/guard/companions.ts';
 import type { Sources } from './sources.ts';
 
 /**
