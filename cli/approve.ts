@@ -1,4 +1,5 @@
 import { logAndReturn } from '../adapters/os/failure-log.ts';
+import { pluralize } from '../core/format.ts';
 import { BatonError } from '../core/errors.ts';
 import {
   getDecisionCommands,
@@ -17,7 +18,7 @@ import type { Batch } from '../core/failover/batch.ts';
 import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { formatMoveCount, summarizeBatch } from '../core/view/batch.ts';
+import { summarizeBatch } from '../core/view/batch.ts';
 import { falseAttestationWarning } from '../core/watch/still-signing.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
@@ -154,7 +155,7 @@ const confirmPlan = async (context: Context, record: WaitingRecord): Promise<boo
   const batch = await readPendingBatch(context, record);
   for (const line of formatPlan(record, batch)) context.output.progress(line);
   if (record.state !== 'pending') return true;
-  const subject = batch ? `this list of ${formatMoveCount(batch.moves.length)}` : 'this plan';
+  const subject = batch ? `this list of ${pluralize(batch.moves.length, 'move')}` : 'this plan';
   const typed = await context.ask(`Approve ${subject}? [y/N]`);
   if (typed !== null) return isYes(typed);
   // Such a script approves each failover of a lost machine anyway, and only what is down moves.

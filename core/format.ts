@@ -24,3 +24,17 @@ const maxNamed = 20;
 export const formatList = (names: readonly string[]): string =>
   names.slice(0, maxNamed).join(', ') +
   (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '');
+
+export const replaceIdsWithNames = (
+  {
+    config,
+  }: { readonly config: { readonly nodes: readonly { id: string; name: string }[] } | undefined },
+  original: string,
+): string =>
+  (config?.nodes ?? []).reduce(
+    (text, { id, name }) =>
+      text
+        .replaceAll(`${name} (${id})`, name)
+        .replaceAll(new RegExp(`(?<![\\w/#-])${id}(?![\\w-])`, 'g'), name),
+    original,
+  );

@@ -1,6 +1,6 @@
 import { hashJson } from '../canonical.ts';
 import { checkBatchApproval, checkListed, type StoredBatch } from '../safety/batch-approval.ts';
-import { replaceIdsWithNames } from '../view/format.ts';
+import { replaceIdsWithNames } from '../format.ts';
 import { assessRequest, type Assessment } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { isLead, type Batch } from './batch.ts';

@@ -14,6 +14,7 @@ import {
   isWithdrawn,
   withdrawalReasons,
 } from '../approvals/decision.ts';
+import { pluralize } from '../format.ts';
 import { describeMissingApprovals } from '../approvals/missing.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import {
@@ -25,7 +26,6 @@ import {
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
-import { formatMoveCount } from '../view/batch.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
 import { approveAction, attestAction, encodeButtonValue, denyAction } from './request.ts';
 
@@ -131,7 +131,7 @@ const formatDecision =
   };
 
 const formatSubject = ({ validator, batch }: DisplayRecord): string =>
-  batch ? `a list of ${formatMoveCount(batch.moves)}` : validator;
+  batch ? `a list of ${pluralize(batch.moves, 'move')}` : validator;
 
 const buildConfirmDialog = (record: DisplayRecord, action: string): ConfirmationDialog => ({
   title: plainText(`${action} ${formatSubject(record)}?`, 100),

@@ -1,4 +1,5 @@
 import { describePolicies } from '../approvals/missing.ts';
+import { pluralize } from '../format.ts';
 import { nodeName } from '../config/config.ts';
 import { truncateText } from '../failover/attempts.ts';
 import type { Batch } from '../failover/batch.ts';
@@ -25,9 +26,6 @@ export const groupMoves = (batch: Pick<Batch, 'moves' | 'nodes'>): MoveGroup[] =
 export const formatMoveGroup = ({ from, to, validators }: MoveGroup): string =>
   `From ${from} to ${to}: ${validators.join(', ')}.`;
 
-export const formatMoveCount = (count: number): string =>
-  count === 1 ? '1 move' : `${count} moves`;
-
 const maxMachinesShown = 3;
 
 /** The first words of every request, so that even a shortened one cannot pass for a single move. */
@@ -40,7 +38,7 @@ export const summarizeBatch = (batch: Batch): string => {
     return: 'back to the preferred nodes',
     'lost-machine': `because ${machines} failed`,
   };
-  return `One approval for a list of ${formatMoveCount(batch.moves.length)}, ${purposes[batch.kind]}.`;
+  return `One approval for a list of ${pluralize(batch.moves.length, 'move')}, ${purposes[batch.kind]}.`;
 };
 
 /** Formats as many moves as fit, and otherwise says how to print them all. */
@@ -48,7 +46,7 @@ const formatMoves = (batch: Batch, maxLength: number, validator: string | undefi
   const format = (count: number): string => {
     const shown = groupMoves({ ...batch, moves: batch.moves.slice(0, count) }).map(formatMoveGroup);
     const hidden = batch.moves.length - count;
-    const notice = `Not shown: ${formatMoveCount(hidden)}. Read the whole list first: baton approve ${validator} --show.`;
+    const notice = `Not shown: ${pluralize(hidden, 'move')}. Read the whole list first: baton approve ${validator} --show.`;
     return (hidden > 0 ? [...shown, notice] : shown).join(' ');
   };
   const all = format(batch.moves.length);

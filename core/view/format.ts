@@ -4,7 +4,13 @@ import { endWithPeriod } from '../format.ts';
 
 /** Formats names, durations and failures for display. */
 
-export { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';
+export {
+  endWithPeriod,
+  formatDuration,
+  formatList,
+  pluralize,
+  replaceIdsWithNames,
+} from '../format.ts';
 
 export interface Named {
   readonly config:
@@ -14,15 +20,6 @@ export interface Named {
 
 export const getNodeName = ({ config }: Named, node: string): string =>
   config ? nodeName(config, node) : node;
-
-export const replaceIdsWithNames = ({ config }: Named, original: string): string =>
-  (config?.nodes ?? []).reduce(
-    (text, { id, name }) =>
-      text
-        .replaceAll(`${name} (${id})`, name)
-        .replaceAll(new RegExp(`(?<![\\w/#-])${id}(?![\\w-])`, 'g'), name),
-    original,
-  );
 
 /** @param share from 0 to 1. Rounded down, so that only a whole shows as 100 %. */
 export const formatPercent = (share: number, digits = 0): string =>

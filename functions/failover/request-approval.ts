@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { z } from 'zod';
 import { isAnnounced } from '../../core/approvals/joined.ts';
+import { pluralize } from '../../core/format.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
@@ -11,7 +12,7 @@ import { describeSharing } from '../../core/failover/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { noToken, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
-import { describeBatch, formatMoveCount } from '../../core/view/batch.ts';
+import { describeBatch } from '../../core/view/batch.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
@@ -162,7 +163,7 @@ const addressNotice = (
     const subject = `Baton: ${purpose} needed, ${formatIncidentTitle(incident)}`;
     return { subject, page: incident.page, severity: 'critical' };
   }
-  const moved = batch ? `a list of ${formatMoveCount(batch.moves)}` : validator;
+  const moved = batch ? `a list of ${pluralize(batch.moves, 'move')}` : validator;
   return { subject: `Baton: ${purpose} needed for ${moved}`, page: id };
 };
 

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
+import { pluralize } from '../../core/format.ts';
 import {
   isPending,
   planPrefixLength,
@@ -14,7 +15,6 @@ import {
   isSelfApproval,
 } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
-import { formatMoveCount } from '../../core/view/batch.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { findAnnounced, passOnDecisions } from './joined-requests.ts';
@@ -125,7 +125,7 @@ const isSelfApproved = ({ decisions, requester }: ApprovalRecord): boolean =>
 
 const describeSubject = ({ purpose, validator, batch }: ApprovalRecord): string =>
   batch
-    ? `${purpose} of the list of ${formatMoveCount(batch.moves)}`
+    ? `${purpose} of the list of ${pluralize(batch.moves, 'move')}`
     : `${purpose} of ${validator}`;
 
 const resumeExecution = async (

@@ -1,11 +1,15 @@
+import type { Approvals } from '../../adapters/aws/approvals.ts';
 import { hashJson } from '../../core/canonical.ts';
 import type { BatchState } from '../../core/failover/assess-listed.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
-import type { Deps } from '../middleware/deps.ts';
+import type { Sources } from './sources.ts';
 
 /** Reads a list of moves, whether it has ended, and its approval. Undefined if it is not stored. */
 export const readBatchState = async (
-  { records: { batches }, approvals }: Pick<Deps, 'records' | 'approvals'>,
+  {
+    records: { batches },
+    approvals,
+  }: Pick<Sources, 'records'> & { readonly approvals: Pick<Approvals, 'readForDisplay'> },
   id: BatchId,
   signal: AbortSignal,
 ): Promise<BatchState | undefined> => {
