@@ -9,17 +9,17 @@ import { homeVantage } from '../../../core/watch/shard.ts';
 import { ApprovalLedger } from './approval-ledger.ts';
 import { Chain } from './chain.ts';
 import type { CloudTiming } from './cloud-timing.ts';
-import { observeServices, type Input, type OnCall, type Services } from './clients.ts';
+import { observeServices, type OnCall, type Services } from './clients.ts';
 import { enrolFleet, getFirstHolder, publicKey, validator } from './enrolment.ts';
 import { SimEc2 } from './ec2.ts';
 import type { Deployment } from './exemptions.ts';
 import { Faults, type HostFault, type PlannedFault } from './faults.ts';
 import { keyId } from './guard-run.ts';
 import type { InvariantChecker } from './checker.ts';
-import { callKms, createKms } from './kms.ts';
+import { createKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
 import type { Machine } from './machine.ts';
-import { denied, isAllowedForOperator } from './permissions.ts';
+import { createServices } from './services.ts';
 import { Operators, robin } from './operators.ts';
 import { Prng } from './prng.ts';
 import { Proc } from './proc.ts';
@@ -31,9 +31,10 @@ import { createFaultDrawer, SimSsm } from './ssm.ts';
 import { SimStates, type Execution } from './step-functions.ts';
 import { injectHostFault } from './host-faults.ts';
 import { Table, type TableWrite } from './table.ts';
+import { SimTopic } from './topic.ts';
 import { SimValidator } from './validator.ts';
 import { Wire } from './network.ts';
-import { alertingEnds, definition, runTask } from './workflow.ts';
+import { definition, runTask } from './workflow.ts';
 
 /**
  * One run: a cloud, a chain, machines and operators, with one clock and one random source. `config`,
@@ -80,14 +81,6 @@ export interface WorldOptions {
   readonly hasQuietTimes?: boolean;
 }
 
-/** A message to the topic. Its attributes are those of core/approvals/notice.ts. */
-export interface Published {
-  readonly atMs: number;
-  readonly subject: string;
-  readonly message: string;
-  readonly attributes: Readonly<Record<string, string | undefined>>;
-}
-
 const maxLinesPerValidator = 4_000;
 /** A different stream from the run's own. */
 const agentStream = 0xa6e7;
@@ -116,7 +109,8 @@ export class World {
   readonly switches: Switches;
   readonly signatures: SignatureLog;
   readonly lines: string[] = [];
-  readonly published: Published[] = [];
+  readonly topic = new SimTopic(this);
+  readonly published = this.topic.published;
   readonly approvals = new ApprovalLedger((description) => {
     this.checker.violate(description);
   });
@@ -186,36 +180,7 @@ export class World {
       seed: options.seed,
       draws,
     });
-    const services: Services = {
-      dynamo: (action, input, caller) => {
-        if (caller.actor === 'person' && !isAllowedForOperator(action, input))
-          throw denied(caller, action);
-        return this.table.handle(action, input, caller.actor, this.getWritableKeys(caller.arn));
-      },
-      kms: (action, input, caller) => {
-        const response = callKms(kms, action, input, caller.arn);
-        if (action === 'Decrypt') {
-          const context = input['EncryptionContext'] as Record<string, string>;
-          this.validator(String(context['validator'])).checker.onDecrypt(caller.arn, context);
-        }
-        return response;
-      },
-      ssm: (action, input, _caller, staleMs) => {
-        if (action === 'SendCommand' && input['DocumentName'] === 'baton-fence') {
-          const { Validator, Term } = input['Parameters'] as Record<string, string[]>;
-          const { checker } = this.validator(String(Validator));
-          checker.onFenceCommand(String(input['InstanceIds']), Number(Term));
-        }
-        return ssm.serve(action, input, staleMs);
-      },
-      ec2: (action, input, _caller, staleMs) => this.ec2.serve(action, input, staleMs),
-      sfn: (action, input, caller, staleMs) => {
-        if (action === 'SendTaskSuccess' && caller.actor !== 'Answer') throw denied(caller, action);
-        return this.states.serve(action, input, staleMs);
-      },
-      sns: (_action, input) => this.#publish(input),
-    };
-    this.services = observeServices(services, options.onCall);
+    this.services = observeServices(createServices(this, kms, ssm), options.onCall);
     this.chain = new Chain({
       scheduler,
       random,
@@ -241,7 +206,7 @@ export class World {
       plant: options.plant,
       timing,
       onLogged: (text) => {
-        this.#checkOutput(text);
+        this.checkOutput(text);
       },
     });
     this.states = new SimStates({
@@ -253,7 +218,7 @@ export class World {
       onEnd: (execution, result) => {
         const subject = this.#getSubject(execution);
         subject.checker.onEnd(execution, result);
-        if (result.status === 'FAILED') this.#requireAlert(subject, result.error);
+        if (result.status === 'FAILED') this.topic.requireAlert(subject, result.error);
       },
       log: (message) => {
         this.log(message);
@@ -303,7 +268,7 @@ export class World {
     for (const { checker } of this.validators) checker.afterEvent();
   }
 
-  #checkOutput(text: string): void {
+  checkOutput(text: string): void {
     for (const { checker } of this.validators) checker.onOutput(text);
   }
 
@@ -377,38 +342,6 @@ export class World {
     return keys;
   }
 
-  #publish(input: Input): unknown {
-    const subject = String(input['Subject']);
-    const message = String(input['Message']);
-    this.#checkOutput(subject);
-    this.#checkOutput(message);
-    const typed = input['MessageAttributes'] as Record<string, { StringValue: string }>;
-    const attributes = Object.fromEntries(
-      Object.entries(typed).map(([name, { StringValue }]) => [name, StringValue]),
-    );
-    this.published.push({ atMs: this.scheduler.nowMs, subject, message, attributes });
-    this.log(`People are told: ${subject}.`);
-    return { MessageId: '1' };
-  }
-
-  /**
-   * An execution that fails after TakeTerm must alert an operator, unless a fault was injected into
-   * that alert.
-   */
-  #requireAlert({ id, checker }: SimValidator, error: string): void {
-    const failed = this.faults.struck.some((fault) => fault.startsWith('task CallPerson'));
-    // Of the failovers of a lost machine that end alike, only the first notifies.
-    const isIncident = [...this.table.items.keys()].some((pk) => pk.endsWith(`#reported#${error}`));
-    if (
-      alertingEnds.has(error) &&
-      !failed &&
-      !isIncident &&
-      !this.notices.includes(`Baton: ${error} ${id}`)
-    ) {
-      checker.violate(`it ended in ${error}, and nobody was called`);
-    }
-  }
-
   /** A copy of its disk boots as another machine, with the same identity. */
   copyMachine(id: string): void {
     const { options, disk, name } = this.machine(id);
@@ -430,7 +363,7 @@ export class World {
     this.#onState(execution, call.state);
     if (this.#engine.paused) await this.#awaitEngine();
     if (this.#timing) await this.#timing.awaitTransition();
-    const reply = await runTask(this, call, (input) => this.#publish(input));
+    const reply = await runTask(this, call, (input) => this.topic.publish(input));
     if (this.#engine.paused) await this.#awaitEngine();
     return reply;
   }

@@ -5,7 +5,8 @@ import type { Machine } from '../machine.ts';
 import type { Prng } from '../prng.ts';
 import { repair } from '../repair.ts';
 import { advance } from '../unattended.ts';
-import type { Published, World } from '../world.ts';
+import type { Published } from '../topic.ts';
+import type { World } from '../world.ts';
 import { isDeclaredSafe } from './checker.ts';
 import { startDrain, type Command } from './commands.ts';
 
