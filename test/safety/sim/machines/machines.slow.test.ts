@@ -1,7 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { Recorder, stacksForCalls } from '../../../infra/iam/record.ts';
+import { keysIn, type Call } from '../clients.ts';
 import { runMachines } from './run.ts';
 import { machineScenarios } from './scenarios.ts';
+
+const record = (recorder: Recorder, call: Call): void => {
+  const { actor, action, input } = call;
+  // The recorder knows the node roles of one validator only.
+  if (actor.startsWith('guard ')) return;
+  // Operators may not read the fleet's list in a batch. The reader then falls back to GetItem.
+  if (actor === 'person' && action === 'BatchGetItem' && keysIn(input).includes('fleet')) return;
+  // A simulated command reaches Step Functions as TakeRequest, even where it only reads.
+  const isCommand = actor === 'TakeRequest' && action === 'DescribeExecution';
+  recorder.onCall(isCommand ? { ...call, actor: 'person' } : call);
+};
 
 describe('machines with 12 validators', () => {
   it.each(machineScenarios.map(({ name }) => name))(
@@ -13,10 +25,7 @@ describe('machines with 12 validators', () => {
         scenario,
         validators: 12,
         isCalm: true,
-        // The recorder knows the node roles of one validator only.
-        onCall: (call) => {
-          if (!call.actor.startsWith('guard ')) recorder.onCall(call);
-        },
+        onCall: (call) => record(recorder, call),
       });
       expect(violations).toEqual([]);
       expect(liveness.filter(({ result }) => result !== 'recovered')).toEqual([]);
