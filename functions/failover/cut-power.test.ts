@@ -113,9 +113,9 @@ const createSharedWorld = (approvers = ['role/approver']) => {
     ...deps.lease,
     read: async (id: string) => (id === other ? makeLease() : world.lease),
   };
-  const runPass = (waitedMs: number) =>
-    call(world, fence, { ...fenceInput, waitedMs }, { ...deps, lease });
-  return { world, runPass };
+  const runPass = (waitedMs: number, pass = 1) =>
+    call(world, fence, { ...fenceInput, waitedMs, pass }, { ...deps, lease });
+  return { world, deps, runPass };
 };
 
 test('approval is requested once an unknown neighbour has had time to turn out stopped', async () => {
@@ -142,6 +142,41 @@ test.each([
     expect(world.powerOffs).toBe(offs);
   },
 );
+
+test('a cut that is approved past the deadline outlasts the wait for its turn', async () => {
+  const { world, deps, runPass } = createSharedWorld();
+  deps.records.readWatch = async () => ({
+    samples: [],
+    state: 'suspect',
+    episode: 'e',
+    paged: false,
+  });
+  await runPass(10_000);
+  const { claim: execution, term } = fencing();
+  const neighbours = [validatorId.parse('hub-2')];
+  world.approvals.set(
+    'cut',
+    makeApproval({ execution, term, node: amber, neighbours, state: 'approved' }),
+  );
+  const waiting = await runPass(600_000);
+  expect([waiting.state, world.powerOffs]).toEqual(['pending', 0]);
+  expect([(await runPass(waiting.waitedMs)).state, world.powerOffs]).toEqual(['pending', 1]);
+});
+
+test('the wait for a failing neighbour ends even if no progress can be stored', async () => {
+  const { world, deps, runPass } = createSharedWorld();
+  deps.records.readWatch = async () => ({
+    samples: [],
+    state: 'failing',
+    episode: 'e',
+    paged: false,
+  });
+  world.machines.writeProgress = () => Promise.reject(new Error('no answer'));
+  const first = await runPass(10_000);
+  expect(world.powerOffs).toBe(0);
+  await runPass(first.waitedMs, first.pass);
+  expect(world.powerOffs).toBe(1);
+});
 
 test.each([
   ['signs there', 'amber', 'healthy', 0, 0],

@@ -197,6 +197,15 @@ const followOrder = async (
   return proof;
 };
 
+/** The fence does not give up while its first order waits for its turn at a shared switch. */
+const waitForTurn = ({ pass, waitedMs }: ProofSearch, result: Proof): Proof => {
+  if (pass.progress.cutMs === undefined) {
+    pass.obstacle = { kind: 'turn-pending' };
+    pass.progress.blockedMs ??= waitedMs;
+  }
+  return result;
+};
+
 /** Returns the result of this poll, unless the switch has accepted an order of this validator. */
 const orderPowerOff = async (
   search: ProofSearch,
@@ -217,9 +226,9 @@ const orderPowerOff = async (
   if (pass.neighbours?.length) {
     // Only after the checks, because reading the state of a stopped instance repeats the order.
     const awaited = hasOrder ? null : await followOrder(search, target, shared);
-    if (awaited) return awaited;
+    if (awaited) return waitForTurn(search, awaited);
     const reason = await sendSharedOrder(search, target, shared);
-    if (reason !== null) return noProof(reason);
+    if (reason !== null) return waitForTurn(search, noProof(reason));
     pass.ordered = true;
   } else {
     pass.ordered = await powerSwitch.off(request, signal);

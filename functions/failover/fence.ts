@@ -111,12 +111,14 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
   let lastReport: NodeReport | undefined;
   let lease = initialLease;
   let reason = '';
+  // If an earlier pass could not store its progress, the wait for a shared switch must still end.
+  const initial = { claim: input.claim, heartbeats: {}, ...(input.pass > 1 && { dueMs: 0 }) };
   const pass: Pass = {
     ordered: false,
     silence,
     sharesMachines: neighbours.length > 0,
     // An execution that takes over a term counts its own time.
-    progress: stored?.claim === input.claim ? stored : { claim: input.claim, heartbeats: {} },
+    progress: stored?.claim === input.claim ? stored : initial,
   };
   const { plan, planHash } = input;
   const search = { deps, config, plan, planHash, attestation, pass, signal };
@@ -166,7 +168,7 @@ const runPass: Task<typeof contract, FenceDeps | 'metrics'> = async (input, deps
   const { obstacle } = pass;
   const deadlineMs = getDeadlineMs(config, pass, input.approvalId !== null);
   const pending = { state: 'pending', ...progress(), sentence: `No proof yet. ${reason}` } as const;
-  if (obstacle?.kind === 'approval-pending') return pending;
+  if (obstacle?.kind === 'approval-pending' || obstacle?.kind === 'turn-pending') return pending;
   // If the request keeps failing, the fence still ends.
   if (obstacle?.kind === 'approval-needed' && waitedMs() < deadlineMs + maxRequestMs) {
     return { ...pending, neighbours: obstacle.neighbours };

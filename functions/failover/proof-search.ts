@@ -27,7 +27,8 @@ export type FenceDeps =
 export type CutObstacle =
   | { readonly kind: 'holder-signs' }
   | { readonly kind: 'approval-needed'; readonly neighbours: ValidatorId[] }
-  | { readonly kind: 'approval-pending' };
+  | { readonly kind: 'approval-pending' }
+  | { readonly kind: 'turn-pending' };
 
 /** The state of one Fence invocation. */
 export interface Pass {
