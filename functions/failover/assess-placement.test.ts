@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
+import { itemKeys, putItem } from '../../adapters/aws/items.ts';
 import type { BatchId, NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, cedar, fencing, makeReport, run } from '../../test/support/core.ts';
+import { birch, cedar, fencing, makeConfig, makeReport, run } from '../../test/support/core.ts';
 import { verdictRequest, type FakeWorld } from '../../test/support/deps.ts';
 import { call, failingWorld } from '../../test/support/failover.ts';
 import { makePlaced } from '../../test/support/placement.ts';
 import { assess } from './assess.ts';
+import { takeTerm } from './take-term.ts';
 
 /** How long Assess waits for reports, given priorities and drains. Cedar is preferred, but silent. */
 const createWorld = (): FakeWorld => {
@@ -48,4 +50,23 @@ test('an interrupted move whose candidate was drained waits for the other nodes'
   await drain(world, birch);
   reportLate(world);
   expect(await call(world, assess, verdictRequest)).toMatchObject({ plan: { candidate: cedar } });
+});
+
+test('a malformed record of drains stops a switchover, and no failover', async () => {
+  const world = failingWorld();
+  world.config = makeConfig({ policy: { mode: 'auto' } });
+  world.settings = { dryRun: false, approvalRequired: false };
+  await putItem(world.healthTable, itemKeys.drains(), { version: 'one' }, null);
+  await expect(
+    call(world, assess, { ...verdictRequest, kind: 'switchover' }),
+  ).rejects.toMatchObject({
+    code: 'LeaseInvalid',
+  });
+  const found = await call(world, assess, verdictRequest);
+  if (found.decision !== 'proceed') throw new Error(found.code);
+  const { plan, planHash } = found;
+  expect(await call(world, takeTerm, { plan, planHash, approvalId: null })).toMatchObject({
+    state: 'taken',
+    candidate: birch,
+  });
 });

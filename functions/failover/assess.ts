@@ -26,7 +26,7 @@ import { readFreeze } from '../queries/breaker.ts';
 import { findLostMachine } from '../queries/incident.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { listSigningNeighbours } from '../queries/neighbours.ts';
-import { createLoadReader, listStandbyIds } from '../queries/placement.ts';
+import { createLoadReader, listStandbyIds, readExcludedFor } from '../queries/placement.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
 import { wakeAndWaitForReports, readReports, type Reports } from '../queries/reports.ts';
@@ -178,7 +178,7 @@ const observe = async (
     deps.records
       .readWatch(input.validator, homeVantage, signal)
       .catch(logAndReturn('Reading the watch record', undefined)),
-    deps.records.drains.readExcluded(signal),
+    readExcludedFor(deps, input.kind, signal),
   ]);
   const nodes = config.nodes.map(({ id }) => id);
   // A failover requested by an operator does not wait for a new block to show that the validator is

@@ -18,6 +18,7 @@ import { homeVantage } from '../../core/watch/shard.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readNeighbours } from '../queries/neighbours.ts';
+import { readExcludedFor } from '../queries/placement.ts';
 
 export type PowerOnDeps = 'clock' | 'records' | 'lease' | 'power' | 'remotePower';
 
@@ -77,7 +78,7 @@ export const restorePower = async (
     readNeighbours(deps, config, node, signal),
     records.readPause(config.id, signal),
     readFreeze(deps, signal),
-    records.drains.readExcluded(signal),
+    readExcludedFor(deps, 'failover', signal),
   ]);
   if (!lease) return null;
   const guards = [{ config, node }, ...neighbours];

@@ -5,7 +5,7 @@ import { findUnavailability, hasPlace } from '../../core/failover/placement.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { createLoadReader } from '../queries/placement.ts';
+import { createLoadReader, readExcludedFor } from '../queries/placement.ts';
 
 /** A try fails only if other moves have reserved every free place since it counted them. */
 const maxTries = 5;
@@ -29,7 +29,7 @@ export const reservePlace = async (
   const needsPlace = lease.phase === plan.phase && !hasPlace(lease, candidate);
   for (let tries = 1; tries <= maxTries; tries += 1) {
     const [drains, loads] = await Promise.all([
-      records.drains.readExcluded(signal),
+      readExcludedFor(deps, plan.kind, signal),
       createLoadReader(deps, signal)(config, needsPlace ? [candidate] : []),
     ]);
     const unavailable = findUnavailability({ config, drains, loads }, lease, candidate, {

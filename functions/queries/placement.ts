@@ -1,8 +1,10 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { ExcludedNodes } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
 import { countPlacesInUse, type Tenant } from '../../core/failover/capacity.ts';
 import type { MachineLoad, PlacementFacts } from '../../core/failover/placement.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import { listMachines } from '../../core/failover/machines.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -26,6 +28,16 @@ const skipMalformed =
     if (!(error instanceof BatonError) || error.code !== 'LeaseInvalid') throw error;
     return logAndReturn(`Reading ${what}`, fallback)(error);
   };
+
+/** A drain grants no right to sign, so its malformed record stops only planned moves. */
+export const readExcludedFor = (
+  { records }: Pick<Sources, 'records'>,
+  kind: Plan['kind'],
+  signal: AbortSignal,
+): Promise<ExcludedNodes> => {
+  const excluded = records.drains.readExcluded(signal);
+  return kind === 'failover' ? excluded.catch(skipMalformed('the drained machines', {})) : excluded;
+};
 
 const memoize = <Key, Value>(read: (key: Key) => Value): ((key: Key) => Value) => {
   const cache = new Map<Key, Value>();
