@@ -15,6 +15,8 @@ import { getRetryCommand, type Drain, type ExcludedNodes } from './record.ts';
 export interface Tenant extends MoveSubject {
   /** It is not enrolled, and signs with its own key. */
   readonly isPrepared: boolean;
+  /** The target of Watch's failover, if the validator is down and that failover needs an approval. */
+  readonly failsOverTo?: NodeId | undefined;
 }
 
 export interface MachineFacts {
@@ -102,6 +104,16 @@ const explainHolder = ({ config }: Tenant, holder: NodeId, { drain, plan }: Cont
     : { code: 'StillHolds', message: signs, next: getRetryCommand(drain) };
 };
 
+/** Once the machine is safe to reboot, the approval would come too late. */
+const checkFailover = ({ config, failsOverTo }: Tenant, { drain }: Scope): Finding | null => {
+  if (failsOverTo === undefined || !isOn(drain, failsOverTo)) return null;
+  return {
+    code: 'MoveUnderWay',
+    message: `${config.id} is down, and its failover to ${nodeName(config, failsOverTo)} waits for an approval.`,
+    next: `baton status ${config.id}`,
+  };
+};
+
 const checkLease = (tenant: Tenant, scope: Context): Finding | null => {
   const { config, lease } = tenant;
   if (!lease || isEnded(lease)) return null;
@@ -120,7 +132,8 @@ const checkLease = (tenant: Tenant, scope: Context): Finding | null => {
 
 const checkTenant = (tenant: Tenant, scope: Context): Finding | null => {
   if (tenant.isPrepared) return checkPrepared(tenant, scope);
-  return tenant.config.custody === 'gate' ? checkMember(tenant, scope) : checkLease(tenant, scope);
+  if (tenant.config.custody === 'gate') return checkMember(tenant, scope);
+  return checkLease(tenant, scope) ?? checkFailover(tenant, scope);
 };
 
 export const listObstacles = (facts: MachineFacts, scope: Scope): DrainObstacle[] => {

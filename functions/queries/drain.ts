@@ -15,10 +15,12 @@ import {
   type DrainRecord,
 } from '../../core/drain/record.ts';
 import { BatonError } from '../../core/errors.ts';
+import { isByWatch } from '../../core/failover/attempts.ts';
 import { getMoveExecution, type Batch, type BatchMove } from '../../core/failover/batch.ts';
+import { isStartedInTerm } from '../../core/failover/execution-names.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { estimateReportAge, getGuardLiveness } from '../../core/guard/report-age.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { findQuarantined } from './quarantine.ts';
 import { readVerdict } from './reading.ts';
 import { readReports } from './reports.ts';
@@ -87,6 +89,19 @@ const readDetails = async (
   return { paused: getActivePause(pause, nowMs), reports, silent, quarantined };
 };
 
+const readFailoverTarget = async (
+  { records, clock }: Pick<Sources, 'records' | 'clock'>,
+  { config, lease }: Tenant,
+  signal: AbortSignal,
+): Promise<NodeId | undefined> => {
+  if (!lease) return undefined;
+  const attempts = await records.journal.readAttempts(config.id, signal);
+  return attempts
+    .filter(isByWatch)
+    .filter(({ execution, end }) => !end && isStartedInTerm(execution, lease.term))
+    .find(({ move }) => clock.epochMs() < (move?.answerByMs ?? 0))?.move?.to;
+};
+
 /** Reads every configuration of the fleet, and the leases of those that name one of the machines. */
 export const readMachineFacts = async (
   sources: Pick<Sources, 'clock' | 'records' | 'lease' | 'tableCheck'>,
@@ -106,7 +121,9 @@ export const readMachineFacts = async (
   const tenants = await readEach([...concerned.keys()], async (validator) => {
     const entry = concerned.get(validator) as NodesConfig;
     const tenant = { ...entry, lease: await sources.lease.read(validator, signal) };
-    if (!needsDetails(drain, tenant)) return tenant;
+    if (!needsDetails(drain, tenant)) {
+      return { ...tenant, failsOverTo: await readFailoverTarget(sources, tenant, signal) };
+    }
     return { ...tenant, ...(await readDetails(sources, tenant, signal)) };
   });
   const needsLoads = tenants.found.some(

@@ -3,6 +3,7 @@ import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getExcludedNodes } from '../../core/drain/record.ts';
 import { createAttempt } from '../../core/failover/attempts.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
 import {
   maxRequestBytes,
   operatorRequest,
@@ -265,6 +266,20 @@ describe('safe to reboot', () => {
     stack.running = [contender];
     await stack.drive(35);
     expect(await stack.getEnd()).toBe('safe');
+  });
+
+  test('is withheld while a failover back to the machine waits for its approval', async () => {
+    const stack = await createStack();
+    const cause = { kind: 'verdict', by: 'watch', reason: 'Birch died.' } as const;
+    const nowMs = stack.clock.epochMs();
+    await stack.records.journal.recordAttempt(v, {
+      ...createAttempt({ execution: failoverName({ ...onBirch, episode: 'e' }), cause }, nowMs),
+      move: { basis: '', to: amber, lowersFloor: false, answerByMs: nowMs + 900_000 },
+    });
+    await stack.request(idle);
+    await stack.drive(130);
+    expect(await stack.getEnd()).toBe('blocked');
+    expect(await stack.records.drains.readExcluded()).toEqual({ [amber]: 'draining' });
   });
 
   test('reads the leases again after it has found no such execution', async () => {
