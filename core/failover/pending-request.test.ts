@@ -21,6 +21,18 @@ test.each<[string, object, object, boolean]>([
   ["an operator's failover meets Watch's request", {}, { requester: 'watch' }, true],
   ["a switchover meets Watch's request", { kind: 'switchover' }, { requester: 'watch' }, false],
   ['a second list begins with the same move', { kind: 'switchover', batch: {} }, {}, false],
+  [
+    "a failover meets a list with the validator's own policy",
+    { kind: 'failover' },
+    { batch: { policies: [{}] } },
+    true,
+  ],
+  [
+    'a failover meets a list that needs other approvers too',
+    { kind: 'failover' },
+    { batch: { policies: [{}, {}] } },
+    false,
+  ],
   ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
   ['the term has moved on', { term: 2 }, {}, false],
   ['an operator wants a lower starting watermark', { lower: {} }, {}, false],

@@ -1,4 +1,4 @@
-import type { WaitingRecord } from '../safety/approval.ts';
+import type { DisplayRecord } from '../safety/approval.ts';
 import { type Attempt, hashPlanBasis, watchPrincipal } from './attempts.ts';
 import type { Plan } from './plan.ts';
 
@@ -11,7 +11,7 @@ import type { Plan } from './plan.ts';
  */
 export const yieldsToPending = (
   plan: Plan,
-  pending: Pick<WaitingRecord, 'purpose' | 'state' | 'term' | 'requester'>,
+  pending: Pick<DisplayRecord, 'purpose' | 'state' | 'term' | 'requester' | 'batch'>,
   move: Attempt['move'],
 ): boolean => {
   if (pending.purpose === 'attestation') {
@@ -23,5 +23,8 @@ export const yieldsToPending = (
   if (plan.batch) return false;
   // Watch withdraws its request if the validator recovers, but a switchover is wanted even then.
   if (plan.kind === 'switchover' && pending.requester === watchPrincipal) return false;
+  // The validator's own approvers can bring it back without those of the other listed validators.
+  const needsOthers = pending.state === 'pending' && (pending.batch?.policies.length ?? 0) > 1;
+  if (plan.kind === 'failover' && needsOthers) return false;
   return move.to === plan.candidate && move.lowersFloor === (plan.lower !== undefined);
 };
