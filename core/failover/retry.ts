@@ -57,6 +57,9 @@ const lasting: Backoff = { initialMs: 60_000, maxMs: 600_000 };
 /** Each try pages the approvers again. */
 const unanswered: Backoff = { initialMs: 60_000, maxMs: 1_800_000 };
 
+/** The validators of a lost machine that is back need time to catch up, and each would page alone. */
+const catchingUp: Backoff = { initialMs: 30_000, maxMs: 120_000 };
+
 const backoffByReason: Readonly<Record<string, Backoff>> = {
   Expired: unanswered,
   AttestationExpired: unanswered,
@@ -194,6 +197,12 @@ const findLimitEndMs = (facts: RetryFacts, reason: string, refusedMs: number): n
   return oldest ? oldest.atMs + dayMs : -Infinity;
 };
 
+const getBackoff = ({ lease, silent }: RetryFacts, reason: string): Backoff => {
+  const isHolderBack = lease.phase === 'HELD' && !silent.includes(lease.holder);
+  if (reason === 'Withdrawn' && isHolderBack) return catchingUp;
+  return backoffByReason[reason] ?? temporary;
+};
+
 /** The caller must have checked that no execution is working on the validator. */
 export const planRetry = (facts: RetryFacts): RetryPlan => {
   const current = listCurrentAttempts(facts);
@@ -208,7 +217,7 @@ export const planRetry = (facts: RetryFacts): RetryPlan => {
   const limitEndMs = facts.outage ? findLimitEndMs(facts, reason, endMs) : -Infinity;
   if (limitEndMs > endMs) return { state: 'retry', atMs: limitEndMs, after };
 
-  const { initialMs, maxMs } = backoffByReason[reason] ?? temporary;
+  const { initialMs, maxMs } = getBackoff(facts, reason);
   const tries = current
     .filter((attempt) => getEndReason(attempt) === reason)
     .reduce((sum, attempt) => sum + countTries(attempt), 0);

@@ -226,7 +226,7 @@ describe('each way in which an execution ends', () => {
     const delayMs = cleared[reason] ?? (slow.has(reason) ? 60_000 : 2_000);
     const attempts = [attempt];
     const holds = reason === 'Denied' || reason === 'DryRun';
-    expect(findDelayMs({ attempts })).toBe(holds ? null : delayMs);
+    expect(findDelayMs({ attempts, silent: [amber] })).toBe(holds ? null : delayMs);
     expect(findDelayMs({ attempts, lease: leases.RELEASED })).toBe(holds ? null : delayMs);
     // Assess decides what an unfinished move may still do after a denial.
     expect(findDelayMs({ attempts, lease: leases.FENCING })).toBe(delayMs);
@@ -586,4 +586,11 @@ test.each<[string, Partial<Observed>, Reason]>([
   const lease = makeLease({ term: t(2), holder: birch, claim: first });
   const history = [{ execution: first, atMs: endMs }];
   expect(decide(observe({ lease, history, ...changes })).reason).toBe(reason);
+});
+
+test('a withdrawn request is repeated later if its holder is back than if it is still lost', () => {
+  const attempts = [ended('Withdrawn', { move })];
+  expect([findDelayMs({ attempts }), findDelayMs({ attempts, silent: [amber] })]).toEqual([
+    30_000, 2_000,
+  ]);
 });
