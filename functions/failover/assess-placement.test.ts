@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { itemKeys, putItem } from '../../adapters/aws/items.ts';
+import type { Plan } from '../../core/failover/plan.ts';
 import type { BatchId, NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, cedar, fencing, makeConfig, makeReport, run } from '../../test/support/core.ts';
@@ -64,8 +65,8 @@ test('a malformed record of drains stops a switchover, and no failover', async (
   });
   const found = await call(world, assess, verdictRequest);
   if (found.decision !== 'proceed') throw new Error(found.code);
-  const { plan, planHash } = found;
-  expect(await call(world, takeTerm, { plan, planHash, approvalId: null })).toMatchObject({
+  const input = { plan: found.plan as Plan, planHash: found.planHash, approvalId: null };
+  expect(await call(world, takeTerm, input)).toMatchObject({
     state: 'taken',
     candidate: birch,
   });
