@@ -10,7 +10,8 @@ export const withBatchedReads = (context: Context): Context => {
   const table = { ...context.table, batch: new BatchReads(context.table) };
   return {
     ...context,
-    records: createRecords(table),
+    // Operators may read the list of validators only by itself.
+    records: { ...createRecords(table), readFleet: (signal) => context.records.readFleet(signal) },
     lease: new LeaseStore(table),
     approvals: new Approvals(table),
     fenceTests: new FenceTests(table),

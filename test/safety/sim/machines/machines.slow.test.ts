@@ -1,15 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { Recorder, stacksForCalls } from '../../../infra/iam/record.ts';
-import { keysIn, type Call } from '../clients.ts';
+import type { Call } from '../clients.ts';
 import { runMachines } from './run.ts';
 import { machineScenarios } from './scenarios.ts';
 
 const record = (recorder: Recorder, call: Call): void => {
-  const { actor, action, input } = call;
+  const { actor, action } = call;
   // The recorder knows the node roles of one validator only.
   if (actor.startsWith('guard ')) return;
-  // Operators may not read the fleet's list in a batch. The reader then falls back to GetItem.
-  if (actor === 'person' && action === 'BatchGetItem' && keysIn(input).includes('fleet')) return;
   // A simulated command reaches Step Functions as TakeRequest, even where it only reads.
   const isCommand = actor === 'TakeRequest' && action === 'DescribeExecution';
   recorder.onCall(isCommand ? { ...call, actor: 'person' } : call);
