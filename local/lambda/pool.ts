@@ -36,7 +36,6 @@ export interface PoolListener {
 interface Job {
   readonly id: string;
   readonly event: unknown;
-  readonly deadlineMs: number;
   readonly over: AbortController;
   readonly done: (result: InvokeResult) => void;
 }
@@ -45,6 +44,8 @@ interface Sandbox {
   readonly id: string;
   readonly spec: FunctionSpec;
   readonly child: ChildProcess;
+  /** True until it asks for its first event. */
+  isStarting: boolean;
   waiting: ServerResponse | null;
   job: Job | null;
 }
@@ -138,7 +139,7 @@ export class LambdaPool {
       // Linux shares the CPU by session, so cold starts in this one would starve the table.
       detached: true,
     });
-    const sandbox: Sandbox = { id, spec, child, waiting: null, job: null };
+    const sandbox: Sandbox = { id, spec, child, isStarting: true, waiting: null, job: null };
     this.#sandboxes.add(sandbox);
     child.stdin.on('error', () => undefined);
     for (const stream of [child.stdout, child.stderr]) {
@@ -175,6 +176,7 @@ export class LambdaPool {
       return;
     }
     if (jobId === 'next') {
+      sandbox.isStarting = false;
       sandbox.waiting = response;
       this.#dispatch(sandbox.spec.name);
       return;
@@ -214,10 +216,23 @@ export class LambdaPool {
       waiting
         .writeHead(200, {
           'lambda-runtime-aws-request-id': job.id,
-          'lambda-runtime-deadline-ms': String(job.deadlineMs),
+          'lambda-runtime-deadline-ms': String(this.#clock.epochMs() + sandbox.spec.timeoutMs),
         })
         .end(JSON.stringify(job.event));
       this.#killWhenLate(sandbox, job).catch(() => undefined);
+    }
+    if (queue.length > 0) this.#scaleUp(name);
+  }
+
+  /**
+   * Starts one sandbox at a time. A cold start for each move of a wave, in each state, would take
+   * more CPU than the moves, and the warm sandboxes empty the queue meanwhile.
+   */
+  #scaleUp(name: string): void {
+    const sandboxes = [...this.#sandboxes].filter(({ spec }) => spec.name === name);
+    const isStarting = sandboxes.some((sandbox) => sandbox.isStarting);
+    if (!this.#closed && !isStarting && sandboxes.length < maxSandboxes) {
+      this.#spawn(this.#spec(name));
     }
   }
 
@@ -234,7 +249,8 @@ export class LambdaPool {
 
   /** Invokes a function and waits for its result. A failure of the function does not reject. */
   invoke(name: string, event: unknown): Promise<InvokeResult> {
-    const spec = this.#spec(name);
+    // Throws for an unknown function.
+    this.#spec(name);
     if (this.#closed) {
       return Promise.resolve({
         ok: false,
@@ -257,14 +273,10 @@ export class LambdaPool {
       queue.push({
         id: randomHex(16),
         event,
-        deadlineMs: this.#clock.epochMs() + spec.timeoutMs,
         over: new AbortController(),
         done,
       });
     });
-    const sandboxes = [...this.#sandboxes].filter((candidate) => candidate.spec.name === name);
-    if (!sandboxes.some(({ waiting }) => waiting) && sandboxes.length < maxSandboxes)
-      this.#spawn(spec);
     this.#dispatch(name);
     return result.finally(() => {
       this.#running -= 1;
