@@ -81,6 +81,8 @@ interface NodeSetup {
   readonly guarded: boolean;
   readonly deployment: Deployment;
   readonly main?: string | undefined;
+  /** Lowers the CPU priority of the node's units. */
+  readonly nice?: number | undefined;
   /** Extra fields for the guard's configuration. */
   readonly guard?: Readonly<Record<string, unknown>>;
 }
@@ -89,7 +91,7 @@ interface NodeSetup {
 export const setUpNode = async (
   chain: DrillChain,
   node: DrillNode,
-  { guarded, deployment, main = guardMain, guard }: NodeSetup,
+  { guarded, deployment, main = guardMain, guard, nice }: NodeSetup,
 ): Promise<string[]> => {
   const { sandbox, validator } = node;
   const guardUnit = guardUnitName(validator);
@@ -99,6 +101,7 @@ export const setUpNode = async (
   // signer.
   sandbox.unit(chain.unitName, {
     ...unit,
+    nice,
     ...(guarded && !alwaysRuns ? { bindsTo: guardUnit } : {}),
   });
   if (sandbox.state() !== 'running') await sandbox.powerOn();
@@ -133,6 +136,7 @@ export const setUpNode = async (
     argv: [process.execPath, main, '--config', config],
     restart: 'always',
     stopMs: 4_000,
+    nice,
   });
   // The guard starts first, because a CometBFT node that gets no public key from its signer gives
   // up after three seconds.

@@ -76,15 +76,17 @@ const smallFleetTiming = {
 const largeFleetTiming = {
   ...smallFleetTiming,
   pollMs: 3_000,
-  movingPollMs: 500,
+  movingPollMs: 1_000,
   readTimeoutMs: 5_000,
   stopMs: 5_000,
   leaseMs: 30_000,
-  fencePollMs: 500,
+  fencePollMs: 1_000,
   softFenceMs: 10_000,
   powerOffAfterMs: 20_000,
   fenceDeadlineMs: 60_000,
 };
+/** Every guard and function waits for this process's table, so it must win the CPU over them. */
+const largeFleetNice = 8;
 const maxSmallFleetNodes = 12;
 const readyMs = 120_000;
 /** Guards that all start at once slow each other past their timeouts. */
@@ -230,6 +232,7 @@ export const startFleet = async (
           guarded: true,
           deployment: cloud.deployment,
           main,
+          nice: isSmall ? undefined : largeFleetNice,
           guard: { timing, custody: spec.custody },
         });
         [...machines.values()].find(({ id }) => id === node.id)?.add({ node, chain, units });

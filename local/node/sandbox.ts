@@ -28,6 +28,8 @@ export interface UnitSpec {
   readonly restart?: 'no' | 'always';
   readonly bindsTo?: string;
   readonly stopMs?: number;
+  /** As in systemd's `Nice=`. */
+  readonly nice?: number | undefined;
 }
 
 export interface SandboxOptions {

@@ -10,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
+import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
@@ -27,6 +28,7 @@ const unitSchema = z.strictObject({
   restart: z.enum(['no', 'always']).prefault('no'),
   bindsTo: z.string().optional(),
   stopMs: z.number().int().min(1).prefault(2_000),
+  nice: z.number().int().min(1).max(19).optional(),
 });
 type UnitFile = z.infer<typeof unitSchema>;
 
@@ -118,6 +120,17 @@ const onExit = async (unit: Unit, code: number | null): Promise<void> => {
   if (!launch(unit)) setState(unit, finalState);
 };
 
+const lowerPriority = (pid: number, nice: number): void => {
+  try {
+    setPriority(pid, nice);
+    // Linux may share the CPU by session first, and each unit has its own.
+    const session = `/proc/${pid}/autogroup`;
+    if (existsSync(session)) writeFileSync(session, String(nice));
+  } catch {
+    // The unit has exited, or the kernel limits such changes. It then keeps its priority.
+  }
+};
+
 const launch = (unit: Unit): boolean => {
   const file = readUnitFile(unit.name);
   if (!file || isMasked(unit.name)) return false;
@@ -130,6 +143,7 @@ const launch = (unit: Unit): boolean => {
     detached: true,
   });
   closeSync(log);
+  if (child.pid !== undefined && file.nice !== undefined) lowerPriority(child.pid, file.nice);
   unit.child = child;
   unit.pgid = child.pid ?? null;
   setState(unit, 'active');
