@@ -5,7 +5,7 @@ import { getActivePause, parseDuration, type Pause } from '../core/failover/paus
 import { getPrincipalName } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { formatUtc } from '../core/safety/time.ts';
-import { formatList, pluralize } from '../core/view/format.ts';
+import { formatList, pluralize } from '../core/format.ts';
 import { requireAnyConfig } from '../functions/queries/validator.ts';
 import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';

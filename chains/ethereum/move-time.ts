@@ -1,6 +1,6 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
-import { formatDuration, pluralize } from '../../core/view/format.ts';
+import { formatDuration, pluralize } from '../../core/format.ts';
 import type { Endpoint } from '../round-cache.ts';
 import { beacon, readSync } from './beacon.ts';
 import type { EthereumConfig } from './config.ts';

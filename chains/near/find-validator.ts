@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
 import { toOneLine } from '../../core/safety/text.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import { detectChain, listClosest } from '../lookup.ts';
 import type { ChainMonitor } from '../monitor.ts';
 import { cachedRpc } from '../round-cache.ts';

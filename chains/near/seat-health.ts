@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Condition } from '../../core/health/reading.ts';
 import { toOneLine } from '../../core/safety/text.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import type { Kickout, ValidatorSet } from './validators.ts';
 
 /** Checks a NEAR pool's seat in this epoch and the next. */

@@ -1,6 +1,7 @@
 import type { ConditionType } from '../../core/config/health.ts';
 import type { Condition, Conditions, HealthReading } from '../../core/health/reading.ts';
-import { formatDuration, formatPercent } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
+import { formatPercent } from '../../core/view/format.ts';
 import type { Protocol } from './protocol.ts';
 import { getMissed, getMissRate, type Trend } from './recent-work.ts';
 import { producedKinds, workKinds, type Tally, type WorkKind } from './validators.ts';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { Condition } from '../../core/health/reading.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import { readNumbers } from '../health-memory.ts';
 import type { CheckInput, CheckResult } from './check.ts';
 import { median, type AccountStates, type AdmissionRules } from './cluster.ts';

@@ -1,6 +1,7 @@
 import type { Condition } from '../../core/health/reading.ts';
 import { toOneLine } from '../../core/safety/text.ts';
-import { formatDuration, formatPercent } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
+import { formatPercent } from '../../core/view/format.ts';
 import { readNumber } from '../health-memory.ts';
 import type { CheckInput, CheckResult } from './check.ts';
 import type { ClusterVotes } from './cluster.ts';

@@ -6,7 +6,7 @@ import { parseSessionRole } from '../../core/config/roles.ts';
 import { getEndpointId } from '../../core/config/vantage.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { getPrincipalName, isApprover, maySelfApprove } from '../../core/safety/approval.ts';
-import { pluralize } from '../../core/view/format.ts';
+import { pluralize } from '../../core/format.ts';
 import {
   fail,
   diagnose,

@@ -5,7 +5,7 @@ import {
   type DrainRecord,
 } from '../../core/drain/record.ts';
 import { describeOrigin, getUndoCommand } from '../../core/view/drains.ts';
-import { endWithPeriod } from '../../core/view/format.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import type { ValidatorReading } from './check-validator.ts';
 import { diagnoseUnobserved, observedValue, type Finding, type Observed } from './finding.ts';
 

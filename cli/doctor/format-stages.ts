@@ -1,4 +1,4 @@
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import { stageNames, stepDescriptions, stepNames, type Stage, type StageName } from './stage.ts';
 
 const labels: Readonly<Record<StageName, string>> = {

@@ -1,7 +1,7 @@
 import { getRetryCommand } from '../../core/drain/record.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { formatMachinesAre, getUndoCommand, nameList } from '../../core/view/drains.ts';
-import { endWithPeriod, formatList } from '../../core/view/format.ts';
+import { endWithPeriod, formatList } from '../../core/format.ts';
 import { withBatchedReads } from '../shared/batched-reads.ts';
 import type { Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';

@@ -9,7 +9,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { pluralize } from '../../core/view/format.ts';
+import { pluralize } from '../../core/format.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { readDrainFacts } from '../../functions/queries/drain.ts';
 import { maxWatchShards, readWatchers } from '../../functions/queries/snapshot.ts';

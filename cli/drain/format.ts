@@ -4,7 +4,7 @@ import { formatMachineNames } from '../../core/drain/record.ts';
 import type { BatchMove } from '../../core/failover/batch.ts';
 import { maySelfApprove } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { endWithPeriod, formatList, pluralize } from '../../core/view/format.ts';
+import { endWithPeriod, formatList, pluralize } from '../../core/format.ts';
 import { endDryRunCommand } from '../doctor/check-dry-run.ts';
 import type { ListPlan, Obstacle } from './plan.ts';
 

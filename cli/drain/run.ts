@@ -13,7 +13,7 @@ import {
   nameList,
   splitObstacles,
 } from '../../core/view/drains.ts';
-import { endWithPeriod, pluralize } from '../../core/view/format.ts';
+import { endWithPeriod, pluralize } from '../../core/format.ts';
 import type { JsonOutput } from '../json/index.ts';
 import { requireYes, type Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';

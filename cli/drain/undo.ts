@@ -10,7 +10,7 @@ import { listPreferredNodes } from '../../core/failover/placement.ts';
 import { selectMachines } from '../../core/failover/machines.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { formatMachinesAre, nameList } from '../../core/view/drains.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import type { Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
 import type { FleetState } from './fleet.ts';

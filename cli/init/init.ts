@@ -8,7 +8,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
 import { tryParseJson } from '../../core/parse.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import { withAnswers, type InitAnswers } from './answers.ts';
 import { addToDraft, createDraft, type Draft } from './file.ts';

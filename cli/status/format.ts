@@ -15,7 +15,7 @@ import type { NodeView } from '../../core/view/nodes.ts';
 import { describeAway, returnCommand, summarizeAway } from '../../core/view/preferred.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { formatDuration, formatList } from '../../core/view/format.ts';
+import { formatDuration, formatList } from '../../core/format.ts';
 import { toOneLine } from '../../core/safety/text.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../failover/planned-move.ts';

@@ -1,7 +1,7 @@
 import { toOneLine } from '../../core/safety/text.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import { describeShadowFailover, type HealthSummary } from '../../core/view/duty-health.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import type { ChangeEvent, WatchEvent } from '../json/watch.ts';
 
 /** Turns each round's summaries into events: one for each change. */

@@ -7,7 +7,7 @@ import {
 } from '../../core/view/duty-health.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 import { minGroupSize } from '../../core/view/fleet.ts';
-import { pluralize } from '../../core/view/format.ts';
+import { pluralize } from '../../core/format.ts';
 import {
   healthLevelSigns,
   healthLevelTag,

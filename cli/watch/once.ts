@@ -3,7 +3,7 @@ import type { MonitoredConfig } from '../../core/config/config.ts';
 import { dutySymbols, isActive, isFiring, type HealthRecord } from '../../core/health/record.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { summarizeHealth, type HealthSummary } from '../../core/view/duty-health.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import type { ValidatorHealth } from '../../core/view/health-alerts.ts';
 import { evaluateSample } from '../../core/watch/verdict.ts';
 import { getMainDuty } from '../../functions/watch/read-health.ts';

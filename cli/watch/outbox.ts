@@ -6,7 +6,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { severities } from '../../core/health/reading.ts';
 import { dayMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import type { WatchEvent } from '../json/watch.ts';
 
 /**

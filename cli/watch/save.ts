@@ -3,7 +3,7 @@ import { canonicalJson } from '../../core/canonical.ts';
 import type { MonitoredConfig } from '../../core/config/config.ts';
 import { getEndpointId, listVantageWarnings } from '../../core/config/vantage.ts';
 import { BatonError } from '../../core/errors.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import { readOptionalText, writeAtomically } from '../shared/files.ts';
 import { parseYaml, parseYamlDocument, readYaml } from '../shared/yaml.ts';
 import type { Entry } from './discover.ts';

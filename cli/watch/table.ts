@@ -7,7 +7,7 @@ import {
   type HealthLevel,
   type HealthSummary,
 } from '../../core/view/duty-health.ts';
-import { formatDuration, pluralize } from '../../core/view/format.ts';
+import { formatDuration, pluralize } from '../../core/format.ts';
 import { listVantages } from './changes.ts';
 import { clip, measure, paint, paintDuties, wrap, type Color, type Style } from './style.ts';
 

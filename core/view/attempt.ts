@@ -1,6 +1,6 @@
 import type { Attempt } from '../failover/attempts.ts';
 import { getPrincipalName } from '../safety/approval.ts';
-import { endWithPeriod, formatDuration } from './format.ts';
+import { endWithPeriod, formatDuration } from '../format.ts';
 
 /**
  * Describes an attempt: who requested it, who decided, how it ended, and how long the validator was

@@ -8,7 +8,8 @@ import { epochMs } from '../safety/time.ts';
 import type { NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
-import { getNodeName, replaceIdsWithNames } from './format.ts';
+import { replaceIdsWithNames } from '../format.ts';
+import { getNodeName } from './format.ts';
 
 /** Whether Assess would accept a failover that an operator requested now. */
 export interface CouldMove {

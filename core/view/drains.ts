@@ -18,7 +18,7 @@ import { getPrincipalName } from '../safety/approval.ts';
 import type { BatchId } from '../safety/ids.ts';
 import { dayMs, formatUtc } from '../safety/time.ts';
 import type { Finding } from './findings.ts';
-import { endWithPeriod, formatDuration, formatList, pluralize } from './format.ts';
+import { endWithPeriod, formatDuration, formatList, pluralize } from '../format.ts';
 import type { MonitoredSnapshot } from './monitored-status.ts';
 import { buildNodeViews } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';

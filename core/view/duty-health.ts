@@ -5,7 +5,7 @@ import type { Severity, ValidatorStatus } from '../health/reading.ts';
 import { listFiring, type ShadowFailover } from '../health/record.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { formatDuration } from './format.ts';
+import { formatDuration } from '../format.ts';
 import { conditionTitles, type ValidatorHealth } from './health-alerts.ts';
 
 /**

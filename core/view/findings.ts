@@ -14,7 +14,7 @@ import { getOutlook, type Outlook } from './outlook.ts';
 import type { PendingRequest } from './pending-request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './signing-status.ts';
-import { endWithPeriod } from './format.ts';
+import { endWithPeriod } from '../format.ts';
 
 /** What is wrong with a validator, worst first, and what to do about each finding. */
 

@@ -1,6 +1,6 @@
 import { type Concern, levels } from './findings.ts';
 import type { ValidatorStatus } from './status.ts';
-import { pluralize } from './format.ts';
+import { pluralize } from '../format.ts';
 
 /**
  * The view of the whole fleet: a headline, then the validators that need attention, grouped by

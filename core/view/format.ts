@@ -2,15 +2,7 @@ import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { parseFailureMessage } from '../failover/failure-cause.ts';
 import { endWithPeriod } from '../format.ts';
 
-/** Formats names, durations and failures for display. */
-
-export {
-  endWithPeriod,
-  formatDuration,
-  formatList,
-  pluralize,
-  replaceIdsWithNames,
-} from '../format.ts';
+/** Formats names, shares and failures for display. */
 
 export interface Named {
   readonly config:

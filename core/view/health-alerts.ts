@@ -11,7 +11,7 @@ import {
   type TrackedCondition,
 } from '../health/record.ts';
 import type { ValidatorId } from '../safety/ids.ts';
-import { formatDuration, formatList } from './format.ts';
+import { formatDuration, formatList } from '../format.ts';
 
 /**
  * Decides which health alerts to send. An alert is sent once, again only if its severity rises, and

@@ -1,7 +1,7 @@
 import type { Notice } from '../approvals/notice.ts';
 import { findMember, isAffected, type Incident, type Member } from '../failover/incident.ts';
 import type { Concern } from './findings.ts';
-import { formatList } from './format.ts';
+import { formatList } from '../format.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { ValidatorStatus } from './status.ts';
 

@@ -7,7 +7,7 @@ import type { ValidatorId } from '../safety/ids.ts';
 import { listDutyFindings } from './duty-findings.ts';
 import { summarizeHealth } from './duty-health.ts';
 import { describePause, sortFindings, type Evaluation, type Finding } from './findings.ts';
-import { formatDuration } from './format.ts';
+import { formatDuration } from '../format.ts';
 import { describeHealth } from './signing-status.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import { verdictDescriptions, type ValidatorStatus } from './status.ts';

@@ -6,7 +6,7 @@ import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import { formatDuration } from './format.ts';
+import { formatDuration } from '../format.ts';
 
 /** What each guard reports about its node, with the age of that report. */
 

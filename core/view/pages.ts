@@ -4,7 +4,7 @@ import type { Notice } from '../approvals/notice.ts';
 import { commonCause, minGroupSize } from './fleet.ts';
 import { type Concern, type Finding, runbookByConcern } from './findings.ts';
 import type { ValidatorStatus } from './status.ts';
-import { formatList } from './format.ts';
+import { formatList } from '../format.ts';
 
 /** Each problem of a validator pages once, and the page is resolved when the problem is over. */
 

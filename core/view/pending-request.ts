@@ -1,7 +1,8 @@
 import { getDecisionCommands } from '../approvals/decision.ts';
 import { getPrincipalName, type WaitingRecord } from '../safety/approval.ts';
 import { formatDeadline } from './signing-status.ts';
-import { endWithPeriod, type Named, replaceIdsWithNames } from './format.ts';
+import { endWithPeriod, replaceIdsWithNames } from '../format.ts';
+import type { Named } from './format.ts';
 
 /** A request that waits for operators, with its deadline and the commands that decide it. */
 export interface PendingRequest {

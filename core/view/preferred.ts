@@ -1,6 +1,6 @@
 import { listPreferredNodes } from '../failover/placement.ts';
 import { isEnded } from '../safety/lease.ts';
-import { formatList, pluralize } from './format.ts';
+import { formatList, pluralize } from '../format.ts';
 import type { NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 

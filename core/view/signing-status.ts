@@ -14,7 +14,8 @@ import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { describeInactive, type HealthSummary } from './duty-health.ts';
-import { getNodeName, formatDuration } from './format.ts';
+import { formatDuration } from '../format.ts';
+import { getNodeName } from './format.ts';
 
 /**
  * Describes whether a validator signs, and which node may. Every message about either takes its

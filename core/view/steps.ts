@@ -3,7 +3,8 @@ import { parseOutputMessage, type HistoryEvent } from '../failover/history.ts';
 import { namedNode } from '../failover/plan.ts';
 import { parsePlanNodes } from '../compat/legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
-import { describeStateFailure, replaceIdsWithNames } from './format.ts';
+import { replaceIdsWithNames } from '../format.ts';
+import { describeStateFailure } from './format.ts';
 import type { StepView } from './failover.ts';
 
 /** What an execution did, from the events of its history. */

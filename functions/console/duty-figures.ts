@@ -2,7 +2,7 @@ import type { GaugeName } from '../../core/health/reading.ts';
 import { formatUtc } from '../../core/safety/time.ts';
 import type { HealthSummary } from '../../core/view/duty-health.ts';
 import type { Fact } from '../../core/view/failover.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 
 /** The labels and formats of a validator's gauges and duty totals. */
 

@@ -7,7 +7,7 @@ import type {
   HealthSummary,
   ShadowFailoverSummary,
 } from '../../core/view/duty-health.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import { formatCount, listDutyTotals, listFigures } from './duty-figures.ts';
 import { renderDutyLegend, renderDutyStrip } from './duty-strip.ts';
 import { html, type Html } from './html.ts';

@@ -11,7 +11,7 @@ import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { findEnding } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { formatDuration } from '../../core/view/format.ts';
+import { formatDuration } from '../../core/format.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
 import type { FailoverView, Milestone, StepView } from '../../core/view/failover.ts';
 

@@ -6,7 +6,8 @@ import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts
 import { buildMonitoredStatus, type MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
-import { getNodeName, replaceIdsWithNames } from '../../core/view/format.ts';
+import { replaceIdsWithNames } from '../../core/format.ts';
+import { getNodeName } from '../../core/view/format.ts';
 import type { Fact, SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 
 /** Builds the data for one validator's page. */

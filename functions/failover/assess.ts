@@ -17,7 +17,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { isMidMove } from '../../core/safety/resumption.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
-import { endWithPeriod } from '../../core/view/format.ts';
+import { endWithPeriod } from '../../core/format.ts';
 import { isAwaitingDuty } from '../../core/watch/recovery.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { evaluateSample, type VerdictState } from '../../core/watch/verdict.ts';

@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import { isQuarantined } from '../../core/failover/quarantine.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { rejoinSweep as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';

@@ -22,7 +22,7 @@ import {
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { isAlreadyApproved, mayKeepTerm } from '../../core/safety/resumption.ts';
 import type { TableCheck } from '../../core/safety/table-identity.ts';
-import { replaceIdsWithNames } from '../../core/view/format.ts';
+import { replaceIdsWithNames } from '../../core/format.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
 import { requireSameTable } from '../queries/table-identity.ts';

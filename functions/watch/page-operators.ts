@@ -2,7 +2,7 @@ import { hashJson } from '../../core/canonical.ts';
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 

@@ -1,5 +1,5 @@
 import { computeDutyTotals, listSilent, type DutyTotals } from '../../core/view/duty-totals.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { listMonitored, readMonitoredSnapshots } from '../queries/monitored.ts';
 import type { Reading } from '../queries/reading.ts';

@@ -3,7 +3,7 @@ import { noteReports } from '../../core/guard/report-age.ts';
 import { listCoveredConcerns } from '../../core/view/incident.ts';
 import { findDuePages, updateProblems } from '../../core/view/pages.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
-import { formatList } from '../../core/view/format.ts';
+import { formatList } from '../../core/format.ts';
 import { readOpenIncidents } from '../queries/incident.ts';
 import type { Reading } from '../queries/reading.ts';
 import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';

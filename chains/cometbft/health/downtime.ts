@@ -1,6 +1,7 @@
 import type { Condition, Conditions } from '../../../core/health/reading.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
-import { formatDuration, formatPercent } from '../../../core/view/format.ts';
+import { formatDuration } from '../../../core/format.ts';
+import { formatPercent } from '../../../core/view/format.ts';
 import type { HealthQuery } from '../../monitor.ts';
 import type { SigningInfo } from '../sdk/slashing.ts';
 import { getReadingIntervalMs, type ChainFacts } from './chain-facts.ts';

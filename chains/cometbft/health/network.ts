@@ -1,6 +1,7 @@
 import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import { formatUtc } from '../../../core/safety/time.ts';
-import { formatDuration, formatPercent } from '../../../core/view/format.ts';
+import { formatDuration } from '../../../core/format.ts';
+import { formatPercent } from '../../../core/view/format.ts';
 import type { HealthQuery } from '../../monitor.ts';
 import { isWidelyMissed, type Commit } from '../commit.ts';
 import { readPlan } from '../sdk/upgrade.ts';
