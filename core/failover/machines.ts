@@ -2,6 +2,7 @@ import type { NodeConfig, ValidatorConfig } from '../config/config.ts';
 import { formatLabel, listLabels, type Label } from '../config/placement.ts';
 import { suggest } from '../config/suggest.ts';
 import { BatonError } from '../errors.ts';
+import { formatList } from '../format.ts';
 import { listMachineKeys } from './neighbours.ts';
 import { maxShownLength, truncate } from '../parse.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
@@ -88,13 +89,6 @@ export const indexMachines = (machines: readonly Machine[]): ReadonlyMap<NodeId,
 /** The validators that have a node on one of these machines, sorted. */
 export const listValidatorsOn = (machines: readonly Machine[]): ValidatorId[] =>
   toSortedSet(machines.flatMap(({ nodes }) => nodes.map(({ validator }) => validator)));
-
-const maxListed = 10;
-
-export const formatList = (items: readonly string[]): string =>
-  items.length > maxListed
-    ? `${items.slice(0, maxListed).join(', ')} and ${items.length - maxListed} more`
-    : items.join(', ');
 
 const findMachine = (machines: readonly Machine[], nameOrId: string): Machine => {
   const byId = machines.find(({ ids }) => ids.includes(nameOrId as NodeId));

@@ -4,7 +4,8 @@ import { assignPlaces } from '../failover/assign-places.ts';
 import { getFleetOccupancy } from '../failover/capacity.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
-import { formatList, type Machine, type MachineNode } from '../failover/machines.ts';
+import type { Machine, MachineNode } from '../failover/machines.ts';
+import { formatList } from '../format.ts';
 
 /** What `baton plan` and `baton doctor` warn about in the labels and capacities of a fleet. */
 

@@ -151,7 +151,7 @@ describe('the waves', () => {
 describe('a list stops', () => {
   test('at the first failure, even while others of its wave are under way', () => {
     expect(decide(12, ['moved', 'fencing', 'denied'])).toBe(
-      'stopped: Moved 1 of 12 validators. The move of hub-3 did not succeed: Denied. Next: baton drain amber',
+      'stopped: Moved 1 of 12 validators so far, with 1 more under way. The move of hub-3 did not succeed: Denied. Next: baton drain amber',
     );
     expect(decide(2, ['reinstated'])).toContain('stopped');
     expect(decide(2, ['notSigning'])).toContain('stopped');

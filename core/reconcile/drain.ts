@@ -87,8 +87,12 @@ type Ending = Omit<DrainEnd, 'atMs'>;
 
 const toEnd = ({ nowMs }: ObservedDrain, { moves }: DrainProgress, ending: Ending): DrainStep => {
   const moved = moves.filter(({ state }) => state === 'moved').length;
+  const moving = moves.filter(({ state }) => state === 'moving').length;
+  const underWay = moving === 0 ? '' : ` so far, with ${moving} more under way`;
   const count =
-    moves.length === 0 ? '' : `Moved ${moved} of ${pluralize(moves.length, 'validator')}. `;
+    moves.length === 0
+      ? ''
+      : `Moved ${moved} of ${pluralize(moves.length, 'validator')}${underWay}. `;
   const message = truncateText(`${count}${ending.message}`, maxMessageLength);
   return { kind: 'end', end: { ...ending, message, atMs: nowMs } };
 };
