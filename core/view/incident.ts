@@ -66,4 +66,4 @@ export const listCoveredConcerns = (
 
 /** @param unlisted the validators that sign on the machine, and that the list does not move. */
 export const describePowerOff = (unlisted: readonly string[]): string =>
-  `Baton will power the machine off${unlisted.length === 0 ? '' : `, which also stops ${formatList(unlisted)}`}. Each validator moves only if it is down.`;
+  `Baton will power the machine off, even if a validator still signs there.${unlisted.length === 0 ? '' : ` That also stops ${formatList(unlisted)}.`} Each validator moves only if it is down.`;
