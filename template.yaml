@@ -5798,7 +5798,7 @@ Resources:
               ForAllValues:StringEquals: { dynamodb:Attributes: [ pk ] }
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               'Null': { dynamodb:Attributes: 'false' }
-          - Sid: StoreKeyAndConfig
+          - Sid: Store
             Effect: Allow
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
@@ -5855,7 +5855,7 @@ Resources:
               - states:SendTaskSuccess
               - states:StartExecution
             Resource: '*'
-          - Sid: NeverAnswerOrDecrypt
+          - Sid: NeverBypass
             Effect: Deny
             Action: [ execute-api:Invoke, kms:Decrypt, lambda:InvokeFunction, lambda:InvokeAsync ]
             Resource:

@@ -60,14 +60,7 @@ export const custodian = {
         StringEquals: { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' },
         Null: present('dynamodb:Attributes'),
       }),
-      putItems('StoreKeyAndConfig', [
-        'vault#*',
-        'config#*',
-        'signed#*',
-        'fleet',
-        'member#*',
-        'table',
-      ]),
+      putItems('Store', ['vault#*', 'config#*', 'signed#*', 'fleet', 'member#*', 'table']),
       allowItems(
         'Enrol',
         'dynamodb:UpdateItem',
@@ -120,7 +113,7 @@ export const custodian = {
         '*',
       ),
       deny(
-        'NeverAnswerOrDecrypt',
+        'NeverBypass',
         ['execute-api:Invoke', 'kms:Decrypt', 'lambda:InvokeFunction', 'lambda:InvokeAsync'],
         [
           when('TwoPeople', partitionArn('execute-api:*:*:${ApprovalsApi}/*')),

@@ -34,6 +34,14 @@ export const unseen: Readonly<Record<string, string>> = {
     'the same items as GetItem; a statement of its own would not fit into the policy',
   'CustodianPolicy ReadItems dynamodb:GetItem batch#*':
     'the same statement as BatchGetItem, with which baton status reads a list of moves',
+  ...Object.fromEntries(
+    ['RequesterPolicy', 'CustodianPolicy'].map((holder) => [
+      `${holder} ReadApprovals dynamodb:GetItem .batch`,
+      'every operator may run baton approve --show, which is recorded for the approver',
+    ]),
+  ),
+  'SlackRole ReadItems dynamodb:GetItem batch#*#end':
+    'read before a decision on a list of moves, which is recorded for Answer; both run the same code',
   'TakeRequestRole ReadItems dynamodb:BatchGetItem':
     'the same items as GetItem; the function reads them in batches, and the simulator one by one',
   'DoctorPolicy FindStack cloudformation:DescribeStackEvents':
@@ -62,7 +70,7 @@ export const unseen: Readonly<Record<string, string>> = {
   ),
   'GateNodePolicy ': gate,
   'CustodianPolicy OpenAndClose ': gate,
-  'CustodianPolicy StoreKeyAndConfig dynamodb:PutItem member#*': gate,
+  'CustodianPolicy Store dynamodb:PutItem member#*': gate,
   'CustodianPolicy ReadItems dynamodb:GetItem member#*': gate,
   'RequesterPolicy ReadItems dynamodb:GetItem member#*': gate,
   'FailoverRole DeliverLog ':
