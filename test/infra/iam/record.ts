@@ -1,5 +1,6 @@
 import { itemKeys } from '../../../adapters/aws/items.ts';
 import { hashJson } from '../../../core/canonical.ts';
+import { suspectAfter } from '../../safety/sim/breaker.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
 import { simulate } from '../../safety/sim/simulate.ts';
@@ -336,6 +337,7 @@ const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
     world.scheduler.after(5_000, 'schedule', survey);
   };
   survey();
+  suspectAfter(world, 85_000);
   const detail = {
     alarmName: 'baton-failover-hub-1',
     state: { value: 'ALARM', reason: 'It rings.' },

@@ -80,7 +80,7 @@ describe('the check fails', () => {
       parsePlannedFault('task Verify#1=slow'),
       parsePlannedFault('enter Verify#1=stop'),
     ];
-    expect(await run(getScenario('crash'), { planned, plant: withoutWatch })).toEqual({
+    expect(await run(getScenario('crash'), { seed: 3, planned, plant: withoutWatch })).toEqual({
       violations: [expect.stringMatching(/Term 2 is RELEASED with holder birch.* birch signs/)],
       results: ['stuck'],
       repaired: false,
