@@ -195,7 +195,8 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
   }
   if (record.batch) await deps.records.batches.setApprovalId(record.batch.id, id, signal);
 
-  const nowMs = deps.clock.epochMs();
+  // The time left is rounded down, so a later reading would show 15 minutes as 14.
+  const nowMs = record.createdAtMs ?? deps.clock.epochMs();
   const { sentence, deadline, command, deny } = describePendingRequest({ config }, record, nowMs);
   const lines = [
     incident && !record.batch ? describeLoss(incident) : undefined,
