@@ -214,7 +214,7 @@ Parameters:
     Type: String
     Description: URL of your team's copy of docs/runbooks, ending in a slash. The dashboard links each problem to its runbook there.
     Default: ''
-    AllowedPattern: ^(https://[A-Za-z0-9._~:/%-]+/)?$
+    AllowedPattern: '^(https://[A-Za-z0-9._~:/%-]+/)?$'
     ConstraintDescription: empty, or an https address that ends with a slash
   LogRetentionDays:
     Type: Number
@@ -858,7 +858,7 @@ Resources:
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ batch#???????????? ] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ 'batch#????????????' ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: ReadImportedVote
                 Effect: Allow
@@ -6981,14 +6981,14 @@ Outputs:
   ExecutionsLink:
     Condition: Home
     Description: Failovers in the console.
-    Value: !Sub https://${AWS::Region}.console.aws.amazon.com/states/home?region=${AWS::Region}#/statemachines/view/${FailoverStateMachine}
+    Value: !Sub 'https://${AWS::Region}.console.aws.amazon.com/states/home?region=${AWS::Region}#/statemachines/view/${FailoverStateMachine}'
   DashboardLink:
     Condition: Home
     Description: The dashboard in the console.
-    Value: !Sub https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#dashboards:name=${AWS::StackName}
+    Value: !Sub 'https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#dashboards:name=${AWS::StackName}'
   AlarmsLink:
     Description: The alarms of this stack in the console.
-    Value: !Sub https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#alarmsV2:?search=${AWS::StackName}-
+    Value: !Sub 'https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#alarmsV2:?search=${AWS::StackName}-'
   AfterDelete:
     Condition: Home
     Description: The resources that sam delete keeps on purpose.

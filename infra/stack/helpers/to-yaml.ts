@@ -34,8 +34,15 @@ const toMap = (properties: Properties): Node => {
   return map;
 };
 
+const toScalar = (value: string | number | boolean): Scalar => {
+  const scalar = new Scalar(value);
+  // The SAM CLI's parser ends an unquoted value at a question mark if its list is on one line.
+  if (typeof value === 'string' && /^[^\n]*\?[^\n]*$/.test(value)) scalar.type = 'QUOTE_SINGLE';
+  return scalar;
+};
+
 const toNode = (value: Value): Node => {
-  if (typeof value !== 'object') return new Scalar(value);
+  if (typeof value !== 'object') return toScalar(value);
   if (!isList(value)) return toMap(value);
   const list = new YAMLSeq();
   list.items = value.map(toNode);
