@@ -8,7 +8,7 @@ const key = 7;
 const start = epochSlot(10);
 
 /** Slots count from the start of an epoch. */
-const makeNode = ({ now = 0, proposals = [], inCommittee = false }) => {
+const makeNode = ({ now = 0, proposals = [] as number[], inCommittee = false }) => {
   const node = new MainnetNode({
     watched: [key, 8],
     proposers: new Map(proposals.map((slot) => [start + slot, key])),
@@ -17,11 +17,11 @@ const makeNode = ({ now = 0, proposals = [], inCommittee = false }) => {
   node.setSlot(start + now);
   return node;
 };
-const readWaitSlots = async (node, withinMs = 600_000) => {
+const readWaitSlots = async (node: MainnetNode, withinMs = 600_000) => {
   const delayMs = await node.chains.getQuietDelay(node.config, durationMs(withinMs), signal);
   return delayMs === null ? null : Math.ceil(delayMs / slotMs);
 };
-const describeMove = (node) => node.chains.describeMissedDuties(node.config, signal);
+const describeMove = (node: MainnetNode) => node.chains.describeMissedDuties?.(node.config, signal);
 
 describe('a planned move starts', () => {
   test.each([
@@ -47,8 +47,8 @@ describe('a planned move starts', () => {
   test('when the sync committee of its key ends, and before one begins', async () => {
     const boundary = epochSlot(100);
     const random = new BeaconChain({ watched: [] });
-    const waitOfMember = (slot) => {
-      const node = new MainnetNode({ watched: [random.getSyncCommittee(slot)[0]] });
+    const waitOfMember = (slot: number) => {
+      const node = new MainnetNode({ watched: random.getSyncCommittee(slot).slice(0, 1) });
       node.setSlot(boundary - 20);
       return readWaitSlots(node);
     };

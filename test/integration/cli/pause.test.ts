@@ -3,6 +3,8 @@ import { itemKeys, putItem } from '../../../adapters/aws/items.ts';
 import { pause } from '../../../cli/pause.ts';
 import { createSilentOutput } from '../../../cli/drill/enrol.ts';
 import { toMonitored } from '../../../core/config/monitored.ts';
+import type { Pause } from '../../../core/failover/pause.ts';
+import { nodeId, validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import {
   baton,
   batonTable,
@@ -18,6 +20,7 @@ import { makeConfig } from '../../support/core.ts';
 
 useCli();
 
+const v = (id: string) => validatorId.parse(id);
 const ids = ['hub-1', 'hub-2', 'hub-3', 'solo'];
 
 /** hub-1 signs in fra, hub-2 has its standby there, hub-3 is elsewhere, and solo has no nodes. */
@@ -27,18 +30,18 @@ beforeEach(async () => {
   for (const [id, labels] of Object.entries(sites)) {
     const nodes = base.nodes.map((node, index) => ({
       ...node,
-      id: `i-${id.at(-1)}000000${index}`,
-      labels: { site: labels[index] },
+      id: nodeId.parse(`i-${id.at(-1)}000000${index}`),
+      labels: { site: labels[index] ?? '' },
     }));
-    await records().writeConfig({ ...base, id, nodes });
+    await records().writeConfig({ ...base, id: v(id), nodes });
   }
-  await records().writeFleet(Object.keys(sites));
-  await records().monitored.write(toMonitored({ ...base, id: 'solo' }), { over: null, atMs: 1 });
-  await records().monitored.addToList(['solo']);
+  await records().writeFleet(Object.keys(sites).map(v));
+  await records().monitored.write(toMonitored({ ...base, id: v('solo') }), { over: null, atMs: 1 });
+  await records().monitored.addToList([v('solo')]);
 });
 
 const listPaused = async () => {
-  const pauses = await Promise.all(ids.map((id) => records().readPause(id)));
+  const pauses = await Promise.all(ids.map((id) => records().readPause(v(id))));
   return ids.filter((_, index) => pauses[index] !== undefined);
 };
 
@@ -78,7 +81,7 @@ test.each([
   [['hub-1', 'hub-9'], 'no validator hub-9 is configured'],
   [['--label', 'site=far'], 'no node has the label site=far'],
   [['--label', 'fra'], '--label is "fra": expected one KEY=VALUE'],
-  [['--all', '--for', 'ever'], expect.stringContaining('--for')],
+  [['--all', '--for', 'ever'], expect.stringContaining('--for') as string],
 ])('pause %j pauses nothing', async (selection, message) => {
   expect(await baton('pause', ...selection)).toBe(2);
   expectError({ message });
@@ -89,8 +92,8 @@ test('a pause of several extends a shorter pause and keeps a longer one', async 
   await baton('pause', 'hub-1', '--for', '5m');
   await baton('pause', 'hub-2', '--reason', 'Disk is corrupt');
   await batonText('pause', '--label', 'site=fra', '--for', '1h', '--reason', 'Network work');
-  expect(await records().readPause('hub-1')).toMatchObject({ reason: 'Network work' });
-  expect(await records().readPause('hub-2')).not.toHaveProperty('untilMs');
+  expect(await records().readPause(v('hub-1'))).toMatchObject({ reason: 'Network work' });
+  expect(await records().readPause(v('hub-2'))).not.toHaveProperty('untilMs');
   expect(text).toMatch(
     /hub-2 stays paused by \w+ until resume: Disk is corrupt\n {2}next: baton resume hub-1\n?$/,
   );
@@ -107,13 +110,13 @@ test('a malformed pause does not stop the others', async () => {
 });
 
 test('a failed write names the validators that are left', async () => {
-  const progress = [];
+  const progress: string[] = [];
   const output = {
     ...createSilentOutput(() => undefined),
-    progress: (line) => progress.push(line),
+    progress: (line: string) => progress.push(line),
   };
   const context = createTestContext(output);
-  const write = (id, record) =>
+  const write = (id: ValidatorId, record: Pause) =>
     id === 'hub-2' ? Promise.reject(new Error('throttled')) : records().pause(id, record);
   const failing = { ...context, records: { ...context.records, pause: write } };
   await expect(pause(failing, [], { all: true, reason: 'Work' })).rejects.toThrow('throttled');
