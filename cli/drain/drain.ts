@@ -42,8 +42,8 @@ const findCommonDrain = (record: DrainRecord, machines: Drain['machines']): Drai
 };
 
 /**
- * `baton drain`: excludes machines and moves every validator off them. Unless it is told not to
- * wait or only to plan, it exits with 0 only if they are safe to reboot.
+ * `baton drain`: excludes machines and moves every validator off them. Without `--no-wait` and
+ * `--dry-run`, it exits with 0 only if they are safe to reboot.
  */
 export const drain = async (
   baseContext: Context,

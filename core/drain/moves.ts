@@ -121,7 +121,7 @@ const evaluateMove = (
   return { state: ownsTerm || attempt ? 'moving' : untouched };
 };
 
-/** @param options.facts by validator. A move without facts is judged by its turn alone. */
+/** @param options.facts by validator. Without facts, a move's state follows from its turn. */
 export const listMoveProgress = (options: {
   readonly drain: Drain;
   readonly batch: Batch;

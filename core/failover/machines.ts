@@ -36,11 +36,17 @@ export interface Machine {
 const toSortedSet = <T extends string>(values: readonly T[]): T[] =>
   [...new Set(values)].toSorted();
 
-const buildMachine = (nodes: readonly MachineNode[]): Machine => {
-  const ids = toSortedSet(nodes.map(({ node }) => node.id));
-  const [[name] = ['']] = [...Map.groupBy(nodes, ({ node }) => node.name)].toSorted(
+/** A tie goes to the first name in alphabetical order. */
+const findMostUsedName = (nodes: readonly MachineNode[]): string => {
+  const groups = [...Map.groupBy(nodes, ({ node }) => node.name)];
+  const [mostUsed] = groups.toSorted(
     ([nameA, a], [nameB, b]) => b.length - a.length || (nameA < nameB ? -1 : 1),
   );
+  return mostUsed?.[0] ?? '';
+};
+
+const buildMachine = (nodes: readonly MachineNode[]): Machine => {
+  const ids = toSortedSet(nodes.map(({ node }) => node.id));
   const labels = new Map(
     nodes.flatMap(({ node }) => listLabels(node)).map((label) => [formatLabel(label), label]),
   );
@@ -48,7 +54,7 @@ const buildMachine = (nodes: readonly MachineNode[]): Machine => {
   return {
     id: ids[0] as NodeId,
     ids,
-    name,
+    name: findMostUsedName(nodes),
     nodes,
     labels: [...labels.values()],
     capacity: capacities.length === 0 ? null : Math.min(...capacities),
