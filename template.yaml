@@ -82,7 +82,7 @@ Parameters:
     ConstraintDescription: 4 to 40 of A-Z, a-z, 0-9, _ and -
   SigningKeyArns:
     Type: CommaDelimitedList
-    Description: Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/active-active.md). With more than eight, only the tag baton-validator limits which key a node may use.
+    Description: Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/advanced/active-active.md). With more than eight, only the tag baton-validator limits which key a node may use.
     Default: ''
     AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$
     ConstraintDescription: empty, or ARNs of KMS keys, no aliases
@@ -128,7 +128,7 @@ Parameters:
     AllowedValues: [ rate(1 hour), rate(6 hours), rate(1 day) ]
   PowerSubnetIds:
     Type: CommaDelimitedList
-    Description: Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/fences.md). If empty, the two functions run outside any VPC.
+    Description: Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/concepts/fences.md). If empty, the two functions run outside any VPC.
     Default: ''
     AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of subnets
@@ -140,7 +140,7 @@ Parameters:
     ConstraintDescription: empty, or ids of security groups
   VantageSubnetIds:
     Type: CommaDelimitedList
-    Description: Comma-separated subnets in which the functions that probe the chain run, for vantages with private addresses (docs/validators.md). If empty, they run outside any VPC.
+    Description: Comma-separated subnets in which the functions that probe the chain run, for vantages with private addresses (docs/reference/validators.md). If empty, they run outside any VPC.
     Default: ''
     AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of subnets
@@ -152,12 +152,12 @@ Parameters:
     ConstraintDescription: empty, or ids of security groups
   RelayEnabled:
     Type: String
-    Description: 'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the stack creates no relay.'
+    Description: 'true: alerts also go to pagers, chats or webhooks. This needs the SSM parameter described in docs/guides/alerts.md. false: the stack creates no relay.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   SingleOperator:
     Type: String
-    Description: 'true: one person may approve their own requests, and gets one role for everything. Nobody else then checks a move or an attestation (docs/people.md). false: that takes two people.'
+    Description: 'true: one person may approve their own requests, and gets one role for everything. Nobody else then checks a move or an attestation (docs/guides/people.md). false: that takes two people.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   CreateHumanRoles:
@@ -185,7 +185,7 @@ Parameters:
     MaxValue: 100
   SlackEnabled:
     Type: String
-    Description: 'true: Baton posts to Slack, and people can answer there. This needs the SSM parameter described in docs/slack.md. false: the stack creates nothing for Slack.'
+    Description: 'true: Baton posts to Slack, and people can answer there. This needs the SSM parameter described in docs/guides/slack.md. false: the stack creates nothing for Slack.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   DrillsEnabled:
@@ -234,7 +234,7 @@ Parameters:
     AllowedValues: [ 'true', 'false' ]
   CarryToKeyArn:
     Type: String
-    Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/retire.md). Otherwise empty.
+    Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/operations/retire.md). Otherwise empty.
     Default: ''
     AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
     ConstraintDescription: empty or the ARN of a KMS key
@@ -6928,7 +6928,7 @@ Outputs:
     Value: !Sub https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}
   SlackUrl:
     Condition: HasSlack
-    Description: Interactivity URL for the Slack app. See docs/slack.md.
+    Description: Interactivity URL for the Slack app. See docs/guides/slack.md.
     Value: !Sub https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}/slack
   LeaseTableArn:
     Condition: Home
@@ -6992,4 +6992,4 @@ Outputs:
   AfterDelete:
     Condition: Home
     Description: The resources that sam delete keeps on purpose.
-    Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} and ${SecretsKey}, bucket ${InstallBucket}. See docs/retire.md.'
+    Value: !Sub 'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} and ${SecretsKey}, bucket ${InstallBucket}. See docs/operations/retire.md.'

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=docs/validators.schema.json
-# One file describes the whole fleet. docs/validators.md lists every field.
+# One file describes the whole fleet. docs/reference/validators.md lists every field.
 # `baton apply validators.yaml` validates it and shows the changes before it writes.
 version: 1
 validators:
@@ -18,7 +18,7 @@ validators:
       - name: birch
         id: mi-0123456789abcdef0
         principal: arn:aws:sts::123456789012:assumed-role/baton-node-birch/mi-0123456789abcdef0
-        power:               # bare metal: a Redfish controller or a webhook (docs/fences.md)
+        power:               # bare metal: a Redfish controller or a webhook (docs/concepts/fences.md)
           kind: redfish
           url: https://bmc-birch.example.com
           system: 437XR1138R2

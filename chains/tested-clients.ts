@@ -1,7 +1,7 @@
 import type { TestedClient } from '../core/guard/client.ts';
 
 /**
- * The releases in the table of docs/clients.md, by chain kind. `baton doctor` warns about others.
+ * The releases in the table of docs/reference/clients.md, by chain kind. `baton doctor` warns about others.
  */
 export const testedClients: Readonly<Record<string, readonly TestedClient[]>> = {
   cometbft: ['0.37.18', '0.38.26', '0.39.4', '0.40.1', '1.0.1'].map((version) => ({

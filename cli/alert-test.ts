@@ -50,7 +50,7 @@ const send = async (context: Context, wait: boolean): Promise<CommandResult<'ale
   const relayLines = relays
     ? formatRelayResults(relays)
     : [
-        '  No relay reported within a minute: the stack has none, or it is failing (docs/alerts.md).',
+        '  No relay reported within a minute: the stack has none, or it is failing (docs/guides/alerts.md).',
       ];
   return {
     lines: [sent, '  topic: taken', ...relayLines, next],

@@ -90,7 +90,7 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
   return {
     lines: [
       `${config.id}: the arbiter is ${arbiter.phase}; ${formatDuty(arbiter.watermark)}, ${source}`,
-      ...(far ? [`  ${far.sentence} See docs/far-record.md.`] : []),
+      ...(far ? [`  ${far.sentence} See docs/operations/far-record.md.`] : []),
       ...nodes.map(
         ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${describeMember(member, report)}`,
       ),
@@ -162,7 +162,7 @@ const add = async (
       'ArbiterClosed',
       `the arbiter of ${config.id} is closed: a member would sign nothing`,
       {
-        fix: 'Enrol the validator again under another id: docs/active-active.md.',
+        fix: 'Enrol the validator again under another id: docs/advanced/active-active.md.',
       },
     );
   }

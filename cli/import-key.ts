@@ -35,7 +35,7 @@ export const importKey = async (
   }
   if (await context.records.past.retirement(validator)) {
     throw new BatonError('ValidatorRetired', `${validator} is retired in this stack`, {
-      fix: 'Seal the recovery copy under another id: docs/retire.md.',
+      fix: 'Seal the recovery copy under another id: docs/operations/retire.md.',
     });
   }
   const existing = await context.records.readVault(validator);

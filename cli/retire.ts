@@ -126,7 +126,9 @@ export const retire = async (
         ? `${validator} is retired, and its lease has ended. ${ended.evidence?.how ?? ''}`
         : `${validator} is retired. A node that signs for it keeps signing until you remove that node.`,
       ...(ended
-        ? ['  To sign with a plain key file again, first run the hand-back (docs/retire.md).']
+        ? [
+            '  To sign with a plain key file again, first run the hand-back (docs/operations/retire.md).',
+          ]
         : []),
       `  next: baton node remove --all --validator ${validator}`,
       '  Then take it out of validators.yaml, and close any page about it that is still open.',

@@ -38,7 +38,7 @@ const restoreRetired = async (
   if (carriedTo !== undefined) {
     const owner = isExported(retired) ? 'another stack' : carriedTo;
     throw new BatonError('ValidatorRetired', `the key of ${id} went to ${owner}`, {
-      fix: 'Run it there. To come back, see docs/retire.md.',
+      fix: 'Run it there. To come back, see docs/operations/retire.md.',
     });
   }
   const lease = await context.lease.read(id);

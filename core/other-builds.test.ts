@@ -114,7 +114,7 @@ describe('an item from another build', () => {
         code: 'LeaseInvalid',
         field: 'needs',
         message: `lease#v: upgrade this program: a newer one wrote it, for readers that know ${names}`,
-        fix: 'Upgrade this program, and try it again: docs/upgrade.md.',
+        fix: 'Upgrade this program, and try it again: docs/operations/upgrade.md.',
       }),
     );
   });

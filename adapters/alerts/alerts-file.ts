@@ -22,7 +22,7 @@ export const parseAlertsFile = async (
     const field = path.map(String).join('.') || 'the file';
     return new BatonError('ConfigInvalid', `${file}: ${field}: ${truncate(problem, 200)}`, {
       field,
-      fix: `Correct ${field}. docs/alerts.md describes each kind of destination.`,
+      fix: `Correct ${field}. docs/guides/alerts.md describes each kind of destination.`,
     });
   };
   const resolve = async (part: unknown, path: readonly PropertyKey[]): Promise<unknown> => {

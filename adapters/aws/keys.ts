@@ -265,7 +265,7 @@ export class Keys {
         `KMS did not seal the key for ${keyArn}: ${(cause as Error).name}`,
         {
           cause,
-          fix: 'Set CarryToKeyArn in this stack and CarryFromRoleArn in the other. Both must lie in one Region: docs/retire.md',
+          fix: 'Set CarryToKeyArn in this stack and CarryFromRoleArn in the other. Both must lie in one Region: docs/operations/retire.md',
         },
       );
     }

@@ -26,7 +26,7 @@ const keyResponse = {
   KeyUsage: 'SIGN_VERIFY',
 };
 const serviceFix =
-  'See that the key is enabled, and that its policy and the role allow it: docs/active-active.md.';
+  'See that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.';
 
 const keyWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);

@@ -27,7 +27,7 @@ export const maxMessageBytes = 4_096;
 const kmsError = (what: string, cause: unknown): BatonError =>
   new BatonError('KeyServiceFailed', `KMS did not ${what}: ${(cause as Error).name}`, {
     cause,
-    fix: 'See that the key is enabled, and that its policy and the role allow it: docs/active-active.md.',
+    fix: 'See that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.',
   });
 
 const invalidKey = (message: string): BatonError =>

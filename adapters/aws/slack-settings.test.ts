@@ -73,7 +73,7 @@ describe('the parameter', () => {
 });
 
 describe('its value', () => {
-  const fix = 'Put the parameter again as docs/slack.md says.';
+  const fix = 'Put the parameter again as docs/guides/slack.md says.';
   const withSecret = (secret: string) => ({ ...settings, signingSecrets: [secret] });
   const invalid = (field: string): string => `parameter /baton/slack: ${field} is not as expected`;
   test.each<[string, unknown, string]>([

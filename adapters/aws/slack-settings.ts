@@ -32,7 +32,7 @@ export class SlackParameter {
   readonly #parameter: SecretParameter<typeof slackSettings> | null;
 
   constructor(options: SlackParameterOptions) {
-    const fix = 'Put the parameter again as docs/slack.md says.';
+    const fix = 'Put the parameter again as docs/guides/slack.md says.';
     const again = 'Press again; or answer with baton approve or baton deny.';
     this.#parameter =
       options.name === ''

@@ -237,7 +237,10 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       throw new BatonError(
         'PowerFailed',
         `the webhook did not power ${target.node} on: ${(cause as Error).message}`,
-        { cause, fix: 'Check that the webhook handles the request fence.on: docs/fences.md.' },
+        {
+          cause,
+          fix: 'Check that the webhook handles the request fence.on: docs/concepts/fences.md.',
+        },
       );
     }
   }

@@ -23,7 +23,7 @@ import { readPrices, type Line, type Prices } from './prices.ts';
 import { buildSampleConfig } from './samples.ts';
 
 /**
- * The cost tables of docs/costs.md. `npm run cost` prints them, and `npm run cost -- --write`
+ * The cost tables of docs/reference/costs.md. `npm run cost` prints them, and `npm run cost -- --write`
  * updates the page.
  */
 
@@ -149,7 +149,7 @@ const markers = /<!-- cost -->[\s\S]*<!-- \/cost -->/;
 if (import.meta.main) {
   const table = await formatCostTables();
   process.stdout.write(`${table}\n`);
-  const file = join(root, 'docs', 'costs.md');
+  const file = join(root, 'docs', 'reference', 'costs.md');
   if (process.argv.includes('--write')) {
     writeFileSync(
       file,

@@ -12,7 +12,7 @@ export const checkEndpoints = async (
   { network }: Pick<Context, 'network'>,
   configs: readonly MonitoredConfig[],
 ): Promise<Finding[]> => {
-  const next = 'See docs/validators.md, section Vantages.';
+  const next = 'See docs/reference/validators.md, section Vantages.';
   const findings = await Promise.all(
     configs.map(async (config) =>
       [...(await listUnreachable(network, config)), ...listVantageWarnings(config)].map(

@@ -4,7 +4,7 @@ import { diagnose, ok, type Diagnosis, type Finding } from './finding.ts';
 
 /** What an outage of AWS in the stack's Region would do to a validator. */
 
-const guide = 'docs/ways-to-run.md';
+const guide = 'docs/concepts/ways-to-run.md';
 
 const checkPolicy = ({ id, custody, policy, timing }: ValidatorConfig): Diagnosis => {
   if (custody === 'gate') return ok('Active-active signing stops while DynamoDB is unreachable.');
@@ -35,7 +35,7 @@ const checkRegion = (
   return diagnose(
     'warn',
     `Nodes in the stack's own Region: ${exposed.map(({ name }) => name).join(', ')}. If that Region fails while one of them holds the key, Baton cannot fail over.`,
-    'Run the nodes in other Regions than the stack (docs/accounts.md).',
+    'Run the nodes in other Regions than the stack (docs/advanced/accounts.md).',
   );
 };
 

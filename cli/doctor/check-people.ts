@@ -54,7 +54,7 @@ export const checkPeople = async (
     findings.push(
       toFinding(
         'profile',
-        diagnose('unchecked', sentence, 'Before you seal a key, follow docs/people.md'),
+        diagnose('unchecked', sentence, 'Before you seal a key, follow docs/guides/people.md'),
       ),
     );
   }

@@ -71,7 +71,7 @@ describe('the stack', () => {
     const found = checkDeployment(facts({ ...nothing, concurrency: unknown }), nowMs);
     expect(found.pop()).toMatchObject({ check: 'concurrency', state: 'unchecked' });
     expect(found.map(({ state }) => state)).toEqual(Array.from({ length: 7 }, () => 'unknown'));
-    expect(found.every(({ next }) => next?.includes('docs/permissions.md'))).toBe(true);
+    expect(found.every(({ next }) => next?.includes('docs/reference/permissions.md'))).toBe(true);
   });
   test.each<[string, Partial<StackFacts>, string]>([
     [

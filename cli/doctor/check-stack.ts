@@ -28,7 +28,7 @@ export const silentAlarmMs = 3_600_000;
 export const skewMs = { warn: 10_000, fail: 240_000 } as const;
 
 const permissionHint =
-  'Use a role that has one of the stack’s policies for people (docs/permissions.md).';
+  'Use a role that has one of the stack’s policies for people (docs/reference/permissions.md).';
 const deploy = 'sam deploy';
 const joinNames = (items: readonly { readonly name: string }[]): string =>
   items.map(({ name }) => name).join(', ');
@@ -261,7 +261,7 @@ const checkSlack = (): Diagnosis =>
   diagnose(
     'unchecked',
     'Not checked: only the functions may read the Slack token.',
-    'baton switchover VALIDATOR --reason drill   (the request should appear in Slack; docs/slack.md)',
+    'baton switchover VALIDATOR --reason drill   (the request should appear in Slack; docs/guides/slack.md)',
   );
 
 const checkAgent = (
@@ -302,7 +302,7 @@ const checkMachine = (
     if (machine.hibernates) {
       return fail(
         'Hibernation is enabled: the guard will not start, and a power-off proves nothing.',
-        'Replace it with an instance without hibernation: docs/add-a-node.md',
+        'Replace it with an instance without hibernation: docs/guides/add-a-node.md',
       );
     }
     if (machine.state !== 'running') {

@@ -32,7 +32,7 @@ export const diagnoseWatchers = (
     const distinctProbes = new Set(probes.map(({ shardKey }) => shardKey)).size;
     const fleet = `${configs.length} validators with ${distinctProbes} different sets of chain and vantages; ${watchers} watchers share them`;
     const next = (count: number): string =>
-      `sam deploy --save-params --parameter-overrides WatchShards=${count}   (or more WatchMemoryMb: docs/large-fleets.md)`;
+      `sam deploy --save-params --parameter-overrides WatchShards=${count}   (or more WatchMemoryMb: docs/advanced/large-fleets.md)`;
     if (watchers < needed) {
       return diagnose(
         'warn',

@@ -50,7 +50,7 @@ const parseRoleName = (principal: string): string => {
 };
 
 /**
- * With the policy `ask`: this guard's listen address, and every other node. docs/active-active.md
+ * With the policy `ask`: this guard's listen address, and every other node. docs/advanced/active-active.md
  * shows how to create the keys.
  */
 const buildPeersConfig = (
@@ -211,7 +211,7 @@ export const listStages = (config: ValidatorConfig, path: Path): Stage[] => {
       ],
     },
     {
-      title: 'Then protect it. docs/deploy.md explains the recovery key and the profiles:',
+      title: 'Then protect it. docs/guides/deploy.md explains the recovery key and the profiles:',
       commands: [
         // The validator still signs, so it has no final sign state yet.
         seal(keyFiles.replace(/ --state \S+/, '')),

@@ -85,7 +85,7 @@ export const summarize = (draft: Draft, answers: InitAnswers, target: Target): S
     throw new FieldError('InputInvalid', `${id} has no nodes; nothing was written`, {
       path: ['validator'],
       field: 'validator.nodes',
-      fix: 'Give holder and nodes. A validator without nodes needs no init: see docs/validators.md.',
+      fix: 'Give holder and nodes. A validator without nodes needs no init: see docs/reference/validators.md.',
     });
   }
   const added = config.nodes.filter(({ name }) => !isJoining || name === answers.node.name);

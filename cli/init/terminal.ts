@@ -95,7 +95,7 @@ export interface Question<S extends z.ZodType> {
 const tooManyTries = (field: string): BatonError =>
   new BatonError('InputInvalid', `${field} was answered wrongly ${maxTries} times`, {
     field,
-    fix: 'Nothing was written. See docs/validators.md, and run the command again.',
+    fix: 'Nothing was written. See docs/reference/validators.md, and run the command again.',
   });
 
 const describeChoices: z.core.$ZodErrorMap = (issue) =>

@@ -75,7 +75,7 @@ const requireCustody = (
     `${id}: custody is ${custody} in the file, and it was enrolled with ${enrolledCustody}: it never changes`,
     {
       field: `${id}.custody`,
-      fix: `Keep custody ${enrolledCustody}. To change it, ${endCommand}, then enrol the key under another id (docs/active-active.md).`,
+      fix: `Keep custody ${enrolledCustody}. To change it, ${endCommand}, then enrol the key under another id (docs/advanced/active-active.md).`,
     },
   );
 };

@@ -64,7 +64,7 @@ const describeMissing = (profiles: Profiles, name: string): Problem => {
     message: `there is no AWS profile ${name} (profiles: ${known})`,
     fix: isLocal
       ? 'Name one of them with --profile.'
-      : `Name another with --profile, or add [profile ${name}] to ${configFile()}: docs/people.md`,
+      : `Name another with --profile, or add [profile ${name}] to ${configFile()}: docs/guides/people.md`,
   };
 };
 
@@ -111,7 +111,7 @@ const adviseOnRole = ({ profiles, name, source }: Failure): string => {
     return `Check that ${profile['role_arn']} exists and trusts you, and that your own policy allows sts:AssumeRole.`;
   }
   if (source !== undefined && !source.includes(':user/')) {
-    return `${role} trusts only IAM users, and profile ${profile['source_profile']} is ${source}. Create a user, or use a permission set of Identity Center: docs/people.md`;
+    return `${role} trusts only IAM users, and profile ${profile['source_profile']} is ${source}. Create a user, or use a permission set of Identity Center: docs/guides/people.md`;
   }
   const user = source === undefined ? 'USER' : getPrincipalName(source);
   const section = `[profile ${name}] of ${configFile()}`;
@@ -123,7 +123,7 @@ const adviseOnRole = ({ profiles, name, source }: Failure): string => {
     return `The session must have your user’s name. Set role_session_name = ${user} in ${section}.`;
   }
   if (profile['mfa_serial'] === undefined) {
-    return `${role} requires MFA. Set mfa_serial in ${section} to the ARN of your device: docs/people.md`;
+    return `${role} requires MFA. Set mfa_serial in ${section} to the ARN of your device: docs/guides/people.md`;
   }
   const group = `${role.slice(0, -suffix.length)}assume-${suffix}`;
   const needs = suffix === 'operator' ? 'SingleOperator=true' : 'CreateHumanRoles=true';
@@ -144,7 +144,7 @@ const advise = (failure: Failure): string => {
   }
   // The SDK keeps only the text of the portal's error.
   return /ForbiddenException|No access/.test(error.message)
-    ? `Ask an administrator to assign you the permission set ${profiles[root]?.['sso_role_name']} in account ${profiles[root]?.['sso_account_id']}: docs/people.md`
+    ? `Ask an administrator to assign you the permission set ${profiles[root]?.['sso_role_name']} in account ${profiles[root]?.['sso_account_id']}: docs/guides/people.md`
     : `aws sso login --profile ${root}`;
 };
 

@@ -25,7 +25,7 @@ const requireParameters = ({ id, vantages }: MonitoredConfig): void => {
       `${id}: vantage ${name} takes a secret from the variable ${env}, which only baton watch can read`,
       {
         field: `${id}.vantages`,
-        fix: `Store the secret as the SSM parameter /STACK/vantage/NAME, and write {env: ${env}, parameter: NAME} (docs/validators.md).`,
+        fix: `Store the secret as the SSM parameter /STACK/vantage/NAME, and write {env: ${env}, parameter: NAME} (docs/reference/validators.md).`,
       },
     );
   }

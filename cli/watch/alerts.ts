@@ -10,7 +10,7 @@ import { parseYaml } from '../shared/yaml.ts';
 
 /** `--alerts` and `--test-alert`. */
 
-const fix = 'docs/alerts.md describes the file.';
+const fix = 'docs/guides/alerts.md describes the file.';
 
 const readAlertsFile = (file: string): unknown =>
   parseYaml(readTextFile(file, { field: '--alerts', maxBytes: 100_000, fix }), file);

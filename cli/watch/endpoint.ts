@@ -165,7 +165,7 @@ export const explainEndpoint = async (
   if (statuses.has(401) || statuses.has(403)) {
     return invalid(
       `${name} refuses the requests (${seen})`,
-      'Check the key or password in the URL. A header needs auth in validators.yaml: see docs/watch.md.',
+      'Check the key or password in the URL. A header needs auth in validators.yaml: see docs/guides/watch.md.',
     );
   }
   if (all.every((status) => status >= 300 && status < 400)) {

@@ -35,7 +35,7 @@ export const enrolCommand = 'baton apply validators.yaml --wait';
 export const noNodesError = (id: string): BatonError =>
   new BatonError('ValidatorUnknown', `${id} has no nodes, so Baton only monitors it`, {
     reason: 'NoNodes',
-    fix: `To protect it, add its nodes under the same id (docs/validators.md): ${addNodesCommand}`,
+    fix: `To protect it, add its nodes under the same id (docs/reference/validators.md): ${addNodesCommand}`,
   });
 
 /** For a command that needs a key or a lease. */

@@ -29,7 +29,7 @@ const findPasteProblem = (text: string): { message: string; fix: string } | unde
   if (!variable.test(text)) return undefined;
   return {
     message: 'holds a variable or placeholder, which Baton does not expand',
-    fix: 'Write the value itself. A vantage takes its secret through auth (docs/validators.md).',
+    fix: 'Write the value itself. A vantage takes its secret through auth (docs/reference/validators.md).',
   };
 };
 

@@ -88,7 +88,7 @@ export const listVantageWarnings = (config: {
     const problem = findInlineSecret(url);
     return problem === undefined
       ? []
-      : `Vantage ${name} has ${problem}, so that it is not stored in clear text (docs/validators.md).`;
+      : `Vantage ${name} has ${problem}, so that it is not stored in clear text (docs/reference/validators.md).`;
   });
 
 /** The first two vantages that are one endpoint. */

@@ -50,7 +50,7 @@ export const findOwnKeyRefusal = (
   return refuse(
     'NoCandidate',
     `The validator on ${holder} has its own key, so a move would make two signers.`,
-    `On ${holder}: install.sh --hand-over (docs/hand-over.md)`,
+    `On ${holder}: install.sh --hand-over (docs/guides/hand-over.md)`,
   );
 };
 

@@ -87,7 +87,7 @@ export const releaseKey: Task<typeof contract, Need> = async (input, deps, signa
   // Read after the lease. A hand-back reports first and then reads the lease, so one sees the other.
   if (reports.some((found) => found?.node === lease.holder && reportsDistress(found, 'OwnKey'))) {
     const message = `${lease.holder} has its own key, so it signs again when its validator starts`;
-    throw new BatonError('EvidenceRefused', message, { fix: 'docs/hand-over.md' });
+    throw new BatonError('EvidenceRefused', message, { fix: 'docs/guides/hand-over.md' });
   }
   const head = await deps.chains.getHead(config, signal);
   const reason = explainNotReady({

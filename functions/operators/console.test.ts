@@ -157,8 +157,13 @@ describe('a failover', () => {
 
 describe('an error is rendered as a page', () => {
   test.each([
-    ['a parameter that there is not', { pages: 'fleet' }, 'InputInvalid', 'docs/console.md'],
-    ['a page that there is not', { page: 'keys' }, 'InputInvalid', 'docs/console.md'],
+    [
+      'a parameter that there is not',
+      { pages: 'fleet' },
+      'InputInvalid',
+      'docs/operations/console.md',
+    ],
+    ['a page that there is not', { page: 'keys' }, 'InputInvalid', 'docs/operations/console.md'],
     [
       'no validator',
       { page: 'validator' },
@@ -176,9 +181,9 @@ describe('an error is rendered as a page', () => {
       'markup',
       { page: 'validator', validator: '<script>alert(1)</script>' },
       'InputInvalid',
-      'docs/console.md',
+      'docs/operations/console.md',
     ],
-    ['nothing at all', null, 'InputInvalid', 'docs/console.md'],
+    ['nothing at all', null, 'InputInvalid', 'docs/operations/console.md'],
   ])('%s', async (_, event, code, next) => {
     const text = await show(event);
     expect(text).toContain(`${code}: this page could not be loaded.`);

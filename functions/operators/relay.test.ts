@@ -161,7 +161,7 @@ describe('a destination that rejects an alert', () => {
     expect(await deliver(ended)).toMatchObject({
       message:
         'not taken by on-call (pagerduty): refused it (status 400); hook (webhook): answered with a redirect, which is not followed (status 302)',
-      fix: 'Correct that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
+      fix: 'Correct that destination in the parameter as docs/guides/alerts.md says, then: baton alert-test --wait',
     });
   });
   test("delays nothing beyond the invocation's time limit", async () => {

@@ -158,7 +158,7 @@ export const relay: Task<typeof contract, keyof RelayDeps> = async (
     };
   }
   throw new BatonError('AlertFailed', `not taken by ${failures.join('; ')}`.slice(0, 2_000), {
-    fix: 'Correct that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
+    fix: 'Correct that destination in the parameter as docs/guides/alerts.md says, then: baton alert-test --wait',
   });
 };
 

@@ -97,7 +97,7 @@ const explainFailure = async (
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
   const addresses = isIP(host) === 0 ? await resolveHost(deps, host) : [host];
   const fixNetwork =
-    'sam deploy --save-params --parameter-overrides VantageSubnetIds=… VantageSecurityGroupIds=…   (docs/validators.md)';
+    'sam deploy --save-params --parameter-overrides VantageSubnetIds=… VantageSecurityGroupIds=…   (docs/reference/validators.md)';
   if (addresses.length === 0) {
     return failed(
       'NameUnknown',

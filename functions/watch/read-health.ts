@@ -28,7 +28,7 @@ const unexplainedAbsence: Condition = {
   severity: 'critical',
   message: 'It is not in the active set, and no vantage shows why. It may be jailed.',
   action:
-    'Look it up on the chain. Then check that a vantage allows the queries of duty health: see docs/watch.md.',
+    'Look it up on the chain. Then check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
   forMs: 5 * 60_000,
 };
 
@@ -95,7 +95,7 @@ export const readHealth = async (
   const unreadable = {
     severity: 'warning',
     message: `Its duty health cannot be read (${errors.join('; ')}).`,
-    action: 'Check that a vantage allows the queries of duty health: see docs/watch.md.',
+    action: 'Check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
     forMs: unknownAfterMs,
   } as const;
   const HealthUnknown =

@@ -58,14 +58,14 @@ const checkLease = ({ config }: NodeMachine, lease: Lease | undefined): BatonErr
     if (term > 0) {
       return refuse(
         `this node has seen term ${term}, but the table has no lease, so another node may hold the key`,
-        'If the table was replaced, follow docs/runbooks/TableUnsafe.md. Otherwise go back by hand: docs/retire.md.',
+        'If the table was replaced, follow docs/runbooks/TableUnsafe.md. Otherwise go back by hand: docs/operations/retire.md.',
       );
     }
     const record = readRecord(paths.stateDir);
     if (record?.wasGuarded === true) {
       return refuse(
         'this node did not sign with the key file that the hand-over found',
-        'Run this on the machine that did, or go back by hand: docs/retire.md.',
+        'Run this on the machine that did, or go back by hand: docs/operations/retire.md.',
       );
     }
     // With the marker, the hand-over was interrupted.
@@ -85,7 +85,7 @@ const checkLease = ({ config }: NodeMachine, lease: Lease | undefined): BatonErr
   if (lease.holder === node) return null;
   return refuse(
     `${lease.holder} held the key last, and only that node may take it back`,
-    'Run this there. If that machine is lost, follow docs/retire.md.',
+    'Run this there. If that machine is lost, follow docs/operations/retire.md.',
   );
 };
 
@@ -247,7 +247,7 @@ export const handBack = async (machine: NodeMachine, options: HandOptions): Prom
     return;
   }
   if (config.custody === 'gate') {
-    throw refuse('with custody gate no lease shows who signs', 'Follow docs/retire.md.');
+    throw refuse('with custody gate no lease shows who signs', 'Follow docs/operations/retire.md.');
   }
   const isCometbft = config.chain.kind === 'cometbft';
   if (!isCometbft && (options.keyFiles[0] ?? options.state ?? options.home) !== undefined) {

@@ -49,7 +49,7 @@ export const outputs: Readonly<Record<string, Output>> = {
   },
   SlackUrl: {
     Condition: 'HasSlack',
-    Description: 'Interactivity URL for the Slack app. See docs/slack.md.',
+    Description: 'Interactivity URL for the Slack app. See docs/guides/slack.md.',
     Value: sub(`${approvalsUrl}/slack`),
   },
   LeaseTableArn: {
@@ -151,7 +151,7 @@ export const outputs: Readonly<Record<string, Output>> = {
     Description: 'The resources that sam delete keeps on purpose.',
     Value: sub(
       'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} ' +
-        'and ${SecretsKey}, bucket ${InstallBucket}. See docs/retire.md.',
+        'and ${SecretsKey}, bucket ${InstallBucket}. See docs/operations/retire.md.',
     ),
   },
 };

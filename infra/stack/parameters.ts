@@ -53,7 +53,7 @@ export const parameters = {
       String.raw`^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$`,
       'empty, or ARNs of KMS keys, no aliases',
       'Comma-separated ARNs of the KMS signing keys of validators with custody gate ' +
-        '(docs/active-active.md). With more than eight, only the tag baton-validator limits which ' +
+        '(docs/advanced/active-active.md). With more than eight, only the tag baton-validator limits which ' +
         'key a node may use.',
     ),
   ),
@@ -102,7 +102,7 @@ export const parameters = {
       '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of subnets',
       'Comma-separated subnets from which Fence and FenceTest reach management controllers and ' +
-        'webhooks (docs/fences.md). If empty, the two functions run outside any VPC.',
+        'webhooks (docs/concepts/fences.md). If empty, the two functions run outside any VPC.',
     ),
   ),
   PowerSecurityGroupIds: list(
@@ -119,7 +119,7 @@ export const parameters = {
       '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$',
       'empty, or ids of subnets',
       'Comma-separated subnets in which the functions that probe the chain run, for vantages with ' +
-        'private addresses (docs/validators.md). If empty, they run outside any VPC.',
+        'private addresses (docs/reference/validators.md). If empty, they run outside any VPC.',
     ),
   ),
   VantageSecurityGroupIds: list(
@@ -133,12 +133,12 @@ export const parameters = {
   RelayEnabled: flag(
     false,
     'true: alerts also go to pagers, chats or webhooks. This needs the SSM ' +
-      'parameter described in docs/alerts.md. false: the stack creates no relay.',
+      'parameter described in docs/guides/alerts.md. false: the stack creates no relay.',
   ),
   SingleOperator: flag(
     false,
     'true: one person may approve their own requests, and gets one role for everything. Nobody ' +
-      'else then checks a move or an attestation (docs/people.md). false: that takes two people.',
+      'else then checks a move or an attestation (docs/guides/people.md). false: that takes two people.',
   ),
   CreateHumanRoles: flag(
     true,
@@ -161,7 +161,7 @@ export const parameters = {
   SlackEnabled: flag(
     false,
     'true: Baton posts to Slack, and people can answer there. This needs the SSM parameter ' +
-      'described in docs/slack.md. false: the stack creates nothing for Slack.',
+      'described in docs/guides/slack.md. false: the stack creates nothing for Slack.',
   ),
   DrillsEnabled: flag(
     false,
@@ -215,7 +215,7 @@ export const parameters = {
   ),
   CarryToKeyArn: optionalKeyArn(
     'While you move keys to another stack in this Region, the CustodyKeyArn of that stack ' +
-      '(docs/retire.md). Otherwise empty.',
+      '(docs/operations/retire.md). Otherwise empty.',
   ),
   CarryFromRoleArn: optionalRoleArn(
     'While you move keys here from another stack, the custodian role of that stack. Otherwise ' +

@@ -102,7 +102,11 @@ const haltingShare = 1 / 3;
 const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): Diagnosis => {
   if (share === null) {
     const message = 'Not checked: whether the chain would halt without this validator.';
-    return diagnose('unchecked', message, 'If it would, read docs/halted-chain.md first.');
+    return diagnose(
+      'unchecked',
+      message,
+      'If it would, read docs/operations/halted-chain.md first.',
+    );
   }
   const power = `It has ${(share * 100).toFixed(1)} % of the voting power`;
   if (share < haltingShare) return ok(`${power}, so the chain goes on if the others sign.`);

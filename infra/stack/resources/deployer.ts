@@ -1,6 +1,6 @@
 /**
  * The deployer updates the stack: only its resource types, and only under its names. The first
- * deployment needs an administrator, because it creates this role. docs/permissions.md lists what a
+ * deployment needs an administrator, because it creates this role. docs/reference/permissions.md lists what a
  * deployer could still abuse.
  */
 import {

@@ -1,6 +1,6 @@
 /**
  * The groups through which IAM users assume the roles for people, and the role of a single
- * operator. docs/people.md shows how to use them.
+ * operator. docs/guides/people.md shows how to use them.
  */
 import type { StackRole } from '../../../core/config/roles.ts';
 import type { ConditionName } from '../conditions.ts';

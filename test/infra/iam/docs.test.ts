@@ -5,9 +5,9 @@ import { denied } from './denied/index.ts';
 import { signingKeys } from './denied/names.ts';
 import { file, resolveStack } from './stack.ts';
 
-/** Checks docs/permissions.md against the template. */
+/** Checks docs/reference/permissions.md against the template. */
 
-const text = readFileSync(join(dirname(file), 'docs', 'permissions.md'), 'utf8');
+const text = readFileSync(join(dirname(file), 'docs', 'reference', 'permissions.md'), 'utf8');
 const { resources } = resolveStack({
   SlackEnabled: 'true',
   RelayEnabled: 'true',

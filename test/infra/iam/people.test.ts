@@ -8,7 +8,7 @@ import * as names from './denied/names.ts';
 import { People, readApprovers, readBlocks, userArn } from './people.ts';
 import { account, resolveStack, type Stack } from './stack.ts';
 
-/** Follows each setup of docs/people.md, and evaluates what its profiles may then do. */
+/** Follows each setup of docs/guides/people.md, and evaluates what its profiles may then do. */
 
 const powers: Readonly<Record<string, readonly Call[]>> = {
   request: [call('execute-api:Invoke', names.requests)],

@@ -7,15 +7,15 @@ import { evaluateAccess, type Identity } from './ask.ts';
 import { account, file, type Policy, type Stack, type Statement } from './stack.ts';
 
 /**
- * The users, groups, MFA devices and permission sets that the commands of docs/people.md create,
+ * The users, groups, MFA devices and permission sets that the commands of docs/guides/people.md create,
  * and the checks that STS makes before one of them assumes a role.
  */
 
-const page = readFileSync(join(dirname(file), 'docs', 'people.md'), 'utf8');
+const page = readFileSync(join(dirname(file), 'docs', 'guides', 'people.md'), 'utf8');
 
 const readSection = (heading: string): string => {
   const section = page.split(/^##+ /m).find((text) => text.startsWith(`${heading}\n`));
-  if (section === undefined) throw new Error(`docs/people.md has no section ${heading}`);
+  if (section === undefined) throw new Error(`docs/guides/people.md has no section ${heading}`);
   return section;
 };
 

@@ -32,8 +32,8 @@ describe('from the tarball, globally, on Node 22', () => {
     ]);
   });
   testMainCommands(() => user);
-  test('the unit of baton watch is where docs/watch.md says', async () => {
-    const manual = readFileSync(join(root, 'docs', 'watch.md'), 'utf8');
+  test('the unit of baton watch is where docs/guides/watch.md says', async () => {
+    const manual = readFileSync(join(root, 'docs', 'guides', 'watch.md'), 'utf8');
     const [unit] = /"\$\(npm root -g\)\S+"/.exec(manual) ?? [];
     expect(await user.runOrThrow(`cat ${unit}`)).toContain('baton watch /etc/baton-watch/');
   });
@@ -113,8 +113,8 @@ describe('from the tarball, globally, on Node 22', () => {
       expect(await user.runOrThrow(`${shell} -c '${script}'`), shell).toBe('remove\n');
     }
   });
-  test('the transcript in docs/local.md matches the real output', async () => {
-    const page = readFileSync(join(root, 'docs', 'local.md'), 'utf8');
+  test('the transcript in docs/guides/local.md matches the real output', async () => {
+    const page = readFileSync(join(root, 'docs', 'guides', 'local.md'), 'utf8');
     writeFileSync(join(user.cwd, 'answers.json'), /```json\n(.*?)```/s.exec(page)?.[1] ?? '');
     const steps = [...page.matchAll(/```console\n(.*?)```/gs)].flatMap(([, block = '']) =>
       block.split(/^\$ /m).slice(1),
@@ -164,7 +164,7 @@ describe(`from a git URL, in a project, on Node ${oldestNode}`, () => {
 
 describe('from a git URL, globally, on Node 24', () => {
   let shell: Shell;
-  test('the command in docs/install.md works and shows progress, even after the shorter one failed', async () => {
+  test('the command in docs/guides/install.md works and shows progress, even after the shorter one failed', async () => {
     shell = createShell('git-24');
     const refused = await shell.run(`npm install -g ${gitUrl}`);
     expect(refused.output).toContain('next: npm install -g "./$(npm pack --silent GIT-URL)"');

@@ -141,7 +141,7 @@ export const startEmptyAccount = async (
     s3,
     court,
     people,
-    /** Creates the users and profiles of docs/people.md, for two people or for one alone. */
+    /** Creates the users and profiles of docs/guides/people.md, for two people or for one alone. */
     setUpProfiles: () =>
       setUpProfiles(people, options.singleOperator ? 'alone' : 'two', {
         dir,

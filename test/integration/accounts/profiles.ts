@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { AwsServer } from '../../../local/aws/server.ts';
 import { readApprovers, readBlocks, userArn, type People } from '../../infra/iam/people.ts';
 
-/** Follows docs/people.md for IAM users: runs its commands, and writes its profiles as they are. */
+/** Follows docs/guides/people.md for IAM users: runs its commands, and writes its profiles as they are. */
 
 const setups = {
   two: { heading: 'Two people with IAM users', users: ['robin', 'alex'] },

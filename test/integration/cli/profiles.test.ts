@@ -28,7 +28,7 @@ import { tempDirForTest } from '../../support/temp-dir.ts';
 import { setUpProfiles } from '../accounts/profiles.ts';
 import { runInShell } from '../accounts/terminal.ts';
 
-/** The profiles of docs/people.md, through the real SDK, against an STS that enforces the policies. */
+/** The profiles of docs/guides/people.md, through the real SDK, against an STS that enforces the policies. */
 
 const stack = resolveStack();
 const device = 'arn:aws:iam::123456789012:mfa/robin';

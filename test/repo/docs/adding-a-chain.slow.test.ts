@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 /**
- * Adds the chain from docs/adding-a-chain.md to a copy of the tree, as the page describes: one
+ * Adds the chain from docs/reference/adding-a-chain.md to a copy of the tree, as the page describes: one
  * folder, and one line in the registry.
  */
 
@@ -22,7 +22,7 @@ const root = join(import.meta.dirname, '..', '..', '..');
 const run = promisify(execFile);
 let copy: string;
 
-const page = readFileSync(join(root, 'docs', 'adding-a-chain.md'), 'utf8');
+const page = readFileSync(join(root, 'docs', 'reference', 'adding-a-chain.md'), 'utf8');
 const files = [...page.matchAll(/^`(chains\/tally\/[a-z]+\.ts)`\n\n```ts\n([\s\S]*?)^```$/gm)].map(
   ([, path = '', text = '']) => ({ path, text }),
 );

@@ -8,7 +8,7 @@ import {
   type ErrorReason,
 } from '../../../core/errors.ts';
 
-/** Renders docs/cli.md from the program's command definitions. `npm run schema` writes it. */
+/** Renders docs/reference/cli.md from the program's command definitions. `npm run schema` writes it. */
 
 const toSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 

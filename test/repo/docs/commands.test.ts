@@ -107,13 +107,13 @@ describe('scripts that the documents name', () => {
 
 describe('the pages on deploying', () => {
   const text = [
-    'deploy',
-    'parameters',
-    'accounts',
-    'add-a-node',
-    'upgrade',
-    'retire',
-    'permissions',
+    'guides/deploy',
+    'reference/parameters',
+    'advanced/accounts',
+    'guides/add-a-node',
+    'operations/upgrade',
+    'operations/retire',
+    'reference/permissions',
   ]
     .map((name) => read(`docs/${name}.md`))
     .join('\n');
@@ -145,7 +145,7 @@ describe('the pages on deploying', () => {
     }
   });
   test('the first alerts take four commands', () => {
-    const [steps = ''] = read('docs/deploy.md').split('## 2. Prepare');
+    const [steps = ''] = read('docs/guides/deploy.md').split('## 2. Prepare');
     expect(
       extractCommands(steps).filter(({ line, mentioned }) => line !== '' && !mentioned),
     ).toHaveLength(4);

@@ -12,7 +12,7 @@ import { readPrices } from '../../../cli/cost/prices.ts';
 import { formatCostTables, resolveDefaultStack } from '../../../cli/cost/table.ts';
 import { priceWarmUp } from '../../../cli/cost/warm.ts';
 
-/** Checks that docs/costs.md matches the current code, template and prices. */
+/** Checks that docs/reference/costs.md matches the current code, template and prices. */
 
 test('counts the calls in an idle minute of four validators with two nodes each', async () => {
   const { validators, ...rest } = await countMinute(
@@ -123,10 +123,13 @@ test('the estimate includes logs, KMS requests, reset metrics, key rotation and 
   );
 });
 
-test('docs/costs.md contains the table from `npm run cost -- --write`', async () => {
+test('docs/reference/costs.md contains the table from `npm run cost -- --write`', async () => {
   const [, table] =
     /<!-- cost -->\n([\s\S]*?)\n<!-- \/cost -->/.exec(
-      readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'costs.md'), 'utf8'),
+      readFileSync(
+        join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'costs.md'),
+        'utf8',
+      ),
     ) ?? [];
   expect(table).toBe(await formatCostTables());
 });

@@ -34,9 +34,12 @@ import { amber, birch, makeConfig, makeLease, makeReport, robin, v } from '../..
 import { createHealthyStack } from '../../support/healthy-stack.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
-/** docs/doctor.md explains exactly the checks that exist. */
+/** docs/reference/doctor.md explains exactly the checks that exist. */
 
-const text = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'doctor.md'), 'utf8');
+const text = readFileSync(
+  join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'doctor.md'),
+  'utf8',
+);
 const [checksText = ''] = text.split('## The self-test');
 const rows = checksText.split('\n').flatMap((line) => /^\| `([a-z-]+)` \|/.exec(line)?.[1] ?? []);
 

@@ -137,7 +137,7 @@ const isComplete = (args: readonly string[]): boolean => {
 const commands = [
   ...Object.values(examples).flatMap((lines) => lines.map((line) => ({ line }))),
   ...documents
-    .filter((document) => document !== 'docs/cli.md')
+    .filter((document) => document !== 'docs/reference/cli.md')
     .flatMap((document) => extractCommands(read(document))),
 ].flatMap(({ line }) => {
   const args = parseBatonArgs(line.replace(/\s+#.*$/, ''));

@@ -121,6 +121,6 @@ describe('docs/cli.schema.json', () => {
   });
 });
 
-test('docs/cli.md is what `npm run schema` writes', () => {
+test('docs/reference/cli.md is what `npm run schema` writes', () => {
   expect(readFileSync(cliPageFile, 'utf8')).toBe(renderCliReference());
 });

@@ -15,13 +15,13 @@ import { renderCliPage } from './cli-page.ts';
  * validators.yaml, with its comments as descriptions. Rules across fields are left to `baton
  * apply`.
  * - docs/cli.schema.json: what `--json` prints, by command.
- * - docs/cli.md: every command and its options.
+ * - docs/reference/cli.md: every command and its options.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 export const schemaFile = join(root, 'docs', 'validators.schema.json');
 export const cliFile = join(root, 'docs', 'cli.schema.json');
-export const cliPageFile = join(root, 'docs', 'cli.md');
+export const cliPageFile = join(root, 'docs', 'reference', 'cli.md');
 
 interface Json {
   properties?: Record<string, Json>;

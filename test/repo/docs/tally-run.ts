@@ -13,7 +13,7 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';
 
 /**
- * Runs in the copy of the tree that has the chain from docs/adding-a-chain.md, and prints the
+ * Runs in the copy of the tree that has the chain from docs/reference/adding-a-chain.md, and prints the
  * results.
  */
 

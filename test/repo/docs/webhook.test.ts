@@ -9,7 +9,7 @@ import { makeSnsMessage } from '../../support/sns.ts';
 import { tempDirForFile } from '../../support/temp-dir.ts';
 import { read } from './extract-commands.ts';
 
-/** Runs the example receiver from docs/alerts.md, unchanged, against requests from the relay. */
+/** Runs the example receiver from docs/guides/alerts.md, unchanged, against requests from the relay. */
 
 type IsFromBaton = (
   secret: string,
@@ -19,7 +19,7 @@ type IsFromBaton = (
 ) => boolean;
 
 const dir = tempDirForFile('baton-webhook-');
-const text = read('docs/alerts.md');
+const text = read('docs/guides/alerts.md');
 let isFromBaton: IsFromBaton;
 
 beforeAll(async () => {

@@ -12,11 +12,11 @@ import { createProcessUnit } from '../../support/process-unit.ts';
 import { LightningNet, soon } from './lightning-net.ts';
 
 /**
- * The lnd.conf and scripts of docs/lightning.md move a real lnd, whose peer sees every channel
+ * The lnd.conf and scripts of docs/guides/lightning.md move a real lnd, whose peer sees every channel
  * state.
  */
 
-const page = readFileSync(join(root, 'docs', 'lightning.md'), 'utf8');
+const page = readFileSync(join(root, 'docs', 'guides', 'lightning.md'), 'utf8');
 const password = 'of-a-test-wallet';
 
 const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {

@@ -7,7 +7,7 @@ import { pageFile, updatePage, formatTable } from './table.ts';
 
 /**
  * `npm run clients [-- --only CHAIN,… --quick --record --write --slot-seconds N]`: builds the
- * real clients, runs Baton against them, and prints the table of docs/clients.md.
+ * real clients, runs Baton against them, and prints the table of docs/reference/clients.md.
  */
 
 const { values } = parseArgs({

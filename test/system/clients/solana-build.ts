@@ -27,7 +27,7 @@ const run = async (program: string, ...args: string[]): Promise<void> => {
       `${program} failed in the build of agave ${agave.version}`,
       {
         cause,
-        fix: `docs/clients.md names what it needs. Try by hand, in ${cwd}: ROCKSDB_LIB_DIR=${lib} ${program} ${args.join(' ')}`,
+        fix: `docs/reference/clients.md names what it needs. Try by hand, in ${cwd}: ROCKSDB_LIB_DIR=${lib} ${program} ${args.join(' ')}`,
       },
     );
   }

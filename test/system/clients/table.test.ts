@@ -6,7 +6,7 @@ import { pageFile, updatePage, findResult } from './table.ts';
 
 const page = readFileSync(pageFile, 'utf8');
 
-test('docs/clients.md has the rows of the code; else run npm run clients -- --write', () => {
+test('docs/reference/clients.md has the rows of the code; else run npm run clients -- --write', () => {
   expect(updatePage(page, clientTests, new Map())).toBe(page);
 });
 

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { root } from '../../../adapters/os/installation.ts';
 import type { ClientTest } from './client-tests.ts';
 
-/** The table of docs/clients.md. */
+/** The table of docs/reference/clients.md. */
 
-export const pageFile = join(root, 'docs', 'clients.md');
+export const pageFile = join(root, 'docs', 'reference', 'clients.md');
 const between = /(?<=<!-- clients -->\n)[\s\S]*?(?=<!-- \/clients -->)/;
 
 export type Results = ReadonlyMap<ClientTest, string>;

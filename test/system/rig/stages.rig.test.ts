@@ -14,7 +14,7 @@ import { extractCommands, read } from '../../repo/docs/extract-commands.ts';
 import { Workstation } from './workstation.ts';
 
 /**
- * The three stages of docs/deploy.md and the way back, typed as the manual gives them: with the
+ * The three stages of docs/guides/deploy.md and the way back, typed as the manual gives them: with the
  * real SAM CLI, on machines that boot systemd, for a validator of a real CometBFT chain, with IAM
  * and key policies enforced. The tests run in order.
  */

@@ -5,7 +5,7 @@ import { PlainCometbft } from '../../support/plain-cometbft.ts';
 import { RigMachine } from './machine.ts';
 import { findMissingRequirement, rootfs } from './rootfs.ts';
 
-/** "Run it as a service" from docs/watch.md, under real systemd and in the unit's sandbox. */
+/** "Run it as a service" from docs/guides/watch.md, under real systemd and in the unit's sandbox. */
 
 const poll = { timeout: 120_000, interval: 500 };
 const entry = new PlainCometbft(systemClock).getEntry(0, 'http://127.0.0.1:26657');
@@ -44,7 +44,7 @@ test('the service serves /healthz, and keeps its state over a restart and a cras
   const countAlerts = (): Promise<string> => sh('grep -c "hub-0: not signing" /root/chat');
 
   const [, commands = ''] =
-    /## Run it as a service.*?```sh\n(.*?)journalctl/s.exec(read('docs/watch.md')) ?? [];
+    /## Run it as a service.*?```sh\n(.*?)journalctl/s.exec(read('docs/guides/watch.md')) ?? [];
   expect(await sh(`${prepare}\n${commands}\necho installed`)).toContain('installed');
   await expect.poll(readJournal, poll).toContain('Alerts go to chat.');
   await expect.poll(countAlerts, poll).toBe('1');
