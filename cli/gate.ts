@@ -90,7 +90,7 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
   return {
     lines: [
       `${config.id}: the arbiter is ${arbiter.phase}; ${formatDuty(arbiter.watermark)}, ${source}`,
-      ...(far ? [`  ${far.sentence} See docs/operations/far-record.md.`] : []),
+      ...(far ? [`  ${far.sentence} See docs/operations/chain-events.md.`] : []),
       ...nodes.map(
         ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${describeMember(member, report)}`,
       ),

@@ -130,7 +130,7 @@ const checkChainChange = async (
       ? (await readLastLane(context, config))?.watermark
       : (await context.lease.read(config.id))?.watermark;
   if (!watermark) return null;
-  const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/operations/new-chain.md.`;
+  const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/operations/chain-events.md.`;
   if (watermark.kind !== getDutyNumbering(config).kind) {
     return {
       height: getHeight(watermark),

@@ -113,8 +113,8 @@ describe('from the tarball, globally, on Node 22', () => {
       expect(await user.runOrThrow(`${shell} -c '${script}'`), shell).toBe('remove\n');
     }
   });
-  test('the transcript in docs/guides/local.md matches the real output', async () => {
-    const page = readFileSync(join(root, 'docs', 'guides', 'local.md'), 'utf8');
+  test('the transcript in docs/guides/tutorial.md matches the real output', async () => {
+    const page = readFileSync(join(root, 'docs', 'guides', 'tutorial.md'), 'utf8');
     writeFileSync(join(user.cwd, 'answers.json'), /```json\n(.*?)```/s.exec(page)?.[1] ?? '');
     const steps = [...page.matchAll(/```console\n(.*?)```/gs)].flatMap(([, block = '']) =>
       block.split(/^\$ /m).slice(1),

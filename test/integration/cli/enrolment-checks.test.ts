@@ -237,7 +237,7 @@ describe('another chain for an enrolled validator', () => {
     expect(await baton('apply', path, '--yes')).toBe(2);
     expectError({
       field: '--accept-floor',
-      fix: expect.stringContaining('docs/operations/new-chain.md') as string,
+      fix: expect.stringContaining('docs/operations/chain-events.md') as string,
     });
     expect((await records().readConfig(hub))?.config.chain).toMatchObject({ chainId: 'hub' });
   });

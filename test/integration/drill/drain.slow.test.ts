@@ -15,11 +15,11 @@ import {
 } from './local-terminal.ts';
 
 /**
- * An operator's day with the fleet of docs/guides/local.md: 12 validators on amber, with their standbys on
+ * An operator's day with the fleet of docs/guides/tutorial.md: 12 validators on amber, with their standbys on
  * birch (the odd ones) and cedar. Each test continues where the previous one ended.
  */
 
-const manual = readFileSync(join(root, 'docs', 'guides', 'local.md'), 'utf8');
+const manual = readFileSync(join(root, 'docs', 'guides', 'tutorial.md'), 'utf8');
 const drainAmber = 'drain amber --reason kernel --yes';
 const patience = { timeout: 240_000, interval: 2_000 };
 

@@ -82,7 +82,7 @@ export const renderCliPage = (
     '# The command line',
     '',
     'Run `baton COMMAND`, or `npm run baton -- COMMAND` in a checkout.',
-    '[cli.schema.json](cli.schema.json) describes what `--json` prints.',
+    '[cli.schema.json](../cli.schema.json) describes what `--json` prints.',
     'For completion, add `eval "$(baton completion bash)"` to `~/.bashrc`.',
     '',
     'Where a command accepts `--yes`, that option skips the confirmation. Every command accepts these options:',
