@@ -6,6 +6,7 @@ import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { executionName } from '../core/safety/ids.ts';
 import { formatUtc } from '../core/safety/time.ts';
 import { formatAttempt } from '../core/view/attempt.ts';
+import { findDowntimeMs, formatDowntime } from '../core/view/downtime.ts';
 import { findEnding } from '../core/view/signing-status.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../functions/queries/validator.ts';
@@ -31,7 +32,10 @@ interface Move {
   readonly sentence: string | null;
   /** What happened, without the advice that `sentence` ends with. Not part of the JSON. */
   readonly summary: string | null;
+  /** How long the execution ran, including the quarantine. */
   readonly tookMs: number | null;
+  /** Not part of the JSON, where each attempt has it. */
+  readonly downMs: number | null;
   readonly evidence: EvidenceKind | null;
 }
 
@@ -49,6 +53,7 @@ const readMove = async (
     sentence: null,
     summary: null,
     tookMs: null,
+    downMs: null,
     evidence: null,
   };
   const name = executionName.safeParse(entry.execution);
@@ -63,6 +68,7 @@ const readMove = async (
     sentence: found.sentence ?? found.cause ?? null,
     summary: findEnding(found, events).what || null,
     tookMs: startedMs === undefined || stoppedMs === undefined ? null : stoppedMs - startedMs,
+    downMs: findDowntimeMs(events),
     evidence: findEvidenceKind(events),
   };
 };
@@ -73,12 +79,12 @@ const formatMove = (move: Move): string[] => {
     return [`${at}  ${move.execution}: Step Functions no longer has its history`];
   const parts = [
     move.end === null ? move.status : `${move.status} (${move.end})`,
-    ...(move.tookMs === null ? [] : [`${(move.tookMs / 1_000).toFixed(1)} s`]),
-    move.evidence === null ? 'no fence in it' : `fenced by ${move.evidence}`,
+    move.evidence === null ? 'no node was fenced' : `fence proof: ${move.evidence}`,
   ];
   return [
     `${at}  ${move.execution}: ${parts.join(', ')}`,
     ...(move.summary === null ? [] : [`    ${move.summary}`]),
+    ...(move.downMs === null ? [] : [`    ${formatDowntime(move.downMs)}`]),
   ];
 };
 
@@ -135,8 +141,12 @@ export const history = async (
   return {
     lines:
       shown.length === 0
-        ? [`No failover of ${config.id} has been tried.`]
+        ? [`No failover of ${config.id} has been attempted.`]
         : shown.flatMap(({ lines }) => lines),
-    json: { validator: config.id, attempts, moves: moves.map(({ summary: _, ...move }) => move) },
+    json: {
+      validator: config.id,
+      attempts,
+      moves: moves.map(({ summary: _summary, downMs: _downMs, ...move }) => move),
+    },
   };
 };

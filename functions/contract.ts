@@ -305,6 +305,8 @@ export const conclude = {
     sentence,
     who: z.string(),
     next: z.string(),
+    /** The downtime, if the validator was down and signs again. */
+    downMs: z.number().optional(),
     /**
      * An earlier try, or another validator of the same lost machine, ended like this, so operators
      * are not paged again.

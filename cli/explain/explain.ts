@@ -1,5 +1,8 @@
-import { buildSteps, listOperatorSteps } from '../../core/view/steps.ts';
-import type { StepView } from '../../core/view/failover.ts';
+import { buildSteps, listStepAttempts } from '../../core/view/steps.ts';
+import { findDowntimeMs } from '../../core/view/downtime.ts';
+import type { StepAttempt, StepView } from '../../core/view/failover.ts';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import type { Attempt } from '../../core/failover/attempts.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
@@ -20,8 +23,25 @@ export { buildSteps, type StepView };
 
 const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-export const formatStep = (step: StepView): string =>
-  `  +${formatSeconds(step.startedMs).padStart(8)}  ${step.state.padEnd(18)} ${step.sentence}${step.tookMs >= 100 ? `  (${formatSeconds(step.tookMs)})` : ''}`;
+export const formatStep = (step: StepView & Partial<StepAttempt>): string => {
+  const { startedMs, state, sentence, tookMs, passes = 1, failed = false } = step;
+  const notes = [
+    ...(tookMs >= 100 ? [formatSeconds(tookMs)] : []),
+    ...(passes > 1 ? [`${passes} checks`] : []),
+  ];
+  const suffix = notes.length === 0 ? '' : `  (${notes.join(', ')})`;
+  return `  +${formatSeconds(startedMs).padStart(8)}  ${state.padEnd(18)} ${failed ? 'FAILED: ' : ''}${sentence}${suffix}`;
+};
+
+/** The table may be the very thing that is down, and the history explains enough without it. */
+const findAttempt = async ({ records }: Context, name: string): Promise<Attempt | undefined> => {
+  const validator = validatorId.safeParse(parseValidatorFromExecution(name)).data;
+  if (validator === undefined) return undefined;
+  const attempts = await records.journal
+    .readAttempts(validator)
+    .catch(logAndReturn(`Reading the attempts of ${validator}`, []));
+  return attempts.find(({ execution }) => execution === name);
+};
 
 /** @throws BatonError ValidatorUnknown, or InputInvalid if nothing has run for it. */
 const findLastExecution = async (context: Context, validator: ValidatorId): Promise<string> => {
@@ -33,9 +53,9 @@ const findLastExecution = async (context: Context, validator: ValidatorId): Prom
   // Earlier releases recorded only the moves that were completed.
   const [move] = (await context.records.readHistory(validator)).toSorted((a, b) => b.atMs - a.atMs);
   if (move) return move.execution;
-  throw new BatonError('InputInvalid', `no failover of ${validator} has been tried yet`, {
+  throw new BatonError('InputInvalid', `no failover of ${validator} has been attempted yet`, {
     field: 'EXECUTION',
-    fix: `To see what one would do now: baton explain policy ${validator}`,
+    fix: `To see what a failover would do now: baton explain policy ${validator}`,
   });
 };
 
@@ -59,27 +79,37 @@ export const explain = async (
   const events = await context.workflow.history(execution);
   const steps = buildSteps(events);
   const preconditions = findPreconditions(events);
+  const attempts = listStepAttempts(events);
+  const downMs =
+    findDowntimeMs(events) ??
+    (described.status === 'RUNNING'
+      ? null
+      : findDowntimeMs(events, await findAttempt(context, execution)));
+  const at = described.stoppedMs === undefined ? '' : ` at ${formatUtc(described.stoppedMs)}`;
+  const error = described.error === undefined ? '' : ` (${described.error})`;
   const end =
     described.status === 'RUNNING'
-      ? 'It is still running.'
-      : `It ended ${described.status}${described.error === undefined ? '' : ` with ${described.error}`}.`;
-  const message = described.cause ?? described.sentence;
-  const at = described.stoppedMs === undefined ? '' : ` at ${formatUtc(described.stoppedMs)}`;
+      ? 'The execution is still running.'
+      : `The execution ended${at}: ${described.status}${error}.`;
+  const ending = { ...findEnding(described, events), ...(downMs !== null && { downMs }) };
   return {
     lines: [
-      `${execution}`,
-      ...listOperatorSteps(events).map(formatStep),
-      ...(preconditions ? ['What Assess looked at:', ...formatPreconditions(preconditions)] : []),
+      execution,
+      ...attempts.map(formatStep),
+      ...(preconditions ? ['What Assess checked:', ...formatPreconditions(preconditions)] : []),
       end,
-      ...(message ? [`It said${at}:`, ...formatEnding(findEnding(described, events))] : []),
-      `How things stand now: baton status ${parseValidatorFromExecution(execution)}`,
+      ...((described.cause ?? described.sentence) ? formatEnding(ending) : []),
+      `For the current state: baton status ${parseValidatorFromExecution(execution)}`,
     ],
+    redLines: attempts.filter(({ failed }) => failed).map(formatStep),
     json: {
       execution,
       status: described.status,
       error: described.error ?? null,
       cause: described.cause ?? null,
       steps,
+      attempts,
+      downMs,
       gates: preconditions,
     },
   };

@@ -135,6 +135,19 @@ export const explainExecutionJson = z.object({
   error: text.nullable(),
   cause: text.nullable(),
   steps: z.array(z.object({ state: text, startedMs: ms, tookMs: ms, sentence: text })),
+  /** One entry for each attempt at a step. `passes` counts its visits in `steps`. */
+  attempts: z.array(
+    z.object({
+      state: text,
+      startedMs: ms,
+      tookMs: ms,
+      sentence: text,
+      passes: count,
+      failed: z.boolean(),
+    }),
+  ),
+  /** The downtime; null unless the validator was down and signs again. */
+  downMs: ms.nullable(),
   /** The preconditions that Assess checked; null until it has returned. */
   gates: z.array(precondition).nullable(),
 });
@@ -214,8 +227,11 @@ const figures = z.object({
   drills: count,
   ends: z.record(text, count),
   recoveries: count,
+  /** This and `longestMs` count from the start of an execution to the new signature. */
   medianMs: ms.nullable(),
   longestMs: ms.nullable(),
+  /** The time without a signature; null if no execution recorded any. */
+  downtime: z.object({ count, medianMs: ms, longestMs: ms, totalMs: ms }).nullable(),
   within: count,
   /** 0 to 1. */
   share: z.number().nullable(),
@@ -246,6 +262,7 @@ export const reportJson = z.object({
       tookTerm: z.boolean(),
       toSignatureMs: ms.nullable(),
       askedMs: ms,
+      downMs: ms.nullable(),
     }),
   ),
 });

@@ -1,6 +1,6 @@
 import type { ExecutionName } from '../../core/safety/ids.ts';
 
-/** Statistics of recovery times for `baton report`. Pure. */
+/** Statistics of downtime and recovery time for `baton report`. Pure. */
 
 export interface FailoverRun {
   readonly execution: ExecutionName;
@@ -15,6 +15,16 @@ export interface FailoverRun {
   readonly toSignatureMs: number | null;
   /** The part of that time spent waiting for approvers. */
   readonly askedMs: number;
+  /** The downtime, or null unless the validator was down and signed again. */
+  readonly downMs: number | null;
+}
+
+export interface DowntimeFigures {
+  /** The number of executions that recorded a downtime. */
+  readonly count: number;
+  readonly medianMs: number;
+  readonly longestMs: number;
+  readonly totalMs: number;
 }
 
 export interface Figures {
@@ -24,16 +34,18 @@ export interface Figures {
   readonly ends: Readonly<Record<string, number>>;
   /** Finished runs that took the term. The objective applies to these. */
   readonly recoveries: number;
+  /** This and `longestMs` are recovery times: see `recoveryMs`. */
   readonly medianMs: number | null;
   readonly longestMs: number | null;
+  readonly downtime: DowntimeFigures | null;
   readonly within: number;
   /** The share of recoveries within the objective, from 0 to 1. Null if there were none. */
   readonly share: number | null;
 }
 
 /**
- * The holder keeps signing while a drill or a manual move waits for approval, so that time is not
- * downtime. In an automatic failover it is.
+ * The time from the start of an execution to the new signature, which the objective applies to. The
+ * holder keeps signing while a drill or a manual move waits for approval, so that wait is left out.
  */
 export const recoveryMs = ({ kind, toSignatureMs, askedMs }: FailoverRun): number | null => {
   if (toSignatureMs === null) return null;
@@ -54,6 +66,14 @@ const countByName = (names: readonly string[]): Record<string, number> =>
       .map((name) => [name, names.filter((other) => other === name).length]),
   );
 
+const computeDowntime = (runs: readonly FailoverRun[]): DowntimeFigures | null => {
+  const times = runs.flatMap(({ downMs }) => downMs ?? []).sort((a, b) => a - b);
+  const medianMs = median(times);
+  if (medianMs === null) return null;
+  const totalMs = times.reduce((sum, ms) => sum + ms, 0);
+  return { count: times.length, medianMs, longestMs: Math.max(...times), totalMs };
+};
+
 /**
  * @param objectiveMs the target time until a new holder signs. A run that took the term and was
  * never seen signing misses it.
@@ -69,6 +89,7 @@ export const computeFigures = (runs: readonly FailoverRun[], objectiveMs: number
     recoveries: recoveries.length,
     medianMs: median(times),
     longestMs: times.at(-1) ?? null,
+    downtime: computeDowntime(runs),
     within,
     share: recoveries.length === 0 ? null : within / recoveries.length,
   };
@@ -89,13 +110,17 @@ export const computeTrend = (
 const bars = '▁▂▃▄▅▆▇█';
 
 /**
- * One bar for each recovery, oldest first, scaled to the longest. `×` marks one that never signed.
+ * One bar for each downtime, oldest first, scaled to the longest. `×` marks a move that took the
+ * term and was never seen signing.
  */
 export const sparkline = (runs: readonly FailoverRun[]): string => {
   const times = runs
-    .filter(({ tookTerm, end }) => tookTerm && end !== 'RUNNING')
+    .filter(
+      ({ tookTerm, end, toSignatureMs, downMs }) =>
+        downMs !== null || (tookTerm && end !== 'RUNNING' && toSignatureMs === null),
+    )
     .toSorted((a, b) => a.startedMs - b.startedMs)
-    .map(recoveryMs);
+    .map(({ downMs }) => downMs);
   const maxMs = Math.max(1, ...times.map((ms) => ms ?? 0));
   return times
     .map((ms) =>

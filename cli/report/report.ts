@@ -1,12 +1,15 @@
 import { z } from 'zod';
 import type { ExecutionSummary } from '../../adapters/aws/workflow.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { Attempt } from '../../core/failover/attempts.ts';
 import { isDrill } from '../../core/failover/execution-names.ts';
 import { wasWithdrawn } from '../../core/failover/history.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
+import { formatDuration, pluralize } from '../../core/format.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs, formatUtc } from '../../core/safety/time.ts';
+import { downtimeLabel, findDowntimeMs } from '../../core/view/downtime.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { parseValidator, type Context } from '../shared/context.ts';
@@ -40,7 +43,11 @@ const classifyRun = (name: string): FailoverRun['kind'] => {
   return /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover';
 };
 
-const readRun = async (context: Context, execution: ExecutionSummary): Promise<FailoverRun> => {
+const readRun = async (
+  context: Context,
+  execution: ExecutionSummary,
+  attempts: readonly Attempt[],
+): Promise<FailoverRun> => {
   const name = executionName.parse(execution.name);
   const found = await context.workflow.find(name);
   const events = found ? await context.workflow.history(name) : [];
@@ -56,6 +63,10 @@ const readRun = async (context: Context, execution: ExecutionSummary): Promise<F
     tookTerm: termTakenMs !== null,
     toSignatureMs: signedMs,
     askedMs,
+    downMs: findDowntimeMs(
+      events,
+      attempts.find((attempt) => attempt.execution === name),
+    ),
   };
 };
 
@@ -71,34 +82,56 @@ interface ValidatorReport {
   readonly forgotten: number;
 }
 
-const formatSeconds = (ms: number | null): string =>
-  ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`;
+const formatDowntimes = ({ downtime }: Figures): string => {
+  if (downtime === null) return 'none recorded';
+  const { count, medianMs, longestMs, totalMs } = downtime;
+  return count === 1
+    ? `${formatDuration(totalMs)} in 1 outage`
+    : `${formatDuration(totalMs)} in ${count} outages (median ${formatDuration(medianMs)}, longest ${formatDuration(longestMs)})`;
+};
+
+const trendDescriptions = {
+  faster: 'faster than',
+  slower: 'slower than',
+  same: 'about as fast as',
+} as const;
+
+const formatObjective = ({ now, trend }: ValidatorReport, objectiveMs: number): string[] => {
+  if (now.share === null) return [];
+  const share = `${(now.share * 100).toFixed(0)} %`;
+  const comparison =
+    trend === null ? '' : ` Moves were ${trendDescriptions[trend]} in the previous period.`;
+  return [
+    `  Objective: ${now.within} of ${pluralize(now.recoveries, 'move')} (${share}) had a new signature within ${objectiveMs / 1_000} s of starting.${comparison}`,
+  ];
+};
 
 const formatReport = (
   summary: ValidatorReport,
   runs: readonly FailoverRun[],
   objectiveMs: number,
 ): string[] => {
-  const { now, before, trend } = summary;
-  const ends = Object.entries(now.ends).map(([end, count]) => `${end} ${count}`);
-  const share = `${now.within} of ${now.recoveries} within ${formatSeconds(objectiveMs)} (${((now.share ?? 0) * 100).toFixed(0)} %)`;
-  const times = `median ${formatSeconds(now.medianMs)}, longest ${formatSeconds(now.longestMs)}`;
-  const recovered =
-    now.share === null ? 'no recovery' : `${now.recoveries} recoveries: ${times}, ${share}`;
-  const moved = summary.movedDays === null ? 'never moved' : `moved ${summary.movedDays} days ago`;
+  const { validator, now, before, movedDays, forgotten } = summary;
+  const ends = Object.entries(now.ends).map(([end, count]) => `${count} ${end}`);
+  const drills = now.drills === 0 ? '' : `, including ${pluralize(now.drills, 'drill')}`;
+  const bars = sparkline(runs);
+  const moved =
+    movedDays === null ? 'it has never moved' : `it last moved ${pluralize(movedDays, 'day')} ago`;
   return [
-    `${summary.validator ?? 'fleet'}: ${now.runs} executions, ${now.drills} of them drills${ends.length === 0 ? '' : ` (${ends.join(', ')})`}`,
-    `  ${recovered}`,
-    ...(now.recoveries === 0 ? [] : [`  ${sparkline(runs)}`]),
-    `  the period before: ${before.recoveries} recoveries, median ${formatSeconds(before.medianMs)}${trend === null ? '' : `: now ${trend}`}`,
-    ...(summary.forgotten === 0
+    `${validator ?? 'fleet'}: ${pluralize(now.runs, 'execution')}${drills}${ends.length === 0 ? '' : ` (${ends.join(', ')})`}`,
+    `  ${downtimeLabel}: ${formatDowntimes(now)}. Previous period: ${formatDowntimes(before)}.`,
+    ...(bars.length > 1
+      ? [`  ${bars}  (oldest first${bars.includes('×') ? '; × did not restore signing' : ''})`]
+      : []),
+    ...formatObjective(summary, objectiveMs),
+    ...(forgotten === 0
       ? []
       : [
-          `  ${summary.forgotten} moves have no details: Step Functions no longer has their history`,
+          `  Not counted: ${pluralize(forgotten, 'move')} whose history Step Functions no longer has.`,
         ]),
     ...(summary.drillOverdue
       ? [
-          `  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(summary.validator)}`,
+          `  A drill is overdue: ${moved}.   next: baton drill --real --validator ${String(validator)}`,
         ]
       : []),
   ];
@@ -165,8 +198,8 @@ const listExecutions = async (
 };
 
 /**
- * `baton report`: the time until a new holder signed, for each validator and for the fleet, in this
- * period and the previous one. Changes nothing.
+ * `baton report`: the downtime of each validator and of the fleet, in this period and the previous
+ * one. Changes nothing.
  * @throws BatonError InputInvalid.
  */
 export const report = async (
@@ -182,7 +215,7 @@ export const report = async (
   const objectiveSeconds = parseWith(objectiveSchema, options.objective, {
     what: '--objective',
     code: 'InputInvalid',
-    fix: 'Give seconds from 1 to 86400.',
+    fix: 'Give a number of seconds from 1 to 86400.',
   });
   const fleet = name === undefined ? await context.records.readFleet() : [parseValidator(name)];
   if (fleet.length === 0) {
@@ -196,8 +229,14 @@ export const report = async (
     objectiveMs: objectiveSeconds * 1_000,
   };
   const executions = await listExecutions(context, fleet, period.nowMs - 2 * period.lengthMs);
-  const runs = await mapConcurrently(executions.slice(0, maxRuns), maxConcurrency, (execution) =>
-    readRun(context, execution),
+  const recent = executions.slice(0, maxRuns);
+  const moved = fleet.filter((id) => recent.some((entry) => entry.name.startsWith(`${id}.t`)));
+  const journals = await mapConcurrently(moved, maxConcurrency, (validator) =>
+    context.records.journal.readAttempts(validator),
+  );
+  const attempts = journals.flat();
+  const runs = await mapConcurrently(recent, maxConcurrency, (execution) =>
+    readRun(context, execution, attempts),
   );
   const validatorRuns = (validator: ValidatorId): FailoverRun[] =>
     runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
@@ -218,8 +257,12 @@ export const report = async (
   const knownSinceMs = period.nowMs - Math.min(2 * days, retentionDays) * dayMs;
   return {
     lines: [
-      `The last ${days} days, and the ${days} before.`,
-      `Step Functions keeps executions for ${retentionDays} days, so this report starts at ${formatUtc(knownSinceMs)}.`,
+      `The last ${pluralize(days, 'day')}, since ${formatUtc(period.nowMs - period.lengthMs)}, compared with the ${pluralize(days, 'day')} before.`,
+      ...(2 * days > retentionDays
+        ? [
+            `Step Functions keeps executions for ${retentionDays} days, so those before ${formatUtc(knownSinceMs)} are missing.`,
+          ]
+        : []),
       ...reports.flatMap((summary) =>
         formatReport(
           summary,
@@ -230,7 +273,9 @@ export const report = async (
       ...(reports.length > 1 ? formatReport(fleetReport, inPeriod(runs), period.objectiveMs) : []),
       ...(unread === 0
         ? []
-        : [`${unread} older executions were not read: ask for fewer days, or for one validator.`]),
+        : [
+            `Not read: ${pluralize(unread, 'older execution')}. Use a smaller --days, or name one validator.`,
+          ]),
     ],
     json: {
       days,

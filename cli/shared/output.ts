@@ -2,6 +2,7 @@ import { logFailure } from '../../adapters/os/failure-log.ts';
 import { BatonError } from '../../core/errors.ts';
 import { utcTimestampPattern, stripDurations } from '../../core/approvals/timestamps.ts';
 import { toPrintable, toPrintableJson } from '../../core/safety/text.ts';
+import { detectStyle, paint } from '../watch/style.ts';
 import { toExitCode, exitCodes } from './exit-codes.ts';
 import type { JsonOutput, OutputName } from '../json/index.ts';
 
@@ -13,6 +14,8 @@ export interface CommandResult<Name extends OutputName = OutputName> {
   readonly lines: readonly string[];
   /** The lines are already sanitized and laid out, and may contain colour codes. */
   readonly styled?: true;
+  /** Those of `lines` that a terminal shows in red. */
+  readonly redLines?: readonly string[];
   readonly json: JsonOutput<Name>;
   readonly exitCode?: number;
 }
@@ -58,6 +61,20 @@ const formatLines = (lines: readonly string[], { terminal }: Streams): string =>
     `${terminal ? lines.join('\n').replaceAll(utcTimestampPattern, withLocalTime) : lines.join('\n')}\n`,
   );
 
+const formatResult = ({ lines, styled, redLines }: CommandResult, streams: Streams): string => {
+  if (styled) return `${lines.join('\n')}\n`;
+  if (!redLines || !streams.terminal) return formatLines(lines, streams);
+  const style = detectStyle(process.env);
+  const painted = lines.map((line) =>
+    paint(
+      formatLines([line], streams).slice(0, -1),
+      redLines.includes(line) ? 'red' : undefined,
+      style,
+    ),
+  );
+  return `${painted.join('\n')}\n`;
+};
+
 const clearScreen = '\u001B[H\u001B[2J';
 
 /**
@@ -93,10 +110,9 @@ export const createOutput = (
   options: { json: boolean; verbose: boolean },
   streams: Streams = processStreams,
 ): Output => ({
-  result: ({ lines, styled, json, exitCode }) => {
-    if (options.json) streams.out(`${toPrintableJson(json)}\n`);
-    else streams.out(styled ? `${lines.join('\n')}\n` : formatLines(lines, streams));
-    streams.setExitCode(exitCode ?? exitCodes.done);
+  result: (result) => {
+    streams.out(options.json ? `${toPrintableJson(result.json)}\n` : formatResult(result, streams));
+    streams.setExitCode(result.exitCode ?? exitCodes.done);
   },
   failure: (error) => {
     const { exitCode, ...details } = describeError(error);

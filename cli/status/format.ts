@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { maxHealthAgeMs } from '../../core/health/stored.ts';
+import { formatUtc } from '../../core/safety/time.ts';
+import { formatDowntime } from '../../core/view/downtime.ts';
 import { describeShadowFailover } from '../../core/view/duty-health.ts';
 import {
   type Card,
@@ -105,10 +107,16 @@ const formatAway = ({ away, validator }: ValidatorStatus): string[] => {
 const formatNode = ({ name, id, drain, text }: NodeView): string =>
   `  ${name} (${id}): ${drain === null ? '' : `${drain}; `}${text}`;
 
+const formatLastMove = ({ last, lastDownMs }: ValidatorStatus): string[] =>
+  last === null || lastDownMs === null
+    ? []
+    : [`  last move: ${formatUtc(last.atMs)}. ${formatDowntime(lastDownMs)}`];
+
 const formatCustody = ({ snapshot, view, planned }: StatusEntry): string[] => [
   ...(snapshot.config ? formatPlannedMove(snapshot.config, planned) : []),
   ...formatAway(view),
   ...view.nodes.map(formatNode),
+  ...formatLastMove(view),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
 ];
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   findEvidenceKind,
   parseOutputMessage,
-  signingAfterMs,
+  findFirstSignature,
   type WorkflowEvent,
 } from './history.ts';
 
@@ -48,17 +48,17 @@ describe('the kind of evidence', () => {
   });
 });
 
-describe('the time from start to signature', () => {
+describe('the first signature', () => {
   const seen = exit('Verify', 6_500, { state: 'signing' });
-  test('ends when Verify first saw the signature', () => {
+  test('is the first pass of Verify that saw one', () => {
     expect(
-      signingAfterMs([
+      findFirstSignature([
         startEvent,
         exit('Verify', 3_000, { state: 'pending' }),
         seen,
         exit('Verify', 9_000, { state: 'signing' }),
       ]),
-    ).toBe(5_500);
+    ).toBe(seen);
   });
   test.each<[string, WorkflowEvent[]]>([
     ['nothing', []],
@@ -69,8 +69,8 @@ describe('the time from start to signature', () => {
       [startEvent, exit('Verify', 3_000, { state: 'signing' }, 'TaskStateEntered')],
     ],
     ['no output', [startEvent, { id: 2, type: 'TaskStateExited', state: 'Verify', atMs: 2 }]],
-  ])('is null for %s', (_, events) => {
-    expect(signingAfterMs(events)).toBe(null);
+  ])('is absent for %s', (_, events) => {
+    expect(findFirstSignature(events)).toBeUndefined();
   });
 });
 

@@ -21,6 +21,8 @@ export interface Ending {
   /** Who may sign now. */
   readonly who: string | null;
   readonly next: string | null;
+  /** The downtime, if the validator was down and signs again. */
+  readonly downMs?: number;
 }
 
 /** A history event, reduced to the parts that operators are shown. */
@@ -73,13 +75,3 @@ export const findFirstSignature = (events: readonly HistoryEvent[]): HistoryEven
 /** The kind of evidence in the last successful Fence. */
 export const findEvidenceKind = (events: readonly HistoryEvent[]): EvidenceKind | null =>
   findFenceProofs(events).at(-1)?.kind ?? null;
-
-/**
- * The time from the start of the execution until Verify saw the new holder's signature, or null if
- * it never did.
- */
-export const signingAfterMs = (events: readonly HistoryEvent[]): number | null => {
-  const [first] = events;
-  const signed = findFirstSignature(events);
-  return first === undefined || signed === undefined ? null : signed.atMs - first.atMs;
-};

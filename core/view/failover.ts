@@ -60,6 +60,13 @@ export interface StepView {
   readonly sentence: string;
 }
 
+/** One attempt at a step: consecutive visits that poll for the same result. */
+export interface StepAttempt extends StepView {
+  /** The number of visits. */
+  readonly passes: number;
+  readonly failed: boolean;
+}
+
 export interface Milestone {
   readonly name: 'evidence' | 'release' | 'first signature';
   /** Relative to the start of the execution. */
@@ -79,7 +86,11 @@ export interface FailoverView {
   readonly now: ValidatorStatus | null;
   readonly startedMs: number | null;
   readonly lengthMs: number;
+  /** Every visit to a state. */
   readonly steps: readonly StepView[];
+  readonly attempts: readonly StepAttempt[];
+  /** The downtime, once the validator signs again. */
+  readonly downMs: number | null;
   readonly milestones: readonly Milestone[];
   readonly evidence: EvidenceKind | null;
 }

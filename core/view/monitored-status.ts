@@ -95,6 +95,7 @@ export const buildMonitoredStatus = (
     paused: pause !== undefined,
     away: null,
     last: null,
+    lastDownMs: null,
     remarks,
     level: remarks[0]?.level ?? 'calm',
   };

@@ -13,6 +13,7 @@ import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
+import { downtimeLabel, findDowntimeMs, formatDowntime } from './downtime.ts';
 import { describeInactive, type HealthSummary } from './duty-health.ts';
 import { formatDuration } from '../format.ts';
 import { getNodeName } from './format.ts';
@@ -112,7 +113,7 @@ export const describeHealth = (
 export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): string | null => {
   const sinceMs = downSince(outage);
   if (sinceMs === null) return null;
-  const since = `No signature since ${formatUtc(sinceMs)}, for ${formatDuration(nowMs - sinceMs)}.`;
+  const since = `No signature since ${formatUtc(sinceMs)}. ${downtimeLabel} so far: ${formatDuration(nowMs - sinceMs)}.`;
   const missed = countMissed(outage);
   if (!missed) return since;
   // Only on CometBFT is each block one duty.
@@ -144,12 +145,14 @@ const concluded = z.union([
 export const findEnding = (execution: Execution, events: readonly HistoryEvent[]): Ending => {
   const hasConcluded = execution.status === 'SUCCEEDED' || execution.status === 'FAILED';
   const output = hasConcluded ? findStateExits(events, 'Conclude').at(-1)?.output : undefined;
-  return (
-    tryParseJson(concluded, output) ?? parseEnding(execution.cause ?? execution.sentence ?? '')
-  );
+  const ending =
+    tryParseJson(concluded, output) ?? parseEnding(execution.cause ?? execution.sentence ?? '');
+  const downMs = findDowntimeMs(events);
+  return downMs === null ? ending : { ...ending, downMs };
 };
 
-export const formatEnding = ({ what, who, next }: Ending): string[] => [
+export const formatEnding = ({ what, who, next, downMs }: Ending): string[] => [
   what,
+  ...(downMs === undefined ? [] : [formatDowntime(downMs)]),
   ...(who === null ? [] : [`${signerLabel}: ${who}.`, `  next: ${next}`]),
 ];

@@ -97,7 +97,7 @@ describe('a validator that is down', () => {
     expect(viewIn('approval')).toMatchObject({
       headline: 'hub-1 is down. Who may sign now: amber, in term 1.',
       outage:
-        'No signature since 2026-11-28 04:10:33 UTC, for 2 min. Blocks missed after height 61: 43.',
+        'No signature since 2026-11-28 04:10:33 UTC. Downtime so far: 2 min. Blocks missed after height 61: 43.',
       waits: { deadline: 'Answer by 2026-11-28 04:22:33 UTC, 10 min from now.' },
       execution: 'one',
     });

@@ -5,6 +5,7 @@ import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
 import { listCompanionFindings } from './companion-findings.ts';
 import { checkCouldMove } from './could-move.ts';
+import { getMoveDowntimeMs } from './downtime.ts';
 import { listDutyFindings } from './duty-findings.ts';
 import { describeInactive, summarizeHealth } from './duty-health.ts';
 import { buildNodeViews } from './nodes.ts';
@@ -49,6 +50,8 @@ export interface ValidatorStatus extends Evaluation {
   readonly away: Away | null;
   /** The last failover that was settled. */
   readonly last: { readonly execution: string; readonly atMs: number } | null;
+  /** Its downtime. Null if there was none, or if the attempts were not read, as in a fleet view. */
+  readonly lastDownMs: number | null;
   /** Worst first. */
   readonly remarks: readonly Finding[];
   readonly level: Level;
@@ -121,6 +124,7 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     paused: snapshot.pause !== undefined,
     away: findAway(snapshot, nodes),
     last,
+    lastDownMs: last && getMoveDowntimeMs(snapshot, last.execution),
     remarks: findings,
     level: findings[0]?.level ?? 'calm',
   };

@@ -5,13 +5,15 @@ import { parsePlanNodes } from '../compat/legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
 import { replaceIdsWithNames } from '../format.ts';
 import { describeStateFailure } from './format.ts';
-import type { StepView } from './failover.ts';
+import type { StepAttempt, StepView } from './failover.ts';
 
 /** What an execution did, from the events of its history. */
 
 interface Step extends StepView {
   output: string | undefined;
   sentence: string;
+  /** Its last try ended in an error. */
+  threw: boolean;
 }
 
 const describeFailure = (state: string, { type, error = '', cause = '' }: HistoryEvent): string =>
@@ -34,6 +36,7 @@ const readSteps = (events: readonly HistoryEvent[], nowMs?: number): Step[] => {
         tookMs: atMs - open.startedMs,
         sentence: open.sentence,
         output: open.output,
+        threw: open.threw,
       });
     }
     open = undefined;
@@ -41,11 +44,19 @@ const readSteps = (events: readonly HistoryEvent[], nowMs?: number): Step[] => {
   for (const event of events) {
     if (event.type.endsWith('StateEntered')) {
       close(event.atMs);
-      open = { state: event.state ?? '?', startedMs: event.atMs, sentence: '', output: undefined };
+      open = {
+        state: event.state ?? '?',
+        startedMs: event.atMs,
+        sentence: '',
+        output: undefined,
+        threw: false,
+      };
       continue;
     }
     if (open) {
       open.output = event.output ?? open.output;
+      // Step Functions retries a task within the same visit.
+      open.threw = event.error !== undefined || (open.threw && !event.type.endsWith('Succeeded'));
       open.sentence =
         parseOutputMessage(event.output) ??
         (event.error === undefined ? open.sentence : describeFailure(open.state, event));
@@ -79,24 +90,26 @@ const taskStates: readonly string[] = [
 ];
 
 const assessed = z.object({ nodes: z.array(namedNode) });
-const unfinished = z.object({ state: z.enum(['pending', 'exhausted']) });
+const outcome = z.object({
+  state: z.string().optional(),
+  decision: z.string().optional(),
+  answer: z.string().optional(),
+});
 
 /** Every state that the execution entered. */
 export const buildSteps = (events: readonly HistoryEvent[]): StepView[] =>
-  readSteps(events).map(({ output: _, ...step }) => step);
+  readSteps(events).map(({ output: _output, threw: _threw, ...step }) => step);
+
+/** One visit to a state. `isPoll`: it found nothing yet, so the workflow enters the state again. */
+interface Pass extends StepAttempt {
+  readonly isPoll: boolean;
+}
 
 /**
- * The steps to show to operators. Choice and end states are omitted, because they repeat earlier
- * messages. Node ids are replaced with the names from the plan.
- * @param options.skipPolls omits the runs of Fence and Verify that found nothing.
+ * Choice and end states are omitted, because they repeat earlier messages. Node ids are replaced
+ * with the names from the plan.
  */
-export const listOperatorSteps = (
-  events: readonly HistoryEvent[],
-  {
-    nowMs,
-    skipPolls = false,
-  }: { readonly nowMs?: number | undefined; readonly skipPolls?: boolean } = {},
-): StepView[] => {
+const readPasses = (events: readonly HistoryEvent[], nowMs?: number): Pass[] => {
   const steps = readSteps(events, nowMs);
   const nodes = steps
     .filter(({ state }) => state === 'Assess' || state === 'Reassess')
@@ -105,11 +118,74 @@ export const listOperatorSteps = (
     );
   return steps
     .filter(({ state }) => taskStates.includes(state) || waitStates.includes(state))
-    .filter(({ output }) => !(skipPolls && tryParseJson(unfinished, output)))
-    .map(({ output: _, ...step }) => ({
-      ...step,
-      sentence: waitStates.includes(step.state)
-        ? ''
-        : replaceIdsWithNames({ config: { nodes } }, step.sentence),
-    }));
+    .map(({ output, threw, ...step }): Pass => {
+      // A Wait state passes on the output of the state before it.
+      if (waitStates.includes(step.state)) {
+        return { ...step, sentence: '', passes: 1, failed: false, isPoll: false };
+      }
+      const { state, decision, answer } = tryParseJson(outcome, output) ?? {};
+      return {
+        ...step,
+        sentence: replaceIdsWithNames({ config: { nodes } }, step.sentence),
+        passes: 1,
+        failed:
+          threw ||
+          state === 'exhausted' ||
+          state === 'quarantined' ||
+          decision === 'refused' ||
+          answer === 'denied',
+        isPoll: state === 'pending' && !threw,
+      };
+    });
+};
+
+interface StepOptions {
+  /** If given, the current state is included with its duration so far. */
+  readonly nowMs?: number | undefined;
+}
+
+/**
+ * Each visit to a state that operators are shown. A later call returns the same entries first, so a
+ * command can print the new ones.
+ * @param options.skipPolls omits the runs of Fence and Verify that have no result yet.
+ */
+export const listOperatorSteps = (
+  events: readonly HistoryEvent[],
+  { nowMs, skipPolls = false }: StepOptions & { readonly skipPolls?: boolean } = {},
+): StepAttempt[] =>
+  readPasses(events, nowMs)
+    .filter(({ isPoll }) => !(skipPolls && isPoll))
+    .map(({ isPoll: _, ...step }) => step);
+
+const continues = (before: Pass | undefined, pass: Pass): before is Pass =>
+  before?.state === pass.state &&
+  (before.isPoll || (before.failed && pass.failed && before.sentence === pass.sentence));
+
+/**
+ * One entry for each attempt at each step, in order. The polls of one attempt are merged, and so are
+ * retries that fail alike. A step that the workflow returns to gets a new entry.
+ */
+export const listStepAttempts = (
+  events: readonly HistoryEvent[],
+  { nowMs }: StepOptions = {},
+): StepAttempt[] => {
+  const attempts: Pass[] = [];
+  for (const pass of readPasses(events, nowMs)) {
+    const isAfterWait = attempts.at(-1)?.state === 'AwaitSync';
+    const index = attempts.length - (isAfterWait ? 2 : 1);
+    const before = attempts[index];
+    if (!continues(before, pass)) {
+      attempts.push(pass);
+      continue;
+    }
+    attempts.splice(index, Infinity, {
+      ...pass,
+      startedMs: before.startedMs,
+      tookMs: pass.startedMs + pass.tookMs - before.startedMs,
+      passes: before.passes + 1,
+      // The visit in progress has no message yet.
+      sentence: pass.sentence || before.sentence,
+    });
+  }
+  return attempts.map(({ isPoll: _, ...attempt }) => attempt);
 };

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { makeFailoverEvents, nowMs } from '../../test/support/console.ts';
+import { makeFailoverEvents, makeWentBackEvents, nowMs } from '../../test/support/console.ts';
 import { buildFailoverView } from './failover-view.ts';
+import { renderFailoverBody } from './failover.ts';
 import { toHtmlString } from './html.ts';
-import { buildLanes, getTicks, renderTimeline } from './timeline.ts';
+import { getTicks, renderTimeline } from './timeline.ts';
 
 const name = 'hub-1.t1.9c2e';
 const ended = () =>
@@ -20,7 +21,7 @@ describe('a failover', () => {
     expect(ended()).toMatchObject({
       validator: 'hub-1',
       status: 'SUCCEEDED',
-      headline: 'It succeeded in 31 s.',
+      headline: 'The execution succeeded.',
       end: { what: 'birch signs.' },
       evidence: 'stopped',
       lengthMs: 31_390,
@@ -64,7 +65,7 @@ describe('a failover', () => {
       nowMs,
     );
     expect(view).toMatchObject({
-      headline: 'It ended as Denied after 22 s.',
+      headline: 'The execution ended in Denied.',
       end: { what: 'alex said no.' },
       milestones: [],
       evidence: null,
@@ -92,7 +93,7 @@ describe('a failover', () => {
 
 describe('the timeline', () => {
   test('merges the passes of one state and omits Choice states', () => {
-    const lanes = buildLanes(ended().steps, 31_390);
+    const lanes = ended().attempts;
     expect(lanes.map(({ state }) => state)).toEqual([
       'Assess',
       'RequestApproval',
@@ -108,21 +109,32 @@ describe('the timeline', () => {
       state: 'Fence',
       passes: 6,
       tookMs: 4_200,
-      bars: [{ fromMs: 21_670, toMs: 25_870 }],
+      startedMs: 21_670,
+      failed: false,
       sentence: 'amber is proven fenced: stopped.',
     });
   });
-  test('keeps distant passes as separate bars', () => {
-    const steps = [0, 10_000].map((startedMs) => ({
-      state: 'Fence',
-      startedMs,
-      tookMs: 1_000,
-      sentence: '',
-    }));
-    expect(buildLanes(steps, 11_000)[0]?.bars).toEqual([
-      { fromMs: 0, toMs: 1_000 },
-      { fromMs: 10_000, toMs: 11_000 },
+  test('of a failover that went back has a row for each attempt, and marks the failed one', () => {
+    const view = buildFailoverView(
+      name,
+      { status: 'FAILED', error: 'WentBack' },
+      makeWentBackEvents(),
+      nowMs,
+    );
+    expect(view.attempts.filter(({ state }) => state === 'Verify')).toMatchObject([
+      {
+        startedMs: 2_000,
+        passes: 3,
+        failed: true,
+        sentence: 'No signature above 104 yet, after 30 s.',
+      },
+      { startedMs: 34_500, passes: 1, failed: false, sentence: 'amber signs.' },
     ]);
+    expect(view.headline).toBe('The execution ended in WentBack. Downtime: 52 s.');
+    expect(view.milestones.map(({ atMs }) => atMs)).toEqual([34_000, 34_500, 37_500]);
+    const page = toHtmlString(renderFailoverBody({ kind: 'page' }, view));
+    expect(page.match(/class="failed"/g)).toHaveLength(1);
+    expect(page.match(/<rect\s+class="f"/g)).toHaveLength(1);
   });
   test('hatches the time spent waiting for approvers, and describes it in text too', () => {
     const text = toHtmlString(
@@ -131,11 +143,9 @@ describe('the timeline', () => {
           throw new Error('no picture');
         })(),
     );
+    expect(text).toContain('RequestApproval · 21.4 s; TakeTerm · 0.1 s; Fence · 4.2 s;');
     expect(text).toContain(
-      'RequestApproval · 21.4 s · waits for people; TakeTerm · 0.1 s; Fence · 4.2 s · 6 passes;',
-    );
-    expect(text).toContain(
-      'evidence after 25.9 s, release after 26.1 s, first signature after 29.0 s',
+      'fence proof (stopped) after 25.9 s, key released after 26.1 s, new signature after 29.0 s',
     );
     expect(text.match(/url\(#bt-hatch\)/g)?.length).toBe(1);
     expect(text).toContain('role="img" aria-labelledby="bt-time-t bt-time-d"');

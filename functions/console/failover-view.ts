@@ -10,9 +10,11 @@ import { tryParseJson } from '../../core/parse.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { findEnding } from '../../core/view/signing-status.ts';
-import type { ValidatorStatus } from '../../core/view/status.ts';
+import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import { formatDuration } from '../../core/format.ts';
-import { listOperatorSteps } from '../../core/view/steps.ts';
+import { findDowntimeMs, formatDowntime, getMoveDowntimeMs } from '../../core/view/downtime.ts';
+import { listOperatorSteps, listStepAttempts } from '../../core/view/steps.ts';
 import type { FailoverView, Milestone, StepView } from '../../core/view/failover.ts';
 
 /** Builds the view of one execution: its steps, milestones and outcome. */
@@ -20,16 +22,20 @@ import type { FailoverView, Milestone, StepView } from '../../core/view/failover
 /** The output of a state whose error was caught. */
 const caught = z.object({ Error: z.string() });
 
+/** After a failover that went back, the last proof and release are those that led to the signature. */
 const findMilestones = (
   events: readonly HistoryEvent[],
 ): { milestones: Milestone[]; evidence: EvidenceKind | null } => {
   const firstMs = events[0]?.atMs ?? 0;
-  const [proof] = findFenceProofs(events);
-  const [released] = [
+  const proof = findFenceProofs(events).at(-1);
+  const released = [
     ...findStateExits(events, 'ReleaseKey'),
     ...findStateExits(events, 'Reinstate'),
     ...findStateExits(events, 'ReinstateIfAlive'),
-  ].filter(({ output }) => tryParseJson(caught, output) === undefined);
+  ]
+    .filter(({ output }) => tryParseJson(caught, output) === undefined)
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .at(-1);
   const signed = findFirstSignature(events);
   const milestones: Milestone[] = [
     ...(proof
@@ -37,7 +43,7 @@ const findMilestones = (
           {
             name: 'evidence' as const,
             atMs: proof.atMs - firstMs,
-            text: `proven fenced: ${proof.kind}`,
+            text: `fence proof (${proof.kind})`,
           },
         ]
       : []),
@@ -46,7 +52,7 @@ const findMilestones = (
           {
             name: 'release' as const,
             atMs: released.atMs - firstMs,
-            text: 'the key is released',
+            text: 'key released',
           },
         ]
       : []),
@@ -55,7 +61,7 @@ const findMilestones = (
           {
             name: 'first signature' as const,
             atMs: signed.atMs - firstMs,
-            text: 'a new signature is on the chain',
+            text: 'new signature',
           },
         ]
       : []),
@@ -64,54 +70,62 @@ const findMilestones = (
 };
 
 /** States in which the workflow waits for approvers. */
-export const waitingStates: readonly string[] = ['RequestApproval', 'RequestAttestation'];
+export const waitingStates: readonly string[] = [
+  'RequestApproval',
+  'RequestCutApproval',
+  'RequestAttestation',
+];
 
 const activityByState: Readonly<Record<string, string>> = {
   AwaitWindow: 'Waiting for the planned window',
   AwaitQuiet: 'Waiting for a time without duties',
   AwaitSync: 'Waiting for the first holder to catch up',
   Assess: 'Checking the validator and its standbys',
-  RestartHolder: 'Starting the guard of the holder',
+  RestartHolder: "Restarting the holder's guard",
   RequestApproval: 'Waiting for approval',
+  RequestCutApproval: 'Waiting for approval to power off the machine',
   RequestAttestation: 'Waiting for an attestation',
   CheckRelease: 'Checking that the key can be released',
   Fence: 'Fencing the old node',
   Reinstate: 'Giving the key back to the holder',
   ReinstateIfAlive: 'Giving the key back to the holder',
   Verify: 'Waiting for the first signature',
-  Reassess: 'Looking for another node',
-  Quarantine: 'Keeping the old node out',
+  Reassess: 'Choosing another node',
+  Quarantine: 'Keeping the old node in quarantine',
   Rejoin: 'Bringing the old node back as a standby',
   RejoinFirst: 'Bringing the old node back as a standby',
 };
 
 const buildHeadline = (
   { status, error }: Execution,
-  steps: readonly StepView[],
-  lengthMs: number,
+  current: StepView | undefined,
+  downMs: number | null,
 ): string => {
-  if (status === 'SUCCEEDED') return `It succeeded in ${formatDuration(lengthMs)}.`;
-  if (status !== 'RUNNING')
-    return `It ended as ${error ?? status} after ${formatDuration(lengthMs)}.`;
-  const state = steps.at(-1)?.state ?? 'Assess';
-  const firstStep = steps[steps.findLastIndex((step) => step.state !== state) + 1];
-  return `${activityByState[state] ?? 'Moving the key'} for ${formatDuration(lengthMs - (firstStep?.startedMs ?? 0))}.`;
+  const downtime = downMs === null ? '' : ` ${formatDowntime(downMs)}`;
+  if (status === 'SUCCEEDED') return `The execution succeeded.${downtime}`;
+  if (status !== 'RUNNING') return `The execution ended in ${error ?? status}.${downtime}`;
+  const activity = activityByState[current?.state ?? 'Assess'] ?? 'Moving the key';
+  return `${activity} for ${formatDuration(current?.tookMs ?? 0)}.${downtime}`;
 };
 
 /**
  * @param described undefined if Step Functions no longer has the execution, which it keeps for 90
  * days.
+ * @param snapshot the validator's current state, or null if the name identifies no validator.
  */
 export const buildFailoverView = (
   execution: string,
   described: Execution | undefined,
   events: readonly HistoryEvent[],
   atMs: number,
-  now: ValidatorStatus | null = null,
+  snapshot: ValidatorSnapshot | null = null,
 ): FailoverView => {
   const status = described?.status ?? 'UNKNOWN';
   const running = status === 'RUNNING';
-  const steps = listOperatorSteps(events, { nowMs: running ? atMs : undefined });
+  const nowMs = running ? atMs : undefined;
+  const steps = listOperatorSteps(events, { nowMs });
+  const attempts = listStepAttempts(events, { nowMs });
+  const downMs = findDowntimeMs(events) ?? (snapshot && getMoveDowntimeMs(snapshot, execution));
   const { milestones, evidence } = findMilestones(events);
   const startedMs = events[0]?.atMs ?? described?.startedMs ?? null;
   const lengthMs = steps.reduce((max, step) => Math.max(max, step.startedMs + step.tookMs), 0);
@@ -123,13 +137,18 @@ export const buildFailoverView = (
     validator: validator.success ? validator.data : null,
     status,
     headline: described
-      ? buildHeadline(described, steps, lengthMs)
+      ? buildHeadline(described, attempts.at(-1), downMs)
       : 'Step Functions has no such execution. It keeps executions for 90 days.',
-    end: ending && { ...ending, what: ending.what || 'It stopped before its end.' },
-    now,
+    end: ending && {
+      ...ending,
+      what: ending.what || 'The execution was stopped before it finished.',
+    },
+    now: snapshot && buildValidatorStatus(snapshot),
     startedMs,
     lengthMs,
     steps,
+    attempts,
+    downMs,
     milestones,
     evidence,
   };

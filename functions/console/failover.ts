@@ -4,8 +4,8 @@ import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, formatSeconds, tag } from './parts.ts';
 import { renderFinding } from './card.ts';
-import { buildLanes, renderTimeline } from './timeline.ts';
-import type { FailoverView, StepView } from '../../core/view/failover.ts';
+import { renderTimeline } from './timeline.ts';
+import type { FailoverView, StepAttempt, StepView } from '../../core/view/failover.ts';
 
 /** Renders the page of one failover. */
 
@@ -24,52 +24,39 @@ const renderLogLine = ({ state, startedMs, sentence }: StepView): Html =>
 const renderLog = (steps: readonly StepView[]): Html => {
   const logged = steps.filter(({ sentence }) => sentence !== '');
   return html`<details>
-    <summary>All that was said, pass by pass (${logged.length})</summary>
-    ${logged.length > maxLogLines && html`<p class="dim">The last ${maxLogLines}.</p>`}
+    <summary>Every message, including polls (${logged.length})</summary>
+    ${logged.length > maxLogLines && html`<p class="dim">Only the last ${maxLogLines} are shown.</p>`}
     <ol class="log">
       ${logged.slice(-maxLogLines).map(renderLogLine)}
     </ol>
   </details>`;
 };
 
+const renderAttempt = ({ state, startedMs, tookMs, passes, failed, sentence }: StepAttempt): Html =>
+  html`<tr role="row" ${failed && html` class="failed"`}>
+    <th role="rowheader" scope="row">${state} ${failed && tag('✕', 'bad', 'failed')}</th>
+    <td role="cell" class="num">+${formatSeconds(startedMs)}</td>
+    <td role="cell" class="num">
+      <span class="k">took </span
+      >${formatSeconds(tookMs)}${passes > 1 && html` <small>${passes} checks</small>`}
+    </td>
+    <td role="cell" class="wide">${sentence}</td>
+  </tr>`;
+
 const renderSteps = (view: FailoverView): Html =>
   html`<table class="steps" role="table">
     <caption>
-      Each state of the workflow in order, with the last that it said
+      Each attempt at each step, in order
     </caption>
     <thead role="rowgroup">
       <tr role="row">
-        ${columns('State', 'Began', 'Took', 'Passes', 'It said')}
+        ${columns('Step', 'Started', 'Step took', 'Result')}
       </tr>
     </thead>
     <tbody role="rowgroup">
-      ${buildLanes(view.steps, view.lengthMs).map(
-        (lane) =>
-          html`<tr role="row">
-            <th role="rowheader" scope="row">${lane.state}</th>
-            <td role="cell" class="num">+${formatSeconds(lane.bars[0]?.fromMs ?? 0)}</td>
-            <td role="cell" class="num">${formatSeconds(lane.tookMs)}</td>
-            <td role="cell" class="num">
-              ${lane.passes}<span class="k"> ${lane.passes === 1 ? 'pass' : 'passes'}</span>
-            </td>
-            <td role="cell" class="wide">${lane.sentence}</td>
-          </tr>`,
-      )}
+      ${view.attempts.map(renderAttempt)}
     </tbody>
   </table>`;
-
-const renderMilestones = (view: FailoverView): Html | null =>
-  view.milestones.length === 0
-    ? null
-    : html`<dl class="sum">
-        ${view.milestones.map(
-          ({ name, atMs, text }) =>
-            html`<div>
-              <dt>${name}</dt>
-              <dd><b class="num">+${formatSeconds(atMs)}</b> <span class="dim">${text}</span></dd>
-            </div>`,
-        )}
-      </dl>`;
 
 /** Shows the open approval request if it belongs to this execution. */
 const renderOpenRequest = (mode: Mode, { now, execution }: FailoverView): Html | null => {
@@ -128,16 +115,17 @@ export const renderFailoverBody = (mode: Mode, view: FailoverView): Html =>
   html`<p class="meta">
       ${tag(...(statusSigns[view.status] ?? (['✕', 'bad'] as const)), view.status)}
       ${view.validator !== null && html` of ${link(mode, { page: 'validator', validator: view.validator }, view.validator)}`}
-      ${view.startedMs !== null && html` <span class="dim">began ${formatUtc(view.startedMs)}</span>`}
+      ${view.startedMs !== null && html` <span class="dim">started ${formatUtc(view.startedMs)}</span>`}
     </p>
-    ${renderOpenRequest(mode, view)} ${renderOutcome(view)} ${renderMilestones(view)}
+    ${renderOpenRequest(mode, view)} ${renderOutcome(view)}
     ${
       view.steps.length > 0 &&
       html`<section aria-labelledby="bt-time">
           <h2 id="bt-time">Timeline</h2>
           ${renderTimeline(view)}
           <p class="legend dim">
-            <span class="sw s"></span>works <span class="sw w"></span>waits for people
+            <span class="sw s"></span>working <span class="sw w"></span>waiting for approvers
+            <span class="sw f"></span>failed
           </p>
         </section>
         <section aria-labelledby="bt-steps">

@@ -1,4 +1,5 @@
 import { parseCommand } from '../../core/compat/legacy-text.ts';
+import { formatDuration } from '../../core/format.ts';
 import type { CouldMove } from '../../core/view/could-move.ts';
 import type { Level } from '../../core/view/findings.ts';
 import type { DisplayHealth } from '../../core/view/signing-status.ts';
@@ -65,9 +66,7 @@ export const relativeTime = (thenMs: number, nowMs: number): Html =>
   html`<time datetime="${new Date(thenMs).toISOString()}">${formatAgo(thenMs, nowMs)}</time>`;
 
 export const formatSeconds = (ms: number): string =>
-  ms < 60_000
-    ? `${(ms / 1_000).toFixed(1)} s`
-    : `${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1_000)} s`;
+  ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : formatDuration(ms);
 
 /** A table of names and values, or null if there are none. */
 export const factsTable = (caption: string, rows: readonly Fact[]): Html | null =>

@@ -124,7 +124,7 @@ background:none}
 .bt .fleet td.duty{grid-column:1/-1;display:flex;flex-wrap:wrap;gap:4px 12px;align-items:center;padding-top:0}
 .bt .fleet.watched tr{grid-template-columns:1.3fr .9fr 1.1fr 1.6fr 2.6fr}
 .bt .nodes tr{grid-template-columns:1.3fr .9fr 3fr 2fr}
-.bt .steps tr{grid-template-columns:1.2fr .6fr .7fr .5fr 3.4fr}
+.bt .steps tr{grid-template-columns:1.4fr .7fr .7fr 4fr}
 .bt .fleet tbody tr,.bt .nodes tbody tr,.bt .steps tbody tr{border-top:1px solid var(--line);box-shadow:inset 3px 0 0 transparent}
 .bt .long tbody tr{content-visibility:auto;contain-intrinsic-size:auto 62px}
 .bt .fleet tbody tr.act{box-shadow:inset 3px 0 0 var(--bad)}
@@ -141,6 +141,9 @@ background:none}
 .bt .time .m{stroke:var(--dim);stroke-dasharray:3 3}
 .bt .time .s{fill:var(--link)}
 .bt .time .run{fill:var(--link);animation:bt-run 1.6s ease-in-out infinite alternate}
+.bt .time .f{fill:var(--bad)}
+.bt .sw.f{background:var(--bad)}
+.bt .steps tbody tr.failed{color:var(--bad);box-shadow:inset 3px 0 0 var(--bad)}
 .bt .time .w{stroke:var(--wait)}
 .bt .time .h1{fill:var(--waitbg)}
 .bt .time .h2{fill:var(--wait)}
@@ -185,7 +188,8 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt .nodes tr{grid-template-columns:repeat(auto-fill,minmax(140px,1fr));padding:9px 4px}
 .bt .nodes th,.bt .nodes td{padding:2px 8px}
 .bt .nodes th,.bt .nodes .wide,.bt .steps th,.bt .steps .wide{grid-column:1/-1}
-.bt .steps tr{grid-template-columns:auto auto 1fr;padding:9px 4px}
+.bt .steps tr{grid-template-columns:auto 1fr;padding:9px 4px}
+.bt .steps small{display:inline}
 .bt .steps th,.bt .steps td{padding:2px 8px}
 .bt .facts,.bt .facts tbody{display:block}
 .bt .facts caption{display:block;padding:6px 12px 2px}

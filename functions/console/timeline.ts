@@ -1,41 +1,12 @@
 import { waitingStates } from './failover-view.ts';
 import { html, type Html } from './html.ts';
 import { formatSeconds } from './parts.ts';
-import type { FailoverView, Milestone, StepView } from '../../core/view/failover.ts';
+import type { FailoverView, Milestone, StepAttempt } from '../../core/view/failover.ts';
 
 /**
  * Draws a failover's timeline as SVG. Positions are percentages of the width, so that text keeps
  * its size on a phone.
  */
-
-/** All passes through one state. */
-export interface TimelineRow {
-  readonly state: string;
-  readonly passes: number;
-  readonly tookMs: number;
-  /** Bars are merged if the gap between them would be too small to see. */
-  readonly bars: readonly { readonly fromMs: number; readonly toMs: number }[];
-  readonly sentence: string;
-}
-
-export const buildLanes = (steps: readonly StepView[], lengthMs: number): TimelineRow[] => {
-  const gapMs = lengthMs / 200;
-  const lanes = new Map<
-    string,
-    { passes: number; tookMs: number; bars: { fromMs: number; toMs: number }[]; sentence: string }
-  >();
-  for (const { state, startedMs, tookMs, sentence } of steps) {
-    const lane = lanes.get(state) ?? { passes: 0, tookMs: 0, bars: [], sentence: '' };
-    lanes.set(state, lane);
-    lane.passes += 1;
-    lane.tookMs += tookMs;
-    if (sentence !== '') lane.sentence = sentence;
-    const last = lane.bars.at(-1);
-    if (last && startedMs - last.toMs <= gapMs) last.toMs = startedMs + tookMs;
-    else lane.bars.push({ fromMs: startedMs, toMs: startedMs + tookMs });
-  }
-  return [...lanes].map(([state, lane]) => ({ state, ...lane }));
-};
 
 const markHeight = 16;
 const laneHeight = 34;
@@ -69,39 +40,38 @@ const getTickAnchor = (index: number, ms: number, lengthMs: number): string => {
   return ms > lengthMs * 0.96 ? 'end' : 'middle';
 };
 
+const getBarKind = ({ state, failed }: StepAttempt, isCurrent: boolean): string => {
+  if (failed) return 'f';
+  if (waitingStates.includes(state)) return 'w';
+  return isCurrent ? 'run' : 's';
+};
+
+const describeLane = ({ state, tookMs, failed }: StepAttempt): string =>
+  [state, formatSeconds(tookMs), ...(failed ? ['✕ failed'] : [])].join(' · ');
+
 export const renderTimeline = (view: FailoverView): Html | null => {
   const lengthMs = Math.max(1, view.lengthMs);
-  const lanes = buildLanes(view.steps, lengthMs);
+  const lanes = view.attempts;
   if (lanes.length === 0) return null;
   const toPercent = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
   const top = 10 + markHeight * view.milestones.length;
   const bottom = top + lanes.length * laneHeight;
   const height = bottom + axisHeight;
-  const renderBars = (lane: TimelineRow, index: number): Html[] =>
-    lane.bars.map(({ fromMs, toMs }) => {
-      const working = view.status === 'RUNNING' && index === lanes.length - 1 ? 'run' : 's';
-      const kind = waitingStates.includes(lane.state) ? 'w' : working;
-      // A minimum width keeps instant steps visible.
-      const width = `${Math.max(0.6, (100 * (toMs - fromMs)) / lengthMs).toFixed(2)}%`;
-      const fill = kind === 'w' ? html` fill="url(#bt-hatch)"` : null;
-      return html`<rect
-        class="${kind}"
-        ${fill}
-        x="${toPercent(Math.min(fromMs, lengthMs * 0.994))}"
-        y="${top + index * laneHeight + 17}"
-        width="${width}"
-        height="11"
-        rx="2"
-      />`;
-    });
-  const describeLane = ({ state, tookMs, passes }: TimelineRow): string =>
-    [
-      state,
-      formatSeconds(tookMs),
-      ...(passes > 1 ? [`${passes} passes`] : []),
-      ...(waitingStates.includes(state) ? ['waits for people'] : []),
-    ].join(' · ');
-  const renderMark = ({ name, atMs }: Milestone, index: number): Html => {
+  const renderBar = (lane: StepAttempt, index: number): Html => {
+    const kind = getBarKind(lane, view.status === 'RUNNING' && index === lanes.length - 1);
+    // A minimum width keeps instant steps visible.
+    const width = `${Math.max(0.6, (100 * lane.tookMs) / lengthMs).toFixed(2)}%`;
+    return html`<rect
+      class="${kind}"
+      ${kind === 'w' && html` fill="url(#bt-hatch)"`}
+      x="${toPercent(Math.min(lane.startedMs, lengthMs * 0.994))}"
+      y="${top + index * laneHeight + 17}"
+      width="${width}"
+      height="11"
+      rx="2"
+    />`;
+  };
+  const renderMark = ({ name, atMs, text }: Milestone, index: number): Html => {
     const right = atMs > lengthMs / 2;
     return html`<text
       class="mt"
@@ -109,7 +79,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
       dx="${right ? -5 : 5}"
       y="${14 + index * markHeight}"
       text-anchor="${right ? 'end' : 'start'}"
-      >${markSigns[name]} ${name} ${formatSeconds(atMs)}</text
+      >${markSigns[name]} ${text}</text
     >`;
   };
   const renderTick = (ms: number, index: number): Html => {
@@ -137,8 +107,8 @@ export const renderTimeline = (view: FailoverView): Html | null => {
       <title id="bt-time-t">Timeline of ${view.execution}</title>
       <desc id="bt-time-d">
         ${lanes.map(describeLane).join('; ')}.
-        ${view.milestones.map(({ name, atMs }) => `${name} after ${formatSeconds(atMs)}`).join(', ')}.
-        The table below says the same.
+        ${view.milestones.map(({ text, atMs }) => `${text} after ${formatSeconds(atMs)}`).join(', ')}.
+        The table below lists the same steps.
       </desc>
       <defs>
         <pattern
@@ -153,7 +123,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
         </pattern>
       </defs>
       ${getTicks(lengthMs).map(renderTick)} ${view.milestones.map(renderMarkLine)}
-      ${lanes.map((lane, index) => html`${renderBars(lane, index)}<text class="l" x="0" y="${top + index * laneHeight + 12}">${describeLane(lane)}</text>`)}
+      ${lanes.map((lane, index) => html`${renderBar(lane, index)}<text class="l${lane.failed && ' f'}" x="0" y="${top + index * laneHeight + 12}">${describeLane(lane)}</text>`)}
       ${view.milestones.map(renderMark)}
     </svg>
   </div>`;

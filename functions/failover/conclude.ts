@@ -13,6 +13,7 @@ import { getPrincipalName, isSelfApproval } from '../../core/safety/approval.ts'
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import { toOneLine } from '../../core/safety/text.ts';
+import { measureDowntimeMs } from '../../core/view/downtime.ts';
 import { getOutlook } from '../../core/view/outlook.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
@@ -26,25 +27,6 @@ import * as make from '../middleware/make.ts';
 import { joinIncidentPage } from './incident-page.ts';
 import { buildClosingNotice } from './open-approval.ts';
 import { createStepHandler } from './throwaway.ts';
-
-/**
- * Downtime, counted from the first missed duty, or from the fence proof if Watch saw no missed
- * duty.
- */
-const getDowntimeMs = (
-  { outage, lease, history, attempts, atMs }: ValidatorSnapshot,
-  execution: string,
-): number | null => {
-  const startedMs = attempts.find((attempt) => attempt.execution === execution)?.startedMs ?? atMs;
-  const untilMs = history.find((entry) => entry.execution === execution)?.atMs ?? atMs;
-  const backMs = outage?.backMs ?? Infinity;
-  if (outage?.sinceMs && outage.sinceMs <= untilMs && backMs >= startedMs) {
-    return Math.min(backMs, untilMs) - outage.sinceMs;
-  }
-  return lease?.claim === execution && lease.evidence
-    ? Math.max(0, untilMs - lease.evidence.atMs)
-    : null;
-};
 
 /** Makes a late decision fail, and frees the hourly slot of an execution that moved nothing. */
 const completeWithdrawal = async (
@@ -98,7 +80,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
     next: replaceIdsWithNames(snapshot, input.next),
     answeredBy: input.answeredBy.map(getPrincipalName),
     ...(wasSelfApproved(snapshot, input) && { selfApproved: true }),
-    downMs: getDowntimeMs(snapshot, execution),
+    downMs: measureDowntimeMs(snapshot, execution),
   };
   const attempt = { ...createAttempt(input, snapshot.atMs), end };
   if (input.end === 'Withdrawn') await completeWithdrawal(deps, snapshot, execution, signal);
@@ -132,7 +114,10 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify' | 
   const paging = repeated
     ? { repeated }
     : await joinIncidentPage(deps, { snapshot, attempt, cause: input.cause, isBack }, signal);
-  if (isBack) return { sentence: summary, who: signer, next: end.next, ...paging };
+  if (isBack) {
+    const downtime = end.downMs === null ? {} : { downMs: end.downMs };
+    return { sentence: summary, who: signer, next: end.next, ...downtime, ...paging };
+  }
 
   const [, subcommand] = parseCommand(end.next);
   const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';

@@ -29,6 +29,7 @@ describe('a failover that ended', () => {
     { id: 1, type: 'ExecutionStarted', atMs: nowMs },
     exit('Fence', nowMs + 3_000, { state: 'fenced', kind: 'powered-off' }),
     exit('Verify', nowMs + 41_250, { state: 'signing' }),
+    exit('Conclude', nowMs + 42_000, { downMs: 61_250 }),
   ];
   const done = (options: Partial<ApprovalRecord> = {}): FakeWorld => {
     const world = makeWaitingWorld({ state: 'approved', ...options });
@@ -50,7 +51,7 @@ describe('a failover that ended', () => {
     await invokeAnnounce(world, makeEndEvent({ name: `hub-1.t1.${kind}-0123456789ab` }));
     expect(listPosts(world)).toEqual([]);
   });
-  test('is summarized in its thread: the signer, the proof, the duration and the next command', async () => {
+  test('is summarized in its thread: the signer, the proof, the downtime and the next command', async () => {
     const world = done();
     expect(await invokeAnnounce(world, makeEndEvent())).toEqual({
       posted: 1,
@@ -66,7 +67,7 @@ describe('a failover that ended', () => {
     for (const line of [
       '*Who may sign now* birch, in term 2',
       '*What proved the fence* powered-off',
-      '*From start to signature* 41.3 s',
+      '*Downtime* 1 min 1 s',
       '*Next* baton status hub-1',
       link,
     ]) {

@@ -1,5 +1,6 @@
 import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
-import { findEvidenceKind, signingAfterMs } from '../../core/failover/history.ts';
+import { findEvidenceKind } from '../../core/failover/history.ts';
+import { formatDuration } from '../../core/format.ts';
 import {
   escapeSlackText,
   markdownText,
@@ -7,6 +8,7 @@ import {
   section,
   type SlackMessage,
 } from '../../core/slack/message.ts';
+import { downtimeLabel } from '../../core/view/downtime.ts';
 import { signerLabel, findEnding } from '../../core/view/signing-status.ts';
 
 /** Builds the Slack thread replies: notices, alarm summaries, and the result of a failover. */
@@ -61,8 +63,6 @@ export const buildDigestMessage = ({ subject, text }: NoticeContent): SlackMessa
   return { ...message, blocks: [...message.blocks, ...sections] };
 };
 
-const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-
 export interface EndedExecution {
   readonly validator: string;
   readonly execution: { readonly name: string; readonly link: string };
@@ -70,16 +70,15 @@ export interface EndedExecution {
   readonly events: readonly WorkflowEvent[];
 }
 
-/** Shows who signs now, what proved the fence, how long it took, and which command to run next. */
+/** Shows who signs now, what proved the fence, the downtime, and which command to run next. */
 export const buildEndMessage = ({
   validator,
   execution,
   found,
   events,
 }: EndedExecution): SlackMessage => {
-  const { what, who, next } = findEnding(found, events);
+  const { what, who, next, downMs } = findEnding(found, events);
   const evidence = findEvidenceKind(events);
-  const tookMs = signingAfterMs(events);
   const statusCommand = `baton status ${validator}`;
   const line = (name: string, value: string): string => `*${name}* ${escapeSlackText(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';
@@ -94,7 +93,7 @@ export const buildEndMessage = ({
         'What proved the fence',
         evidence ?? (isDone && !unmoved ? 'not in its history' : 'nothing'),
       ),
-      ...(tookMs === null ? [] : [line('From start to signature', formatSeconds(tookMs))]),
+      ...(downMs === undefined ? [] : [line(downtimeLabel, formatDuration(downMs))]),
       line('Next', next ?? statusCommand),
     ],
     formatLink(execution.name, execution.link),

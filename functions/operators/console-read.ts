@@ -6,7 +6,6 @@ import type { FleetFilter } from '../../core/view/failover.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
-import { buildValidatorStatus } from '../../core/view/status.ts';
 import { readDrainViews } from '../queries/drain-views.ts';
 import { listMonitored, readMonitoredSnapshots } from '../queries/monitored.ts';
 import { readSnapshot, readSnapshots, readWatchers } from '../queries/snapshot.ts';
@@ -36,12 +35,10 @@ export const readPage = async (
     const execution = await executions.find(request.execution, signal);
     const events = execution ? await executions.history(request.execution, signal) : [];
     const validator = fleet.find((id) => id === parseValidatorFromExecution(request.execution));
-    const status = validator
-      ? buildValidatorStatus(await readSnapshot(deps, validator, signal))
-      : null;
+    const snapshot = validator ? await readSnapshot(deps, validator, signal) : null;
     return {
       page: 'failover',
-      view: buildFailoverView(request.execution, execution, events, clock.epochMs(), status),
+      view: buildFailoverView(request.execution, execution, events, clock.epochMs(), snapshot),
     };
   }
   const readMonitored = (validators: readonly ValidatorId[]) =>
@@ -97,7 +94,9 @@ export const toErrorPage = (error: unknown, atMs: number): PageView => {
     view: {
       atMs,
       code: isKnown ? error.code : 'Unexpected',
-      message: isKnown ? error.message : 'An unexpected failure; the log of the function has it.',
+      message: isKnown
+        ? error.message
+        : "An unexpected error occurred. The function's log has the details.",
       next: isKnown ? error.fix : 'baton status',
     },
   };

@@ -157,8 +157,8 @@ describe('the requester’s own attestation', () => {
 });
 
 test.each([
-  ['approve', 'Answered by robin (self-approved).'],
-  ['deny', 'Answered by robin.'],
+  ['approve', 'Decided by robin (self-approved).'],
+  ['deny', 'Decided by robin.'],
 ] as const)('the history shows the requester’s answer %s as “%s”', async (given, line) => {
   const world = withRequest(true);
   await answer(world, { answer: given });

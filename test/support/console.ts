@@ -1,6 +1,7 @@
 import type { MoveProgress } from '../../core/drain/moves.ts';
 import { addDrain, noDrains, type Drain, type DrainEnd } from '../../core/drain/record.ts';
 import { listWaveNumbers } from '../../core/drain/waves.ts';
+import type { HistoryEvent } from '../../core/failover/history.ts';
 import type { ReportNotes } from '../../core/guard/report-age.ts';
 import { batchId, type NodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -250,6 +251,45 @@ export const makeFailoverEvents = (
   stay('Rejoin', 1_300, { state: 'rejoined', sentence: 'amber is a standby again.' });
   events.push({ type: 'ExecutionSucceeded', atMs });
   return events;
+};
+
+/** The history of a failover whose standby never signed, so that the key went back to amber. */
+export const makeWentBackEvents = (): HistoryEvent[] => {
+  const silent = 'No signature above 104 yet, after';
+  const visits: [state: string, tookMs: number, output: object][] = [
+    ['Assess', 400, { decision: 'proceed', sentence: 'Plan: fence amber, then let birch sign.' }],
+    ['TakeTerm', 100, { state: 'taken', sentence: 'Term 2 is taken.' }],
+    ['Fence', 1_000, { state: 'fenced', kind: 'stopped', sentence: 'amber has stopped.' }],
+    ['ReleaseKey', 500, { sentence: 'birch may sign in term 2.' }],
+    ['Verify', 10_000, { state: 'pending', sentence: `${silent} 10 s.` }],
+    ['Verify', 10_000, { state: 'pending', sentence: `${silent} 20 s.` }],
+    ['Verify', 10_000, { state: 'exhausted', sentence: `${silent} 30 s.` }],
+    ['Reassess', 900, { decision: 'proceed', sentence: 'Plan: fence birch, then let amber sign.' }],
+    ['TakeTerm', 100, { state: 'taken', sentence: 'Term 3 is taken.' }],
+    ['Fence', 1_000, { state: 'fenced', kind: 'stopped', sentence: 'birch has stopped.' }],
+    ['ReleaseKey', 500, { sentence: 'amber may sign in term 3.' }],
+    ['Verify', 3_000, { state: 'signing', sentence: 'amber signs.' }],
+    ['Settle', 100, { sentence: 'amber holds term 3.' }],
+    [
+      'Conclude',
+      100,
+      {
+        sentence: 'birch did not sign, so the key went back to amber.',
+        who: 'amber, in term 3',
+        next: 'baton doctor hub-1',
+        downMs: 52_000,
+      },
+    ],
+  ];
+  let atMs = nowMs;
+  const events = visits.flatMap(([state, tookMs, output]): HistoryEvent[] => {
+    atMs += tookMs;
+    return [
+      { type: 'TaskStateEntered', atMs: atMs - tookMs, state },
+      { type: 'TaskStateExited', atMs, state, output: JSON.stringify(output) },
+    ];
+  });
+  return [{ type: 'ExecutionStarted', atMs: nowMs }, ...events, { type: 'ExecutionFailed', atMs }];
 };
 
 const makeDrain = (id: string, machine: Drain['machines'][number], end?: DrainEnd): Drain => ({

@@ -1,6 +1,7 @@
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { falseAttestationWarning } from '../../../core/watch/still-signing.ts';
+import { formatDowntime } from '../../../core/view/downtime.ts';
 import { checkProfiles } from '../../doctor/check-profiles.ts';
 import { findWorstState, type Finding } from '../../doctor/finding.ts';
 import { diffFile } from '../../plan/changes.ts';
@@ -147,7 +148,7 @@ const waitForSignature = async (
     return { ...result, lines: [...result.lines, ...lines], exitCode: exitCodes.notReached };
   }
   const { downMs } = signed;
-  const down = downMs === null ? '' : ` It was down for ${Math.round(downMs / 1_000)} s.`;
+  const down = downMs === null ? '' : ` ${formatDowntime(downMs)}`;
   const lines = [`${id} signs through Baton.${down}`, `  next: baton doctor ${id}`];
   return {
     ...result,

@@ -195,7 +195,7 @@ test.each([2_000, 5_000])(
     // Three blocks show the silence once a fourth makes them final, and the margin is two more.
     expect(world.resumesAt - toHeight(world.stoppedMs) - 1).toBe(6);
     expect(json).toMatchObject({ applied: true, downMs: 7 * blockMs });
-    expect(lines).toContain('hub-1 signs through Baton. It was down for 42 s.');
+    expect(lines).toContain('hub-1 signs through Baton. Downtime: 42 s.');
     expect((await protect()).lines).toContain('hub-1 signs through Baton.');
   },
 );

@@ -113,7 +113,7 @@ describe('explain of an execution', () => {
     expect(await batonText('explain', name)).toBe(0);
     expect(text).toContain(
       [
-        'What Assess looked at:',
+        'What Assess checked:',
         ...['FAILS   pause', `ok      synced ${birch}`].map(
           (item) => `  ${item}: paused by robin: x; required: not paused`,
         ),

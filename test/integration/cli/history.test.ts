@@ -55,7 +55,7 @@ describe('history', () => {
   test('is empty for a validator that was never moved', async () => {
     await enrolled();
     expect(await batonText('history', 'hub-1')).toBe(0);
-    expect(text).toBe('No failover of hub-1 has been tried.\n');
+    expect(text).toBe('No failover of hub-1 has been attempted.\n');
     expect(await baton('history', 'hub-9')).toBe(2);
   });
   test('shows how each move ended, newest first', async () => {
@@ -78,9 +78,9 @@ describe('history', () => {
     });
     expect(await batonText('history', 'hub-1')).toBe(0);
     expect(text.split('\n')).toEqual([
-      '2023-11-14 22:15:20 UTC  hub-1.t3.c: FAILED (RejoinFailed), no fence in it',
+      '2023-11-14 22:15:20 UTC  hub-1.t3.c: FAILED (RejoinFailed), no node was fenced',
       '    amber is no standby.',
-      '2023-11-14 22:14:20 UTC  hub-1.t2.b: SUCCEEDED, 12.3 s, fenced by powered-off',
+      '2023-11-14 22:14:20 UTC  hub-1.t2.b: SUCCEEDED, fence proof: powered-off',
       '    birch signs.',
       '2023-11-14 22:13:20 UTC  hub-1.t1.a: Step Functions no longer has its history',
       '',
@@ -152,7 +152,7 @@ describe('explain with a validator', () => {
   test('says so if there was none, or if the validator is unknown', async () => {
     await enrolled();
     expect(await baton('explain', 'hub-1')).toBe(2);
-    expectError({ message: 'no failover of hub-1 has been tried yet' });
+    expectError({ message: 'no failover of hub-1 has been attempted yet' });
     expect(await baton('explain', 'hub-9')).toBe(2);
     expectError({ code: 'ValidatorUnknown' });
   });

@@ -9,6 +9,7 @@ import {
 } from '../../../cli/report/figures.ts';
 import { computeTimings } from '../../../cli/report/timings.ts';
 import { executionName } from '../../../core/safety/ids.ts';
+import { formatUtc } from '../../../core/safety/time.ts';
 import {
   baton,
   enrolled,
@@ -36,6 +37,7 @@ const failoverRun = (options: Partial<FailoverRun> = {}): FailoverRun => ({
   tookTerm: true,
   toSignatureMs: 10_000,
   askedMs: 4_000,
+  downMs: null,
   ...options,
 });
 
@@ -149,6 +151,7 @@ describe('figures', () => {
       recoveries: 4,
       medianMs: 30_000,
       longestMs: 40_000,
+      downtime: null,
       within: 2,
       share: 0.5,
     });
@@ -159,6 +162,7 @@ describe('figures', () => {
       recoveries: 0,
       medianMs: null,
       longestMs: null,
+      downtime: null,
       within: 0,
       share: null,
     });
@@ -178,14 +182,14 @@ describe('figures', () => {
   });
   test('draw a sparkline, oldest first', () => {
     const runs = [
-      failoverRun({ startedMs: 3, toSignatureMs: 8_000 }),
-      failoverRun({ startedMs: 1, toSignatureMs: 1_000 }),
+      failoverRun({ startedMs: 3, downMs: 8_000 }),
+      failoverRun({ startedMs: 1, downMs: 1_000 }),
       failoverRun({ startedMs: 2, toSignatureMs: null }),
     ];
     expect(sparkline(runs)).toBe('▂×█');
     expect(
       sparkline([
-        failoverRun({ toSignatureMs: 0 }),
+        failoverRun({ downMs: 0 }),
         failoverRun({ end: 'RUNNING' }),
         failoverRun({ tookTerm: false }),
       ]),
@@ -201,7 +205,13 @@ describe('report', () => {
     listed.push({ name, status, startedMs });
     executions.set(name, {
       found: { status, ...(end === undefined ? {} : { error: end }) },
-      events: history(startedMs, signedMs),
+      events: [
+        ...history(startedMs, signedMs),
+        // Watch needed 20 s to notice.
+        ...(signedMs === null
+          ? []
+          : [exited('Conclude', startedMs + signedMs, { downMs: signedMs + 20_000 })]),
+      ],
     });
   };
   beforeEach(async () => {
@@ -210,11 +220,10 @@ describe('report', () => {
 
   test('handles a validator that was never moved', async () => {
     expect(await batonText('report', 'hub-1')).toBe(0);
-    expect(text.split('\n').slice(2)).toEqual([
-      'hub-1: 0 executions, 0 of them drills',
-      '  no recovery',
-      '  the period before: 0 recoveries, median none',
-      '  a drill is overdue: never moved   next: baton drill --real --validator hub-1',
+    expect(text.split('\n').slice(1)).toEqual([
+      'hub-1: 0 executions',
+      '  Downtime: none recorded. Previous period: none recorded.',
+      '  A drill is overdue: it has never moved.   next: baton drill --real --validator hub-1',
       '',
     ]);
   });
@@ -230,12 +239,12 @@ describe('report', () => {
     });
     await records().addHistory(hub, { execution: 'hub-1.t2.old', atMs: nowMs - 4 * dayMs });
     expect(await batonText('report', 'hub-1', '--objective', '45')).toBe(0);
-    expect(text.split('\n').slice(2)).toEqual([
-      'hub-1: 3 executions, 1 of them drills (SUCCEEDED 2, Unfenceable 1)',
-      '  3 recoveries: median 50.0 s, longest 50.0 s, 1 of 3 within 45.0 s (33 %)',
-      '  ×█▂',
-      '  the period before: 1 recoveries, median 80.0 s: now faster',
-      '  1 moves have no details: Step Functions no longer has their history',
+    expect(text.split('\n').slice(1)).toEqual([
+      'hub-1: 3 executions, including 1 drill (2 SUCCEEDED, 1 Unfenceable)',
+      '  Downtime: 1 min 42 s in 2 outages (median 1 min 10 s, longest 1 min 10 s). Previous period: 1 min 40 s in 1 outage.',
+      '  ×█▄  (oldest first; × did not restore signing)',
+      '  Objective: 1 of 3 moves (33 %) had a new signature within 45 s of starting. Moves were faster than in the previous period.',
+      '  Not counted: 1 move whose history Step Functions no longer has.',
       '',
     ]);
     expect(await baton('report')).toBe(0);
@@ -258,6 +267,15 @@ describe('report', () => {
       runs: [{ kind: 'drill' }, { kind: 'failover' }, { kind: 'by-hand' }, { kind: 'failover' }],
     });
   });
+  test('starts where its period does, and mentions the retention only if that cuts it short', async () => {
+    await batonText('report', 'hub-1');
+    expect(text).toContain(`The last 30 days, since ${formatUtc(nowMs - 30 * dayMs)},`);
+    expect(text).not.toContain('keeps executions');
+    await batonText('report', 'hub-1', '--days', '60');
+    expect(text).toContain(
+      `for 90 days, so those before ${formatUtc(nowMs - 90 * dayMs)} are missing.`,
+    );
+  });
   test('reports what is missing from its data', async () => {
     expect(await baton('report', 'hub-1', '--days', '90')).toBe(0);
     expect(printedJson).toMatchObject({ knownSinceMs: nowMs - 90 * dayMs });
@@ -265,9 +283,9 @@ describe('report', () => {
       listed.push({ name: `hub-1.t${index + 1}.ab`, status: 'ABORTED', startedMs: nowMs });
     }
     expect(await batonText('report', 'hub-1')).toBe(0);
-    expect(text).toContain('300 executions, 0 of them drills (ABORTED 300)');
+    expect(text).toContain('300 executions (300 ABORTED)');
     expect(text).toContain(
-      '2 older executions were not read: ask for fewer days, or for one validator.',
+      'Not read: 2 older executions. Use a smaller --days, or name one validator.',
     );
   });
   test.each([

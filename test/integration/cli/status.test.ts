@@ -65,7 +65,9 @@ test('a terminal shows local time beside UTC', async () => {
   vi.stubEnv('TZ', 'Europe/Berlin');
   set({ terminal: true });
   await batonText('status', 'hub-30');
-  expect(text).toContain('No signature since 2023-11-14 22:11:20 UTC (23:11 CET), for 2 min.');
+  expect(text).toContain(
+    'No signature since 2023-11-14 22:11:20 UTC (23:11 CET). Downtime so far: 2 min.',
+  );
 });
 
 test('a validator whose configuration is gone is an error', async () => {

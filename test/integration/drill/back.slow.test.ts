@@ -6,7 +6,17 @@ import { checkBundle } from '../../../cli/bundle/format.ts';
 import { submitDecision } from '../../../cli/approve.ts';
 import { bundle } from '../../../cli/bundle/bundle.ts';
 import { failover } from '../../../cli/failover/failover.ts';
-import { validatorId } from '../../../core/safety/ids.ts';
+import { untilWatched } from '../../../cli/drill/ready.ts';
+import { explain } from '../../../cli/explain/explain.ts';
+import { history } from '../../../cli/history.ts';
+import { toConsoleDeps } from '../../../cli/local/web/deps.ts';
+import { report } from '../../../cli/report/report.ts';
+import { status } from '../../../cli/status/status.ts';
+import { formatDuration } from '../../../core/format.ts';
+import { renderDocument } from '../../../functions/console/page.ts';
+import { buildEndMessage } from '../../../functions/operators/announce-text.ts';
+import { readPage, type PageRequest } from '../../../functions/operators/console-read.ts';
+import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { scenarios } from '../../../cli/drill/scenarios.ts';
 import { startWorld } from '../../../cli/drill/world.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
@@ -17,12 +27,12 @@ const drill = validatorId.parse('drill');
 const until = (check: () => Promise<unknown>) =>
   vi.waitUntil(check, { timeout: 120_000, interval: 500 });
 
-test('a standby that cannot start gives the key back, and the bundle contains both proofs', async () => {
+test('a standby that cannot start gives the key back, every interface tells the same story, and the bundle contains both proofs', async () => {
   const scenario = {
     ...scenarios.switchover,
     timing: { ...scenarios.crash.timing, verifyDeadlineMs: 15_000 },
   };
-  const { chain, birch, getContext, dir } = await startWorld({
+  const { chain, cloud, birch, getContext, dir } = await startWorld({
     clock,
     chain: 'ticker',
     scenario,
@@ -37,6 +47,8 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
   const approver = getContext('approver');
   await until(() => chain.firstSignedAbove(0));
   await until(async () => (await requester.records.readReport(drill, birch.id))?.synced);
+  await cloud.startSchedules();
+  await untilWatched(requester);
   await chain.breakProcess(birch);
 
   const moving = failover(requester, drill, { kind: 'switchover', reason: 'Upgrade.', wait: true });
@@ -45,8 +57,15 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
     await submitDecision(approver, drill, { answer: 'approve', purpose: 'approval' });
   }
   const { lines, json } = await moving;
-  expect(lines.slice(0, 2)).toEqual([
+  const execution = executionName.parse(json['execution']);
+  const attempts = await requester.records.journal.readAttempts(drill);
+  const downMs = attempts.find((attempt) => attempt.execution === execution)?.end?.downMs ?? 0;
+  // It includes the time for which birch held the key.
+  expect(downMs).toBeGreaterThan(scenario.timing.verifyDeadlineMs - 5_000);
+  const downtime = `Downtime: ${formatDuration(downMs)}`;
+  expect(lines.slice(0, 3)).toEqual([
     'WentBack: birch got the key but was not seen signing in time. The key went back: amber signs for drill in term 3.',
+    `${downtime}.`,
     'Who may sign now: amber, in term 3.',
   ]);
   expect(
@@ -57,6 +76,37 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
       newNode: 'amber',
     }),
   ).toMatchObject({ doubleSigned: 0 });
+
+  const explained = await explain(requester, execution);
+  expect(explained.lines.filter((line) => / Verify /.test(line))).toEqual([
+    expect.stringContaining('FAILED: No signature'),
+    expect.stringContaining('amber signs'),
+  ]);
+  expect(explained.redLines).toContainEqual(expect.stringContaining('FAILED: No signature'));
+  const showPage = async (request: PageRequest): Promise<string> => {
+    const deps = toConsoleDeps(requester, cloud.deployment);
+    return renderDocument(await readPage(deps, request, new AbortController().signal), null);
+  };
+  const slack = buildEndMessage({
+    validator: drill,
+    execution: { name: execution, link: '' },
+    found: await requester.workflow.describe(execution),
+    events: await requester.workflow.history(execution),
+  });
+  const shown = {
+    explain: explained.lines.join('\n'),
+    history: (await history(requester, drill, { last: '5' })).lines.join('\n'),
+    report: (await report(requester, drill, { days: '1', objective: '45' })).lines.join('\n'),
+    status: (await status(requester, drill)).lines.join('\n'),
+    failoverPage: await showPage({ page: 'failover', execution }),
+    validatorPage: await showPage({ page: 'validator', validator: drill }),
+    slack: JSON.stringify(slack).replace('*Downtime*', 'Downtime:'),
+  };
+  for (const [name, text] of Object.entries(shown)) {
+    expect(new Set(text.match(/Downtime:(?: \d+ (?:min|s)\b)+/g)), name).toEqual(
+      new Set([downtime]),
+    );
+  }
 
   const out = join(dir, 'bundle.jsonl');
   await bundle(requester, String(json['execution']), { out, force: false });

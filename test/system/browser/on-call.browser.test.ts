@@ -47,7 +47,7 @@ test('crash: an operator and Watch both request a failover; a stranger responds,
   expect(await at.type('approver', approve)).toContain('Approved; your answer is counted.');
   expect(await at.type('second', approve)).toContain('it is approved already');
   expect(await at.agreeOnBirch(2)).toMatch(
-    /SUCCEEDED.*Asked by watch.*Answered by alex\..*Without a signature/s,
+    /SUCCEEDED.*Requested by watch.*Decided by alex\..*Downtime: /s,
   );
   expect(
     at.world.cloud.states.executions().filter(({ name }) => name.startsWith('drill.t1.')),
@@ -66,7 +66,7 @@ test("attested: Watch detects the failure while an operator's request is pending
   await at.world.amber.sandbox.powerOff();
   expect(await at.type('requester', attest, attesting())).toContain('ApproverNotAllowed');
   expect(await at.type('second', attest, attesting())).toContain('Attested');
-  expect(await at.agreeOnBirch(2)).toContain('Answered by alex, sam.');
+  expect(await at.agreeOnBirch(2)).toContain('Decided by alex, sam.');
   expect(await request).toContain('Who may sign now: birch, in term 2.');
   await at.until('next: baton readmit drill amber');
 });

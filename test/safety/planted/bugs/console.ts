@@ -20,8 +20,8 @@ export const consoleBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/view/steps.ts',
-        "startedMs: event.atMs, sentence: ''",
-        'startedMs: event.atMs, sentence: JSON.stringify(event)',
+        "sentence: '',\n        output: undefined",
+        'sentence: JSON.stringify(event),\n        output: undefined',
       ),
     ],
     catchers: [test('functions/operators/console.test.ts')],
