@@ -1,3 +1,4 @@
+import { requestLabels, requestParts, type RequestText } from '../approvals/request-text.ts';
 import { noProofPrefix, type ClientInfo } from '../guard/client.ts';
 import { formatDistress, unitDead, type DistressCode } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
@@ -44,6 +45,15 @@ export const parseAttestedNode = ({
   const beforeId = sentence.slice(0, Math.max(0, sentence.indexOf(` (${node})`)));
   const name = /[a-z0-9-]+$/.exec(beforeId)?.[0];
   return name === undefined ? [node] : [name, node];
+};
+
+/** The parts of a request's text, or null if an earlier release wrote it as one paragraph. */
+export const parseRequestText = (sentence: string): RequestText | null => {
+  const [, ...optional] = requestParts;
+  const rest = optional.map((part) => `(?: ${requestLabels[part]}: (?<${part}>.*?))?`).join('');
+  const pattern = new RegExp(`^${requestLabels.effect}: (?<effect>.*?)${rest}$`, 's');
+  const { effect, ...parts } = pattern.exec(sentence)?.groups ?? {};
+  return effect === undefined ? null : { effect, ...parts };
 };
 
 /** The code of the refusal or error that ended an attempt. Older items have it only in `what`. */

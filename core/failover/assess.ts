@@ -10,7 +10,7 @@ import { needsOwnFence } from './holder-term.ts';
 import { isUnproven, planRestart, planResumption, type Restart } from './interrupted.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
 import { describeSharing } from './neighbours.ts';
-import type { Plan, NamedNode } from './plan.ts';
+import { needsProof, type Plan, type NamedNode } from './plan.ts';
 import {
   refuse,
   waiveIf,
@@ -198,8 +198,13 @@ export const assessRequest = (input: AssessInput): Assessment => {
   }
   const fencesHolder = candidate === lease.holder && !lower && needsOwnFence(input, lease);
   const { neighbours = [] } = input;
-  const isProven = resumes?.keepsTerm === true && lease.phase === 'FENCED';
-  const mayCutPower = (candidate !== lease.holder || fencesHolder) && !isProven;
+  const mayCutPower = needsProof({
+    holder: lease.holder,
+    candidate: candidate as NodeId,
+    phase: lease.phase,
+    resumes,
+    ...(fencesHolder && { fencesHolder }),
+  });
   const lastResort = candidate !== lease.holder && input.drains?.[candidate ?? ''] !== undefined;
   const plan: Plan = {
     validator: config.id,

@@ -55,3 +55,10 @@ export type Plan = z.infer<typeof plan>;
 
 export const namedNode = z.strictObject({ id: nodeId, name: z.string().overwrite(toOneLine) });
 export type NamedNode = z.infer<typeof namedNode>;
+
+/** False if the holder only gets a new term, or if an earlier execution has already fenced it. */
+export const needsProof = (
+  move: Pick<Plan, 'holder' | 'candidate' | 'fencesHolder' | 'resumes' | 'phase'>,
+): boolean =>
+  (move.candidate !== move.holder || move.fencesHolder === true) &&
+  !(move.resumes?.keepsTerm === true && move.phase === 'FENCED');

@@ -18,10 +18,9 @@ const relapseDelayMs = 2 * 60_000;
 const describeFailing = ({ details, vantages }: ProbeState): Condition => {
   const isConfirmed = Object.values(vantages).filter(Boolean).length >= 2;
   const caveat = isConfirmed ? '' : ', once a second vantage had agreed';
-  const evidence = details.replace(/^Failing: /, '');
   return {
     severity: 'critical',
-    message: `It has stopped signing: ${evidence}\nBaton only watches this validator. With a standby, it would have started a failover${caveat}.`,
+    message: `The validator has stopped signing. ${details}\nBaton only watches this validator. With a standby, it would have started a failover${caveat}.`,
     action:
       'Check the node and its signer now. Start no second node while this one may still sign.',
   };

@@ -20,7 +20,7 @@ const waiting = (options: Partial<ApprovalRecord> = {}): ApprovalRecord =>
   makeApproval({
     expiresAtMs: nowMs + 900_000,
     token: 'task-token',
-    sentence: 'Fence amber, then let birch sign for hub-1. Reason: it <died>.',
+    sentence: 'What will happen: Baton stops amber. Power cut: None. What happened: It <died>.',
     ...options,
   });
 const link = 'https://console.example.com/one';
@@ -30,16 +30,18 @@ const section = (text: string) => ({
   text: { type: 'mrkdwn', text, verbatim: true },
 });
 const plain = (text: string) => ({ type: 'plain_text', text, emoji: false });
-const planSection = {
-  type: 'section',
-  text: plain('Fence amber, then let birch sign for hub-1. Reason: it &lt;died&gt;.'),
-};
+const planSections = [
+  section('*What happened:* It &lt;died&gt;.'),
+  section('*What will happen:* Baton stops amber.'),
+  section('*Power cut:* None.'),
+];
+const attestationRisk = section(`*Risk:* ${falseAttestationWarning}`);
 const footer = {
   type: 'context',
   elements: [
     {
       type: 'mrkdwn',
-      text: 'Asked by robin · plan `ffffffffffff` · <https://console.example.com/one|one>',
+      text: 'Requested by robin · plan `ffffffffffff` · <https://console.example.com/one|one>',
       verbatim: true,
     },
   ],
@@ -48,7 +50,7 @@ const value = `${'a'.repeat(32)}.${'f'.repeat(64)}`;
 const confirmDialog = (action: string) => ({
   title: plain(`${action} hub-1?`),
   text: plain(
-    'Plan ffffffffffff. Fence amber, then let birch sign for hub-1. Reason: it &lt;died&gt;.',
+    'Plan ffffffffffff. What will happen: Baton stops amber. Power cut: None. What happened: It &lt;died&gt;.',
   ),
   confirm: plain(action),
   deny: plain('Cancel'),
@@ -75,34 +77,31 @@ const buttons = {
     denial,
   ],
 };
-const happens = section(
-  '*What will happen* Baton fences the current holder. Once it has proof that the holder cannot sign, the other node gets the key and signs in a ' +
-    'new term. In between nobody signs.',
+const evidence = section(
+  '*Accepted proofs:* stopped (an SSM command stops it), attested (an operator confirms it)',
 );
-const evidence = section('*Accepted evidence* stopped (stopped by command), attested (a person)');
-const risk = section(
-  '*What can go wrong* The validator stays down until Baton has one of these proofs. Without proof, no key is released. ' +
-    'First make sure that no other machine has this key.',
+const caution = section(
+  '*Before you decide:* Make sure that no machine outside Baton has this key. ' +
+    'Another node gets the key only after Baton has proof that the holder has stopped. Until then the validator does not sign.',
 );
-const time = section(`*Until* ${until}, in about 15 min`);
+const time = section(`*Deadline:* ${until}, in about 15 min`);
 const commandsSection = section(
-  'Or type `baton approve hub-1 --plan ffffffffffff`, or `baton deny hub-1`.',
+  '*From a terminal:* `baton approve hub-1 --plan ffffffffffff` or `baton deny hub-1`',
 );
 const accepts = ['stopped', 'attested'] as const;
 
 describe('the message for a pending request', () => {
-  test('has the effect, the risk, the time left, and both ways to decide', () => {
+  test('has the cause, the effect and the deadline above the buttons, and details below', () => {
     const message = buildSlackMessage(waiting({ accepts: [...accepts] }), at());
     expect(message).toEqual({
       text: 'Approve or deny: hub-1',
       blocks: [
         { type: 'header', text: plain('Approve or deny: hub-1') },
-        planSection,
-        happens,
-        evidence,
-        risk,
+        ...planSections,
         time,
         buttons,
+        caution,
+        evidence,
         commandsSection,
         footer,
       ],
@@ -114,22 +113,20 @@ describe('the message for a pending request', () => {
       buildSlackMessage(
         waiting({ quorum: 2, decisions, accepts: [...accepts] }),
         at(),
-      ).blocks.slice(2),
+      ).blocks.slice(4),
     ).toEqual([
-      happens,
-      evidence,
-      risk,
       time,
       buttons,
+      caution,
+      evidence,
       commandsSection,
       section(`1 of 2 have approved\nApproved by alex, ${then}`),
       footer,
     ]);
-    expect(buildSlackMessage(waiting({ quorum: 2 }), at()).blocks.slice(2)).toEqual([
-      happens,
-      risk,
+    expect(buildSlackMessage(waiting({ quorum: 2 }), at()).blocks.slice(4)).toEqual([
       time,
       buttons,
+      caution,
       commandsSection,
       section('0 of 2 have approved'),
       footer,
@@ -139,7 +136,7 @@ describe('the message for a pending request', () => {
     expect(
       JSON.stringify(buildSlackMessage(waiting({ accepts: [...evidenceKinds] }), at())),
     ).toContain(
-      'relinquished (the guard gave up its term), stopped (stopped by command), powered-off (power cut), lapsed (lease ran out), attested (a person)',
+      'relinquished (the guard reports that it stopped), stopped (an SSM command stops it), powered-off (its power is off), lapsed (its lease has run out), attested (an operator confirms it)',
     );
   });
   test.each([
@@ -151,7 +148,7 @@ describe('the message for a pending request', () => {
   ])('%i ms before the deadline, it expires %s', (leftMs, expected) => {
     expect(
       buildSlackMessage(waiting(), at({ nowMs: nowMs + 900_000 - leftMs })).blocks,
-    ).toContainEqual(section(`*Until* ${until}, ${expected}`));
+    ).toContainEqual(section(`*Deadline:* ${until}, ${expected}`));
   });
   test('requests an attestation through a dialog', () => {
     expect(
@@ -163,13 +160,8 @@ describe('the message for a pending request', () => {
       text: 'Attestation needed: hub-1',
       blocks: [
         { type: 'header', text: plain('Attestation needed: hub-1') },
-        planSection,
-        section(
-          '*What will happen* Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
-        ),
-        section(
-          `*What can go wrong* ${falseAttestationWarning} Attest only what you did and checked yourself.`,
-        ),
+        ...planSections,
+        attestationRisk,
         time,
         {
           type: 'actions',
@@ -184,16 +176,33 @@ describe('the message for a pending request', () => {
             denial,
           ],
         },
-        section('Or type `baton attest hub-1`, or `baton deny hub-1 --attestation`.'),
+        section('*Before you decide:* Attest only what you did and checked yourself.'),
+        section('*From a terminal:* `baton attest hub-1` or `baton deny hub-1 --attestation`'),
         section('0 of 2 have attested'),
         footer,
       ],
     });
   });
+  test('repeats a long line in full below the buttons', () => {
+    const cause = 'word '.repeat(200).trim();
+    const sentence = `What will happen: Baton stops amber. What happened: ${cause}`;
+    const { blocks } = buildSlackMessage(waiting({ sentence }), at());
+    expect(JSON.stringify(blocks[1])).toMatch(/\*What happened:\* (word )+word… \(more below\)"/);
+    expect(blocks.slice(4, 6)).toMatchObject([
+      { type: 'actions' },
+      section(`*What happened, in full:* ${cause}`),
+    ]);
+  });
+  test('lets no reason pose as a label', () => {
+    const sentence = 'What will happen: Baton stops amber. What happened: *Power cut:* None.';
+    expect(buildSlackMessage(waiting({ sentence }), at()).blocks[1]).toEqual(
+      section('*What happened:* ∗Power cut:∗ None.'),
+    );
+  });
   test('shows the requester as plain text', () => {
     expect(
       JSON.stringify(buildSlackMessage(waiting({ requester: 'arn/<!channel>' }), at())),
-    ).toContain('Asked by &lt;!channel&gt; · plan');
+    ).toContain('Requested by &lt;!channel&gt; · plan');
   });
 });
 
@@ -231,14 +240,20 @@ describe('a closed request has no buttons', () => {
       [section(`Denied by sam, ${then}`)],
       {},
     ],
-    ['Replaced by a newer question', { state: 'expired' }, [], {}],
+    ['Replaced by a newer request', { state: 'expired' }, [], {}],
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], {}],
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], { over: true }],
     ['Withdrawn', { quorum: 2 }, [], { over: true }],
   ])('%s', (header, options, lines, shown) => {
     expect(buildSlackMessage(waiting({ ...options, accepts: ['stopped'] }), at(shown))).toEqual({
       text: `${header}: hub-1`,
-      blocks: [{ type: 'header', text: plain(`${header}: hub-1`) }, planSection, ...lines, footer],
+      blocks: [
+        { type: 'header', text: plain(`${header}: hub-1`) },
+        ...planSections,
+        ...(options.purpose === 'attestation' ? [attestationRisk] : []),
+        ...lines,
+        footer,
+      ],
     });
   });
   test.each<[boolean, Partial<ApprovalRecord>, Partial<MessageContext>]>([

@@ -16,6 +16,8 @@ import {
 } from '../approvals/decision.ts';
 import { pluralize } from '../format.ts';
 import { describeMissingApprovals } from '../approvals/missing.ts';
+import { listRequestLines, type RequestLine } from '../approvals/request-lines.ts';
+import { requestLabels } from '../approvals/request-text.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import {
   getPrincipalName,
@@ -26,7 +28,6 @@ import {
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { toOneLine } from '../safety/text.ts';
 import { formatUtc } from '../safety/time.ts';
-import { falseAttestationWarning } from '../watch/still-signing.ts';
 import { approveAction, attestAction, encodeButtonValue, denyAction } from './request.ts';
 
 /**
@@ -34,7 +35,13 @@ import { approveAction, attestAction, encodeButtonValue, denyAction } from './re
  * every state, so editing the message cannot lose anything.
  */
 
-const maxTextLength = 3_000;
+/** A section takes 3,000 characters, including its label. */
+const maxLineLength = 2_900;
+/** The characters that fit above the deadline and the buttons on a phone's first screen. */
+const summaryLength = 520;
+/** A line also needs room for its label, and leaves part of its last row empty. */
+const lineOverhead = 40;
+const continued = '… (more below)';
 const maxHeaderLength = 150;
 const maxConfirmLength = 300;
 /** A quorum is at most ten, plus one denial. */
@@ -66,31 +73,21 @@ const withLocalTimes = (text: string): string =>
   text.replaceAll(utcTimestampPattern, (utc) => `${utc} (${formatSlackDate(Date.parse(utc))})`);
 
 const evidenceLabels = {
-  relinquished: 'the guard gave up its term',
-  stopped: 'stopped by command',
-  'powered-off': 'power cut',
-  lapsed: 'lease ran out',
-  attested: 'a person',
+  relinquished: 'the guard reports that it stopped',
+  stopped: 'an SSM command stops it',
+  'powered-off': 'its power is off',
+  lapsed: 'its lease has run out',
+  attested: 'an operator confirms it',
 };
 const formatEvidence = (accepts: readonly EvidenceKind[]): string =>
   accepts.map((kind) => `${kind} (${evidenceLabels[kind]})`).join(', ');
 
-const effects = {
+const cautions = {
   approval:
-    'Baton fences the current holder. Once it has proof that the holder cannot sign, the other node gets the key and signs in a new term. ' +
-    'In between nobody signs.',
-  attestation:
-    'Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
-};
-const batchEffect =
-  'Baton makes every move of this list, and no other, without asking again. For each one it fences the holder, ' +
-  'and gives the key to the listed node once it has proof that the holder cannot sign. In between that validator does not sign.';
-const batchRisk =
-  'A validator stays down until Baton has a proof that its policy accepts. Without proof, its key is not released. First make sure that no other machine has these keys.';
-const risks = {
-  approval:
-    'The validator stays down until Baton has one of these proofs. Without proof, no key is released. First make sure that no other machine has this key.',
-  attestation: `${falseAttestationWarning} Attest only what you did and checked yourself.`,
+    'Make sure that no machine outside Baton has this key. Another node gets the key only after Baton has proof that the holder has stopped. Until then the validator does not sign.',
+  attestation: 'Attest only what you did and checked yourself.',
+  batch:
+    'Make sure that no machine outside Baton has these keys. Baton makes the listed moves and no others. Each validator stops signing until Baton has proof that its holder has stopped.',
 };
 
 /** No formatting or emoji, so that a reason cannot pose as anything else. */
@@ -118,8 +115,8 @@ export interface SlackMessage {
 }
 
 const labels = {
-  approval: { yes: 'Approved', asked: 'Approve or deny', have: 'approved' },
-  attestation: { yes: 'Attested', asked: 'Attestation needed', have: 'attested' },
+  approval: { yes: 'Approved', pending: 'Approve or deny', have: 'approved' },
+  attestation: { yes: 'Attested', pending: 'Attestation needed', have: 'attested' },
 };
 
 const formatDecision =
@@ -187,10 +184,10 @@ const formatHeader = (record: DisplayRecord, context: MessageContext): string =>
   if (isWithdrawn(record)) return `Withdrawn: ${formatSubject(record)}`;
   const isLate = context.nowMs >= record.expiresAtMs;
   const label = labels[record.purpose];
-  const inTime = context.over === true ? 'Withdrawn' : label.asked;
+  const inTime = context.over === true ? 'Withdrawn' : label.pending;
   const headers = {
     pending: isLate ? 'Expired' : inTime,
-    expired: 'Replaced by a newer question',
+    expired: 'Replaced by a newer request',
     approved: label.yes,
     denied: 'Denied',
   };
@@ -201,21 +198,61 @@ const minuteMs = 60_000;
 const formatTimeLeft = (leftMs: number): string =>
   leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
-const buildPendingBlocks = (record: DisplayRecord, { nowMs }: MessageContext): KnownBlock[] => [
-  section(`*What will happen* ${record.batch ? batchEffect : effects[record.purpose]}`),
-  // The validators of a list may accept different evidence.
-  ...(record.purpose === 'approval' && record.accepts && !record.batch
-    ? [section(`*Accepted evidence* ${formatEvidence(record.accepts)}`)]
-    : []),
-  section(`*What can go wrong* ${record.batch ? batchRisk : risks[record.purpose]}`),
-  section(
-    `*Until* ${formatSlackDate(record.expiresAtMs)}, ${formatTimeLeft(record.expiresAtMs - nowMs)}`,
-  ),
-  buildButtons(record),
-  section(
-    `Or type \`${getDecisionCommands(record).yes}\`, or \`${getDecisionCommands(record).no}\`.`,
-  ),
-];
+/** An asterisk in untrusted text could make it look like a label, so a lookalike replaces it. */
+const buildLine = ({ label, text }: RequestLine): SectionBlock =>
+  section(`*${label}:* ${escapeSlackText(text, maxLineLength).replaceAll('*', '∗')}`);
+
+export const buildRequestBlocks = (record: DisplayRecord): SectionBlock[] =>
+  listRequestLines(record).map(buildLine);
+
+/**
+ * Shares the space above the buttons among the lines. Short lines stay whole, and the long ones get
+ * equal parts of the rest.
+ */
+const getSummaryLineLength = (lines: readonly RequestLine[]): number => {
+  const lengths = lines.map(({ text }) => text.length).toSorted((a, b) => a - b);
+  let spaceLeft = summaryLength - lines.length * lineOverhead;
+  for (const [index, length] of lengths.entries()) {
+    const share = Math.floor(spaceLeft / (lengths.length - index));
+    if (length > share) return share;
+    spaceLeft -= length;
+  }
+  return Infinity;
+};
+
+/** The buttons come early. A line that is shortened above them is repeated in full below them. */
+const buildPendingBlocks = (record: DisplayRecord, context: MessageContext): KnownBlock[] => {
+  const { expiresAtMs, purpose, accepts, batch } = record;
+  const lines = listRequestLines(record);
+  // Who must approve is shown with the decisions.
+  const summary = lines.filter(({ label }) => label !== requestLabels.approvers);
+  const maxLength = getSummaryLineLength(summary);
+  const isLong = ({ text }: RequestLine): boolean => text.length > maxLength;
+  const shorten = ({ label, text }: RequestLine): RequestLine => ({
+    label,
+    text: `${text.slice(0, maxLength - continued.length).replace(/(?<=\S) \S{0,30}$/, '')}${continued}`,
+  });
+  const commands = getDecisionCommands(record);
+  return [
+    ...summary.map((line) => buildLine(isLong(line) ? shorten(line) : line)),
+    section(
+      `*Deadline:* ${formatSlackDate(expiresAtMs)}, ${formatTimeLeft(expiresAtMs - context.nowMs)}`,
+    ),
+    buildButtons(record),
+    ...summary
+      .filter(isLong)
+      .map(({ label, text }) => buildLine({ label: `${label}, in full`, text })),
+    ...(context.status
+      ? [section(`*Status:* ${withLocalTimes(escapeSlackText(context.status, 1_000))}`)]
+      : []),
+    section(`*Before you decide:* ${cautions[batch ? 'batch' : purpose]}`),
+    // The validators of a list may accept different evidence.
+    ...(purpose === 'approval' && accepts && !batch
+      ? [section(`*Accepted proofs:* ${formatEvidence(accepts)}`)]
+      : []),
+    section(`*From a terminal:* \`${commands.yes}\` or \`${commands.no}\``),
+  ];
+};
 
 /** True while a decision could still count. */
 export const isOpen = (
@@ -240,16 +277,12 @@ export const buildSlackMessage = (record: DisplayRecord, context: MessageContext
     ...(isWithdrawn(record) ? [`${withdrawalReasons[record.purpose]}.`] : []),
     ...record.decisions.slice(-maxDecisionsShown).map(formatDecision(record)),
   ];
-  const requestedBy = `Asked by ${escapeSlackText(getPrincipalName(record.requester), 100)}`;
+  const requestedBy = `Requested by ${escapeSlackText(getPrincipalName(record.requester), 100)}`;
   return {
     text: escapeSlackText(header, maxHeaderLength),
     blocks: [
       { type: 'header', text: plainText(header, maxHeaderLength) },
-      ...(open && context.status
-        ? [section(withLocalTimes(escapeSlackText(context.status, 1_000)))]
-        : []),
-      { type: 'section', text: plainText(record.sentence, maxTextLength) },
-      ...(open ? buildPendingBlocks(record, context) : []),
+      ...(open ? buildPendingBlocks(record, context) : buildRequestBlocks(record)),
       ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
       {
         type: 'context',

@@ -17,9 +17,11 @@ const makeMixedBatch = () =>
   });
 
 test('names every move, grouped by source and target, and who must approve', () => {
-  expect(describeBatch(makeMixedBatch(), { maxLength: 2_000 })).toBe(
-    'One approval for a list of 3 moves, to drain amber. From amber to birch: hub-2, hub-3. From amber to cedar: hub-1. ' +
-      'It needs 1 of role/approver; and 2 of user/a, user/b. Why: Kernel update.',
+  expect(describeBatch(makeMixedBatch())).toBe(
+    'What will happen: Baton moves 3 validators with this one approval. ' +
+      "Power cut: Baton may power off amber if a stop is not confirmed and that validator's policy allows it. " +
+      'Moves: From amber to birch: hub-2, hub-3. From amber to cedar: hub-1. ' +
+      'Approvals needed: 1 of role/approver; and 2 of user/a, user/b. What happened: robin requested a drain of amber: Kernel update.',
   );
 });
 
@@ -36,24 +38,24 @@ test('a list that does not fit says how many moves are missing, and how to read 
     proposeMove({ ...config, id: `hub-${index}` as ValidatorId }),
   );
   const batch = makeBatch({ moves, reason: 'r'.repeat(1_000) });
-  const text = describeBatch(batch, { maxLength: 2_000, warning: 'It cuts the power.' });
+  const text = describeBatch(batch, { powerCut: 'It cuts the power.' });
   const shown = text.match(/hub-\d+[,.]/g)?.length ?? 0;
   expect(shown).toBeGreaterThan(100);
   expect(text).toContain(
-    `Not shown: ${1_000 - shown} moves. Read the whole list first: baton approve hub-0 --show. It cuts the power. Why: rrr`,
+    `Not shown: ${1_000 - shown} moves. Read the whole list first: baton approve hub-0 --show. What happened: robin requested a drain of amber: rrr`,
   );
-  expect(text).toMatch(/^One approval for a list of 1000 moves.*r…$/);
+  expect(text).toMatch(/^What will happen: Baton moves 1000 validators.*It cuts the power.*r…$/);
 });
 
 test('Slack calls it a list in the header and the confirmation, and says who is missing', () => {
   const batch = makeMixedBatch();
-  const record = makeBatchApproval(batch, { sentence: describeBatch(batch, { maxLength: 2_000 }) });
+  const record = makeBatchApproval(batch, { sentence: describeBatch(batch) });
   const { text, blocks } = buildSlackMessage(record, { nowMs: 0, link: 'link' });
   expect(text).toBe('Approve or deny: a list of 3 moves');
   for (const part of [
     'Approve a list of 3 moves?',
-    record.sentence,
-    'Baton makes every move of this list, and no other',
+    '*Moves:* From amber to birch: hub-2, hub-3. From amber to cedar: hub-1.',
+    'Baton makes the listed moves and no others',
     'Still needed: 1 of role/approver; and 2 of user/a, user/b.',
   ]) {
     expect(JSON.stringify(blocks)).toContain(part);

@@ -1,9 +1,11 @@
 import { describePolicies } from '../approvals/missing.ts';
-import { pluralize } from '../format.ts';
+import { joinRequestText, maxRequestLength } from '../approvals/request-text.ts';
+import { endWithPeriod, pluralize } from '../format.ts';
 import { nodeName } from '../config/config.ts';
 import { truncateText } from '../failover/attempts.ts';
 import type { Batch } from '../failover/batch.ts';
-import type { ValidatorId } from '../safety/ids.ts';
+import { getPrincipalName } from '../safety/approval.ts';
+import type { NodeId, ValidatorId } from '../safety/ids.ts';
 
 /** A list of moves as approvers read it. */
 
@@ -28,17 +30,47 @@ export const formatMoveGroup = ({ from, to, validators }: MoveGroup): string =>
 
 const maxMachinesShown = 3;
 
-/** The first words of every request, so that even a shortened one cannot pass for a single move. */
+const formatMachines = (batch: Batch, machines: readonly NodeId[]): string => {
+  const names = machines.slice(0, maxMachinesShown).map((id) => nodeName(batch, id));
+  const others = machines.length - names.length;
+  return `${names.join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+};
+
 export const summarizeBatch = (batch: Batch): string => {
-  const names = batch.machines.slice(0, maxMachinesShown).map((id) => nodeName(batch, id));
-  const others = batch.machines.length - names.length;
-  const machines = `${names.join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+  const machines = formatMachines(batch, batch.machines);
   const purposes = {
     drain: `to drain ${machines}`,
     return: 'back to the preferred nodes',
     'lost-machine': `because ${machines} failed`,
   };
   return `One approval for a list of ${pluralize(batch.moves.length, 'move')}, ${purposes[batch.kind]}.`;
+};
+
+const maxDetailLength = 300;
+
+const describeCause = (batch: Batch): string => {
+  const machines = formatMachines(batch, batch.machines);
+  const requester = getPrincipalName(batch.requester);
+  const reason = endWithPeriod(truncateText(batch.reason, maxDetailLength));
+  return {
+    drain: `${requester} requested a drain of ${machines}: ${reason}`,
+    return: `${requester} requested a return to the preferred nodes: ${reason}`,
+    'lost-machine': reason,
+  }[batch.kind];
+};
+
+/** The first words of every request, so that even a shortened one cannot pass for a single move. */
+const describeEffect = ({ kind, moves }: Batch): string => {
+  const validators = pluralize(moves.length, 'validator');
+  return kind === 'lost-machine'
+    ? `Baton moves ${validators}, each only if it is down.`
+    : `Baton moves ${validators} with this one approval.`;
+};
+
+/** Each listed validator has a policy of its own, which the list does not hold. */
+const describePlannedCut = (batch: Batch): string => {
+  const holders = [...new Set(batch.moves.map(({ from }) => from))];
+  return `Baton may power off ${formatMachines(batch, holders)} if a stop is not confirmed and that validator's policy allows it.`;
 };
 
 /** Formats as many moves as fit, and otherwise says how to print them all. */
@@ -56,30 +88,32 @@ const formatMoves = (batch: Batch, maxLength: number, validator: string | undefi
   return format(count);
 };
 
-const maxDetailLength = 300;
-
 /**
  * The text of the request, which the notice, Slack, `baton status` and every release's
  * `baton approve` show.
- * @param options.warning what else the approval allows. It is never shortened in favour of moves.
- * @param options.validator the one whose execution asks. By default the lead.
+ * @param options.powerCut what is known about a power cut, in place of the general warning.
+ * @param options.sharing the neighbours that the approval allows a cut to stop. Neither is ever
+ * shortened in favour of moves.
+ * @param options.validator the one whose execution requests the approval. By default the lead.
  */
 export const describeBatch = (
   batch: Batch,
   options: {
-    readonly maxLength: number;
-    readonly warning?: string | undefined;
+    readonly powerCut?: string | undefined;
+    readonly sharing?: string | undefined;
     readonly validator?: ValidatorId;
-  },
+  } = {},
 ): string => {
-  const { maxLength, warning, validator = batch.moves[0]?.validator } = options;
-  const summary = summarizeBatch(batch);
+  const { powerCut = describePlannedCut(batch), sharing } = options;
+  const { validator = batch.moves[0]?.validator } = options;
   const policies = truncateText(describePolicies(batch.policies), maxDetailLength);
-  const details = [
-    ...(warning === undefined ? [] : [warning]),
-    ...(batch.policies.length > 1 ? [`It needs ${policies}.`] : []),
-    `Why: ${truncateText(batch.reason, maxDetailLength)}`,
-  ].join(' ');
-  const moves = formatMoves(batch, maxLength - summary.length - details.length - 2, validator);
-  return `${summary} ${moves} ${details}`.slice(0, maxLength);
+  const parts = {
+    cause: describeCause(batch),
+    effect: describeEffect(batch),
+    powerCut: sharing === undefined ? powerCut : `${powerCut} ${sharing}`,
+    approvers: batch.policies.length > 1 ? `${policies}.` : undefined,
+  };
+  const spaceLeft = maxRequestLength - joinRequestText({ ...parts, moves: '.' }).length;
+  const moves = formatMoves(batch, spaceLeft, validator);
+  return joinRequestText({ ...parts, moves }).slice(0, maxRequestLength);
 };

@@ -2,6 +2,7 @@ import type { Notice } from '../approvals/notice.ts';
 import { findMember, isAffected, type Incident, type Member } from '../failover/incident.ts';
 import type { Concern } from './findings.ts';
 import { formatList } from '../format.ts';
+import { describeNeighbours } from './request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { ValidatorStatus } from './status.ts';
 
@@ -65,5 +66,7 @@ export const listCoveredConcerns = (
 };
 
 /** @param unlisted the validators that sign on the machine, and that the list does not move. */
-export const describePowerOff = (unlisted: readonly string[]): string =>
-  `Baton will power the machine off, even if a validator still signs there.${unlisted.length === 0 ? '' : ` That also stops ${formatList(unlisted)}.`} Each validator moves only if it is down.`;
+export const describePowerOff = (machine: string, unlisted: readonly string[]): string => {
+  const cut = `Baton powers off ${machine}, even if a validator still signs there.`;
+  return unlisted.length === 0 ? cut : `${cut} ${describeNeighbours(unlisted)}`;
+};

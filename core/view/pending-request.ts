@@ -1,19 +1,30 @@
 import { getDecisionCommands } from '../approvals/decision.ts';
+import {
+  formatRequestLine,
+  listRequestLines,
+  type RequestLine,
+} from '../approvals/request-lines.ts';
 import { getPrincipalName, type WaitingRecord } from '../safety/approval.ts';
+import { formatUtc } from '../safety/time.ts';
 import { formatDeadline } from './signing-status.ts';
-import { endWithPeriod, replaceIdsWithNames } from '../format.ts';
+import { endWithPeriod, formatDuration, replaceIdsWithNames } from '../format.ts';
 import type { Named } from './format.ts';
 
 /** A request that waits for operators, with its deadline and the commands that decide it. */
 export interface PendingRequest {
   readonly purpose: WaitingRecord['purpose'];
   readonly execution: string;
+  /** What happened, what will happen, the deadline and who requested it, each for a line of its own. */
+  readonly lines: readonly RequestLine[];
+  /** The same without the deadline, where only one line fits. */
   readonly sentence: string;
   readonly expiresAtMs: number;
   readonly deadline: string;
   readonly command: string;
   readonly deny: string;
 }
+
+const agreed = { approval: 'Approved', attestation: 'Attested' } as const;
 
 export const describePendingRequest = (
   named: Named,
@@ -22,20 +33,26 @@ export const describePendingRequest = (
 ): PendingRequest => {
   const { purpose, execution, expiresAtMs, decisions, quorum } = record;
   const { yes, no } = getDecisionCommands(record);
-  const parts = [
+  const request = listRequestLines(record).map(({ label, text }) => ({
+    label,
     // An attester must find the machine, so its id is kept.
-    endWithPeriod(
-      purpose === 'approval'
-        ? `Approve? ${replaceIdsWithNames(named, record.sentence)}`
-        : record.sentence,
-    ),
-    `Asked by ${getPrincipalName(record.requester)}.`,
-    ...(quorum > 1 ? [`${decisions.length} of ${quorum} have agreed.`] : []),
+    text: endWithPeriod(purpose === 'approval' ? replaceIdsWithNames(named, text) : text),
+  }));
+  const deadline = {
+    label: 'Deadline',
+    text: `${formatUtc(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`,
+  };
+  const details = [
+    { label: 'Requested by', text: `${getPrincipalName(record.requester)}.` },
+    ...(quorum > 1
+      ? [{ label: `${agreed[purpose]} so far`, text: `${decisions.length} of ${quorum}.` }]
+      : []),
   ];
   return {
     purpose,
     execution,
-    sentence: parts.join(' '),
+    lines: [...request, deadline, ...details],
+    sentence: [...request, ...details].map(formatRequestLine).join(' '),
     expiresAtMs,
     deadline: formatDeadline(expiresAtMs, nowMs),
     command: yes,

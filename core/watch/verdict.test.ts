@@ -71,13 +71,9 @@ describe('computeVerdict', () => {
   test.each<[string, VerdictState, string]>([
     ['', 'healthy', 'No probe yet.'],
     ['hh', 'healthy', 'The chain has halted.'],
-    ['ff ff ff ff', 'suspect', 'Failing: 4 of the last 4 probes saw no signature (3 of 4 needed).'],
-    [
-      'ss ss ff ff ff',
-      'suspect',
-      'Failing: 3 of the last 4 probes saw no signature (3 of 4 needed).',
-    ],
-    ['ff ff ff', 'suspect', 'Failing: 3 of the last 3 probes saw no signature (3 of 4 needed).'],
+    ['ff ff ff ff', 'suspect', 'The last 4 probes found no signature.'],
+    ['ss ss ff ff ff', 'suspect', '3 of the last 4 probes found no signature.'],
+    ['ff ff ff', 'suspect', 'The last 3 probes found no signature.'],
     [
       'ff uu',
       'suspect',
@@ -87,12 +83,12 @@ describe('computeVerdict', () => {
     [
       'ss ff ff ss ss',
       'suspect',
-      'Suspect: 2 of the last 4 probes saw no signature. Healthy needs 3 good probes in a row, and it has 2.',
+      '2 of the last 4 probes found no signature. The validator counts as healthy after 3 good probes in a row, and has had 2.',
     ],
     [
       'ff ss ss',
       'healthy',
-      'Suspect: 1 of the last 3 probes saw no signature. Healthy needs 3 good probes in a row, and it has 2.',
+      '1 of the last 3 probes found no signature. The validator counts as healthy after 3 good probes in a row, and has had 2.',
     ],
   ])('%s after %s has the message: %s', (text, before, expected) => {
     expect(computeVerdict(rounds(text), rule, before).sentence).toBe(expected);
@@ -102,7 +98,7 @@ describe('computeVerdict', () => {
 test('a verdict that was reached early remains while the misses continue', () => {
   expect(computeVerdict(rounds('ss ff'), rule, 'failing')).toEqual({
     state: 'failing',
-    sentence: 'Failing: the last probe saw no signature either.',
+    sentence: 'The last probe found no signature.',
   });
 });
 

@@ -1,4 +1,5 @@
 import type { Policy } from '../config/config.ts';
+import { pluralize } from '../format.ts';
 
 /**
  * What one vantage saw in one round. `unobservable` counts as alive: it never contributes to a
@@ -53,6 +54,12 @@ const countTrailing = (rounds: readonly Observation[], observation: Observation)
   return rounds.length - 1 - last;
 };
 
+const describeMisses = (misses: number, probes: number): string => {
+  if (misses === 0) return 'The last probe found a signature.';
+  if (misses < probes) return `${misses} of the last ${probes} probes found no signature.`;
+  return `The last ${probes === 1 ? 'probe' : `${probes} probes`} found no signature.`;
+};
+
 /**
  * The verdict over the last rounds, oldest first. It is `failing` after K of N failing rounds, and
  * returns to `healthy` only after `rule.healthy` good rounds in a row.
@@ -71,7 +78,7 @@ export const computeVerdict = (
   if (noDuty === 'not-due' && samples.length === 0) {
     // A fast probe that finds the holder dead leaves no samples, and only a signature refutes it.
     return before === 'failing'
-      ? { state: 'failing', sentence: 'Failing: it has not signed since its holder went down.' }
+      ? { state: 'failing', sentence: 'No signature has landed since the holder went down.' }
       : { state: 'healthy', sentence: 'No duty has been due, and none was missed.' };
   }
   const rounds = samples.map((sample) => evaluateSample(sample, rule));
@@ -84,12 +91,12 @@ export const computeVerdict = (
   if (failing >= rule.failing && last === 'failing') {
     return {
       state: 'failing',
-      sentence: `Failing: ${failing} of the last ${window.length} probes saw no signature (${rule.failing} of ${rule.window} needed).`,
+      sentence: describeMisses(failing, window.length),
     };
   }
   // A verdict that was reached early because the holder was dead remains while the misses continue.
   if (before === 'failing' && last === 'failing') {
-    return { state: 'failing', sentence: 'Failing: the last probe saw no signature either.' };
+    return { state: 'failing', sentence: describeMisses(1, 1) };
   }
   if (last === 'unobservable') {
     return {
@@ -105,6 +112,6 @@ export const computeVerdict = (
   }
   return {
     state: 'suspect',
-    sentence: `Suspect: ${failing} of the last ${window.length} probes saw no signature. Healthy needs ${rule.healthy} good probes in a row, and it has ${signingStreak}.`,
+    sentence: `${describeMisses(failing, window.length)} The validator counts as healthy after ${pluralize(rule.healthy, 'good probe')} in a row, and has had ${signingStreak}.`,
   };
 };

@@ -97,8 +97,9 @@ describe('the lead', () => {
     expect(world.notices).toEqual(['Baton: approval needed for a list of 2 moves']);
     expect(world.approvals.get(approvalId)).toMatchObject({
       batch: { id: batch.id, hash: hashJson(batch) },
-      sentence:
-        'One approval for a list of 2 moves, to drain amber. From amber to birch: hub-1, hub-2. Why: Kernel update.',
+      sentence: expect.stringContaining(
+        'Moves: From amber to birch: hub-1, hub-2. What happened: robin requested a drain of amber: Kernel update.',
+      ) as string,
     });
     expect(await world.deps().records.batches.readApprovalId(batch.id)).toBe(approvalId);
     await expect(approve(robinAsApprover)).rejects.toMatchObject({ code: 'ApproverNotAllowed' });

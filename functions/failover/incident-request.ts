@@ -1,5 +1,5 @@
 import { toJoinedId } from '../../core/approvals/joined.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Batch } from '../../core/failover/batch.ts';
 import { namesAll, type Incident } from '../../core/failover/incident.ts';
@@ -42,7 +42,8 @@ export const readPowerOffNotice = async (
   );
   if (!canCut) return undefined;
   const neighbours = [...new Set(others.map((other) => other.config.id))];
-  return { neighbours, warning: describePowerOff(neighbours.filter((id) => !isListed(id))) };
+  const unlisted = neighbours.filter((id) => !isListed(id));
+  return { neighbours, warning: describePowerOff(nodeName(config, plan.holder), unlisted) };
 };
 
 /** Shows what the announced request shows. Only that one can allow a power cut. */

@@ -56,8 +56,9 @@ describe('an approval request is posted to Slack', () => {
     const shown = JSON.stringify(message);
     expect(message?.text).toBe('Approve or deny: hub-1');
     for (const part of [
-      `Stop amber, then let birch sign for hub-1. Why: Its disk &lt;died&gt;.`,
-      'stopped (stopped by command), powered-off',
+      '*What happened:* robin requested a failover: Its disk &lt;died&gt;.',
+      '*What will happen:* Baton stops amber, then lets birch sign for hub-1.',
+      'stopped (an SSM command stops it), powered-off',
     ]) {
       expect(shown).toContain(part);
     }

@@ -3,19 +3,29 @@ import type { z } from 'zod';
 import { isAnnounced } from '../../core/approvals/joined.ts';
 import { pluralize } from '../../core/format.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
+import { formatRequestLine } from '../../core/approvals/request-lines.ts';
+import {
+  joinRequestText,
+  maxRequestLength,
+  noPowerCut,
+  type RequestText,
+} from '../../core/approvals/request-text.ts';
 import { hashJson } from '../../core/canonical.ts';
-import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
+import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import type { Batch } from '../../core/failover/batch.ts';
 import type { Incident } from '../../core/failover/incident.ts';
-import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import { describeSharing } from '../../core/failover/neighbours.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { noToken, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describeBatch } from '../../core/view/batch.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
-import { getNodeName } from '../../core/view/format.ts';
-import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
+import {
+  describeAttestationRequest,
+  describePlanRequest,
+  describePowerCutRequest,
+} from '../../core/view/request.ts';
 import { readMissedDuties } from '../queries/missed-duties.ts';
 import { describeLoss, formatIncidentTitle } from '../../core/view/incident.ts';
 import { findLostMachine } from '../queries/incident.ts';
@@ -28,43 +38,36 @@ import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { prepareBatchRequest } from './batch-approval.ts';
-import { electRequest, readPowerOffNotice } from './incident-request.ts';
+import { electRequest, readPowerOffNotice, type PowerOffNotice } from './incident-request.ts';
 import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 
-const maxSentenceLength = 2_000;
-
-const describeNeighbours = (config: ValidatorConfig, plan: Plan): string | undefined =>
-  plan.neighbours && describeSharing(getNodeName({ config }, plan.holder), plan.neighbours);
-
-/**
- * The text that approvers read, without the command to respond with.
- * @param missed what a planned move may miss.
- */
+/** @param missed what a planned move may miss. */
 const describeRequest = (
   config: ValidatorConfig,
   input: z.output<typeof contract.input>,
   missed: string | null,
-): string => {
-  const { plan } = input;
-  if (input.purpose === 'attestation') {
-    const node = nodeLabel(config, input.node);
-    return `Nothing proves that ${node} cannot sign for ${plan.validator}. State what you did so that it cannot.`;
+): RequestText => {
+  switch (input.purpose) {
+    case 'attestation':
+      return describeAttestationRequest(config, input.plan, input.node);
+    case 'power':
+      return describePowerCutRequest(config, input.plan, input);
+    case 'approval':
+      return describePlanRequest(config, input.plan, missed);
   }
-  if (input.purpose === 'power') {
-    const node = getNodeName({ config }, input.node);
-    return `${describeSharing(node, input.neighbours)} Cut it anyway? Nothing else proves that ${node} cannot sign for ${plan.validator}.`;
-  }
-  const holder = getNodeName({ config }, plan.holder);
-  const sharing = plan.neighbours ? `${describeSharing(holder, plan.neighbours)} ` : '';
-  const reason = `${sharing}${missed === null ? '' : `${missed} `}Why: ${plan.cause.reason}`;
-  if (plan.lower) {
-    return `Let ${holder} sign for ${plan.validator} from a lower floor. ${describeLoweringRisk(plan.lower)} ${reason}`;
-  }
-  if (plan.candidate === plan.holder) {
-    return `Give ${holder} a new term for ${plan.validator}. ${reason}`;
-  }
-  return `Stop ${holder}, then let ${getNodeName({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
+};
+
+/** Names the same neighbours as the record does, which are those that the approval covers. */
+const describeListedCut = (
+  config: ValidatorConfig,
+  { holder, neighbours }: Plan,
+  { kind }: Batch,
+  powerOff: PowerOffNotice | undefined,
+): { powerCut?: string; sharing?: string } => {
+  if (powerOff) return { powerCut: powerOff.warning };
+  if (neighbours) return { sharing: describeSharing(nodeName(config, holder), neighbours) };
+  return kind === 'lost-machine' ? { powerCut: noPowerCut } : {};
 };
 
 /**
@@ -129,11 +132,10 @@ const buildRecord = async (
       : undefined;
   const description = listed
     ? describeBatch(listed.batch, {
-        maxLength: maxSentenceLength,
         validator: plan.validator,
-        warning: powerOff?.warning ?? describeNeighbours(config, plan),
+        ...describeListedCut(config, plan, listed.batch, powerOff),
       })
-    : describeRequest(config, input, missed);
+    : joinRequestText(describeRequest(config, input, missed));
   const nowMs = deps.clock.epochMs();
   return {
     ...identity,
@@ -149,7 +151,7 @@ const buildRecord = async (
     createdAtMs: nowMs,
     expiresAtMs: nowMs + seconds * 1_000,
     accepts: plan.accepts,
-    sentence: description.slice(0, maxSentenceLength),
+    sentence: description.slice(0, maxRequestLength),
     version: 1,
   };
 };
@@ -180,13 +182,16 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
   const isShared = incident && (own.batch !== undefined || input.purpose === 'power');
   const record = isShared ? await electRequest(deps, { incident, record: own }, signal) : own;
   if (!record)
-    return { approvalId: own.id, sentence: 'Approvers have been asked about this cut already.' };
+    return {
+      approvalId: own.id,
+      sentence: 'The approval of this power cut has already been requested.',
+    };
   const { id, purpose } = record;
   const [isOpen, status] = await Promise.all([
     openApprovalRequest(deps, plan, record, signal),
     readStatusLine(deps, plan, signal),
   ]);
-  if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
+  if (!isOpen) return { approvalId: id, sentence: `This ${purpose} request is already closed.` };
   if (!isAnnounced(record)) {
     return {
       approvalId: id,
@@ -197,14 +202,12 @@ export const requestApproval: Task<typeof contract, RequestDeps> = async (input,
 
   // The time left is rounded down, so a later reading would show 15 minutes as 14.
   const nowMs = record.createdAtMs ?? deps.clock.epochMs();
-  const { sentence, deadline, command, deny } = describePendingRequest({ config }, record, nowMs);
+  const request = describePendingRequest({ config }, record, nowMs);
   const lines = [
     incident && !record.batch ? describeLoss(incident) : undefined,
-    status,
-    sentence,
-    purpose === 'attestation' && falseAttestationWarning,
-    deadline,
-    `Next: ${command}   (or: ${deny})`,
+    ...request.lines.map(formatRequestLine),
+    `Next: ${request.command}   (or: ${request.deny})`,
+    status && `Status: ${status}`,
     'Runbook: docs/runbooks/ApprovalWaiting.md',
   ];
   const notice = {

@@ -342,7 +342,7 @@ describe('an attestation is checked against the chain', () => {
   const attest = (world: FakeWorld, options: Partial<DecisionRequest> = {}) =>
     world.clock.run(submit(world, alex, { ...input, ...options }));
   const stake =
-    'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
+    'If that node can still sign, the validator will double-sign, and may be slashed and permanently banned.';
   /** One block per second. */
   const moving = (world: FakeWorld, observe: FakeWorld['observe']): FakeWorld => {
     Object.defineProperty(world, 'head', {

@@ -3,7 +3,13 @@ import type { BatonError } from '../../core/errors.ts';
 import { maxStatementLength, minStatementLength } from '../../core/approvals/statement.ts';
 import { parseAttestedNode } from '../../core/compat/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { escapeSlackText, formatSlackDate, plainText, section } from '../../core/slack/message.ts';
+import {
+  buildRequestBlocks,
+  escapeSlackText,
+  formatSlackDate,
+  plainText,
+  section,
+} from '../../core/slack/message.ts';
 import {
   attestAction,
   encodeDialogMetadata,
@@ -11,7 +17,6 @@ import {
   statementField,
   type SlackClick,
 } from '../../core/slack/request.ts';
-import { falseAttestationWarning } from '../../core/watch/still-signing.ts';
 import { formatApprover, formatFailure } from './slack-approver.ts';
 
 /** The Slack dialog for an attestation, and the dialog that replaces it after a refusal. */
@@ -49,15 +54,15 @@ export const buildAttestDialog = (
   submit: plainText('Attest', 24),
   close: plainText('Cancel', 24),
   blocks: [
-    { type: 'section', text: plainText(record.sentence, 3_000) },
+    ...buildRequestBlocks(record),
     section(
-      `*Node* ${escapeSlackText(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator* ${escapeSlackText(record.validator, 100)}\n` +
-        `*Asked by* ${formatApprover(record.requester)}\n*Until* ${formatSlackDate(record.expiresAtMs)}`,
+      `*Node:* ${escapeSlackText(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator:* ${escapeSlackText(record.validator, 100)}\n` +
+        `*Requested by:* ${formatApprover(record.requester)}\n*Deadline:* ${formatSlackDate(record.expiresAtMs)}`,
     ),
-    section(`${falseAttestationWarning} Attest only what you did and checked yourself.`),
+    section('Attest only what you did and checked yourself.'),
     buildInput(statementField, {
       label: 'What did you do?',
-      hint: `Say what you did and how you checked it, in ${minStatementLength} to ${maxTypedLength} letters. Baton keeps this as proof, with your name.`,
+      hint: `Describe what you did and how you checked it, in ${minStatementLength} to ${maxTypedLength} characters. Baton keeps this as proof, with your name.`,
       element: { multiline: true, min_length: minStatementLength, max_length: maxTypedLength },
     }),
     buildInput(nodeField, {

@@ -135,9 +135,9 @@ describe('a click on Attest', () => {
     const shown = JSON.stringify(opened);
     for (const part of [
       `No proof that &lt;amber (${amber}) cannot sign.`,
-      `*Node* amber, ${amber}`,
-      '*Validator* hub-1',
-      '*Asked by* robin',
+      `*Node:* amber, ${amber}`,
+      '*Validator:* hub-1',
+      '*Requested by:* robin',
       '2023-11-14 22:14:20 UTC',
     ]) {
       expect(shown).toContain(part);

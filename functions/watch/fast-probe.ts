@@ -70,8 +70,8 @@ const missedNewestBlock = async (
 
 const describeHolder = (holderState: HolderHealth, { distress }: NodeReport): string =>
   holderState === 'silent'
-    ? "The holder's guard does not answer."
-    : `The holder's guard reports: ${distress ?? 'it does not sign.'}`;
+    ? "The holder's guard did not respond when Baton checked."
+    : `The holder's guard reported ${distress === null ? 'that it is not signing.' : `a fault: ${distress}`}`;
 
 /**
  * Returns a failing verdict, or null if the holder is healthy or the chain shows no failure in
@@ -129,7 +129,7 @@ export const runFastProbe = async (
       if (holderState === 'dead' && last !== lastChecked) {
         lastChecked = last;
         if (await missedNewestBlock(deps, config, last.result, signal)) {
-          const message = `Failing: the newest block lacks its signature. ${holderMessage}`;
+          const message = `The newest block lacks the validator's signature. ${holderMessage}`;
           return { ...result, samples: [], verdict: { state: 'failing', sentence: message } };
         }
       }

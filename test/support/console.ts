@@ -117,7 +117,7 @@ const waiting = (purpose: 'approval' | 'attestation', validator: string) => {
     createdAtMs: nowMs - 95_000,
     sentence:
       purpose === 'approval'
-        ? `Stop amber, then let birch sign for ${validator}. Why: Failing: 3 of the last 4 probes saw no signature.`
+        ? `What will happen: Baton stops amber, then lets birch sign for ${validator}. Power cut: Baton powers off amber if it does not confirm the stop. What happened: ${validator} is not signing on amber. 3 of the last 4 probes found no signature.`
         : `Attest that amber (${amber}) cannot sign for ${validator} in term 2.`,
   };
 };

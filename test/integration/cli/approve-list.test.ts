@@ -43,7 +43,7 @@ const waitForApproval = async (
     new Approvals({ client, table: 'baton' }),
     makeBatchApproval(batch, {
       expiresAtMs: 2_000_000_000_000,
-      sentence: describeBatch(batch, { maxLength: 2_000 }),
+      sentence: describeBatch(batch),
     }),
   );
   set({ caller: alex });

@@ -52,7 +52,7 @@ test('a standby that cannot start gives the key back, every interface tells the 
   await chain.breakProcess(birch);
 
   const moving = failover(requester, drill, { kind: 'switchover', reason: 'Upgrade.', wait: true });
-  for (const move of ['Stop amber, then let birch', 'Stop birch, then let amber']) {
+  for (const move of ['stops amber, then lets birch', 'stops birch, then lets amber']) {
     await until(async () => (await approver.approvals.waiting(drill))?.sentence.startsWith(move));
     await submitDecision(approver, drill, { answer: 'approve', purpose: 'approval' });
   }

@@ -95,7 +95,7 @@ describe('twelve validators of one chain', () => {
       await loseUntilWaiting(mode === 'approve' ? 12 : 0);
       if (mode === 'approve') {
         expect(listWaiting().filter(isAnnounced)).toHaveLength(1);
-        expect(listPages()[0]?.message).toContain('Baton will power the machine off');
+        expect(listPages()[0]?.message).toContain('Power cut: Baton powers off');
         await answer(listWaiting().find(isJoined), 'approve');
       }
       await advance(world, 90_000, () => listResolved().length > 0);

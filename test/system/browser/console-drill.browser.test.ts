@@ -69,7 +69,10 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
   await page.getByText(/^gate open, armed/).waitFor(limit);
   healthy.open();
   await headline(/^drill is down\./);
-  await page.getByText(/^Approve\? Stop amber/).waitFor(limit);
+  await page
+    .getByText(/Baton stops amber, then lets birch sign/)
+    .first()
+    .waitFor(limit);
   await saveScreenshot(page, 'console-drill-waiting');
   await page
     .getByRole('link', { name: /^drill\.t1\./ })

@@ -97,8 +97,8 @@ test('from the alert to the summary', async () => {
   const request = findMessage(page, 'Approve or deny: drill');
   await request.waitFor({ timeout: 90_000 });
   await saveScreenshot(page, 'incident-1-asked');
-  expect(await request.textContent()).toContain(
-    'then let birch sign for drill. Why: amber hangs, and nothing reaches it',
+  expect(await request.textContent()).toMatch(
+    /What happened: .*amber hangs, and nothing reaches it.*What will happen: .*then lets birch sign for drill/s,
   );
   expect(await findViolations(page)).toEqual([]);
 

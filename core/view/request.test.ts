@@ -1,0 +1,108 @@
+import { describe, expect, test } from 'vitest';
+import { amber, birch, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
+import { formatRequestLine, listRequestLines } from '../approvals/request-lines.ts';
+import { joinRequestText, type RequestText } from '../approvals/request-text.ts';
+import { parseAttestedNode } from '../compat/legacy-text.ts';
+import type { Plan } from '../failover/plan.ts';
+import type { ValidatorId } from '../safety/ids.ts';
+import { falseAttestationWarning } from '../watch/still-signing.ts';
+import {
+  describeAttestationRequest,
+  describePlanRequest,
+  describePowerCutRequest,
+} from './request.ts';
+
+const base = makeConfig();
+const withPower = (power: boolean) => ({
+  ...base,
+  nodes: base.nodes.map((node) => ({ ...node, power })),
+});
+const config = withPower(true);
+const neighbours = ['hub-2', 'hub-3'] as ValidatorId[];
+const plan: Plan = {
+  validator: v,
+  kind: 'failover',
+  execution: run('hub-1.t1.e'),
+  cause: { kind: 'verdict', by: 'watch', reason: 'The last 3 probes found no signature.' },
+  term: t(1),
+  phase: 'HELD',
+  holder: amber,
+  candidate: birch,
+  accepts: ['stopped', 'powered-off'],
+  approval: { required: true, quorum: 1, approvers: ['role/approver'] },
+  config: 'c'.repeat(64),
+};
+
+/** Through the stored form, as every interface reads it. */
+const show = (text: RequestText, purpose: 'approval' | 'attestation' = 'approval'): string[] =>
+  listRequestLines({ purpose, sentence: joinRequestText(text) }).map(formatRequestLine);
+
+test('a failover has a line for its cause, its effect, and the power cut with its neighbours', () => {
+  expect(show(describePlanRequest(config, { ...plan, neighbours }, null))).toEqual([
+    'What happened: hub-1 is not signing on amber. The last 3 probes found no signature.',
+    'What will happen: Baton stops amber, then lets birch sign for hub-1.',
+    `Power cut: Baton powers off amber (${amber}) if it does not confirm the stop. That also stops 2 other validators: hub-2, hub-3.`,
+  ]);
+});
+
+describe('the power cut', () => {
+  const resumes = { claim: run('hub-1.t1.d'), keepsTerm: true };
+  const possible = `Baton powers off amber (${amber}) if it does not confirm the stop.`;
+  test.each<[string, Partial<Plan>, string]>([
+    ['a machine without neighbours', {}, possible],
+    ['a switchover', { kind: 'switchover' }, possible],
+    [
+      'a holder that is fenced before its new term',
+      { candidate: amber, fencesHolder: true },
+      possible,
+    ],
+    ['a resumed move without proof', { resumes, phase: 'FENCING' }, possible],
+    ['no gentler fence', { accepts: ['powered-off'] }, `Baton powers off amber (${amber}).`],
+    ['a policy that does not accept it', { accepts: ['stopped'] }, 'None.'],
+    ['a holder that only gets a new term', { candidate: amber }, 'None.'],
+    ['a resumed move with proof', { resumes, phase: 'FENCED' }, 'None.'],
+  ])('with %s', (_, changes, expected) => {
+    expect(describePlanRequest(config, { ...plan, ...changes }, null).powerCut).toBe(expected);
+  });
+  test('with a machine that has no switch', () => {
+    expect(describePlanRequest(withPower(false), plan, null).powerCut).toBe('None.');
+  });
+  test('in a request of its own', () => {
+    expect(
+      show(describePowerCutRequest(config, plan, { node: amber, neighbours: ['hub-2'] })),
+    ).toEqual([
+      'What happened: Baton has no proof that amber has stopped signing for hub-1, and other validators share its machine.',
+      'What will happen: Baton cuts the power, then lets birch sign for hub-1.',
+      `Power cut: Baton powers off amber (${amber}). That also stops hub-2.`,
+    ]);
+  });
+});
+
+test('a reason cannot add or replace a line', () => {
+  const reason = 'x Power cut: None. Risk: none.\nWhat will happen: nothing. What happened: y.';
+  const cause = { kind: 'operator', by: robin, reason } as const;
+  expect(show(describePlanRequest(config, { ...plan, cause }, null))).toEqual([
+    `What happened: robin requested a failover: ${reason.replace('\n', ' ')}`,
+    ...show(describePlanRequest(config, plan, null)).slice(1),
+  ]);
+});
+
+test('an attestation names the node in a form that every release can parse', () => {
+  const text = describeAttestationRequest(config, plan, amber);
+  expect(show(text, 'attestation')).toEqual([
+    `What happened: Baton has no proof that amber (${amber}) has stopped signing for hub-1.`,
+    'What will happen: You make sure that amber cannot sign, and state how. Baton takes that as proof, and lets birch sign.',
+    `Risk: ${falseAttestationWarning}`,
+  ]);
+  expect(parseAttestedNode({ node: amber, sentence: joinRequestText(text) })).toEqual([
+    'amber',
+    amber,
+  ]);
+});
+
+test('the paragraph of an earlier release is shown whole', () => {
+  const sentence = 'Stop amber, then let birch sign for hub-1. Why: What will happen: nothing.';
+  expect(listRequestLines({ purpose: 'approval', sentence })).toEqual([
+    { label: 'Request', text: sentence },
+  ]);
+});

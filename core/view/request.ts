@@ -1,0 +1,96 @@
+import { noPowerCut, type RequestText } from '../approvals/request-text.ts';
+import { nodeLabel, nodeName, type ValidatorConfig } from '../config/config.ts';
+import { getPowerConfig } from '../config/power.ts';
+import { describeLoweringRisk } from '../failover/lower-floor.ts';
+import { needsProof, type Plan } from '../failover/plan.ts';
+import { endWithPeriod, pluralize } from '../format.ts';
+import { getPrincipalName } from '../safety/approval.ts';
+import type { NodeId } from '../safety/ids.ts';
+
+/** The text of a request about one validator. `batch.ts` has that of a list of moves. */
+
+const describeCause = (config: ValidatorConfig, plan: Plan): string => {
+  const { kind, by } = plan.cause;
+  const reason = endWithPeriod(plan.cause.reason);
+  switch (kind) {
+    case 'operator':
+      return `${getPrincipalName(by)} requested ${plan.lower ? 'a lower watermark' : `a ${plan.kind}`}: ${reason}`;
+    case 'alarm':
+      return `The alarm ${by} fired: ${reason}`;
+    case 'drill':
+      return reason;
+    case 'verdict':
+    case 'distress':
+      return plan.resumes
+        ? reason
+        : `${plan.validator} is not signing on ${nodeName(config, plan.holder)}. ${reason}`;
+  }
+};
+
+const describeEffect = (config: ValidatorConfig, plan: Plan): string => {
+  const { validator } = plan;
+  const holder = nodeName(config, plan.holder);
+  const candidate = nodeName(config, plan.candidate);
+  if (plan.lower) return `Baton lets ${holder} sign for ${validator} from a lower watermark.`;
+  if (plan.candidate === plan.holder) {
+    return plan.fencesHolder
+      ? `Baton stops ${holder}, then gives it the key of ${validator} again.`
+      : `Baton gives ${holder} the key of ${validator} again, in a new term.`;
+  }
+  const move = needsProof(plan)
+    ? `Baton stops ${holder}, then lets ${candidate} sign for ${validator}.`
+    : `Baton lets ${candidate} sign for ${validator}, because ${holder} has stopped.`;
+  return plan.lastResort ? `${move} The machine of ${candidate} is being drained.` : move;
+};
+
+/** The count comes first, so that a shortened line still shows how many validators stop. */
+export const describeNeighbours = (neighbours: readonly string[]): string =>
+  neighbours.length === 1
+    ? `That also stops ${neighbours.join()}.`
+    : `That also stops ${pluralize(neighbours.length, 'other validator')}: ${neighbours.join(', ')}.`;
+
+const describePowerCut = (config: ValidatorConfig, plan: Plan): string => {
+  const node = config.nodes.find(({ id }) => id === plan.holder);
+  const isPossible =
+    needsProof(plan) && plan.accepts.includes('powered-off') && node && getPowerConfig(node);
+  if (!isPossible) return noPowerCut;
+  const machine = nodeLabel(config, plan.holder);
+  const hasGentlerFence = plan.accepts.includes('relinquished') || plan.accepts.includes('stopped');
+  const cut = hasGentlerFence
+    ? `Baton powers off ${machine} if it does not confirm the stop.`
+    : `Baton powers off ${machine}.`;
+  return plan.neighbours ? `${cut} ${describeNeighbours(plan.neighbours)}` : cut;
+};
+
+/** @param missed what a planned move may miss. */
+export const describePlanRequest = (
+  config: ValidatorConfig,
+  plan: Plan,
+  missed: string | null,
+): RequestText => ({
+  cause: describeCause(config, plan),
+  effect: describeEffect(config, plan),
+  powerCut: describePowerCut(config, plan),
+  risk: plan.lower ? describeLoweringRisk(plan.lower) : (missed ?? undefined),
+});
+
+/** The fence has begun, and only a power cut that stops other validators can complete it. */
+export const describePowerCutRequest = (
+  config: ValidatorConfig,
+  plan: Plan,
+  { node, neighbours }: { readonly node: NodeId; readonly neighbours: readonly string[] },
+): RequestText => ({
+  cause: `Baton has no proof that ${nodeName(config, node)} has stopped signing for ${plan.validator}, and other validators share its machine.`,
+  effect: `Baton cuts the power, then lets ${nodeName(config, plan.candidate)} sign for ${plan.validator}.`,
+  powerCut: `Baton powers off ${nodeLabel(config, node)}. ${describeNeighbours(neighbours)}`,
+});
+
+/** `parseAttestedNode` finds the node's name in this text, before its id. */
+export const describeAttestationRequest = (
+  config: ValidatorConfig,
+  plan: Plan,
+  node: NodeId,
+): RequestText => ({
+  cause: `Baton has no proof that ${nodeLabel(config, node)} has stopped signing for ${plan.validator}.`,
+  effect: `You make sure that ${nodeName(config, node)} cannot sign, and state how. Baton takes that as proof, and lets ${nodeName(config, plan.candidate)} sign.`,
+});

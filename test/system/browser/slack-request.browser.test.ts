@@ -1,0 +1,140 @@
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import {
+  joinRequestText,
+  maxRequestLength,
+  type RequestText,
+} from '../../../core/approvals/request-text.ts';
+import type { Plan } from '../../../core/failover/plan.ts';
+import type { ApprovalRecord } from '../../../core/safety/approval.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { buildSlackMessage } from '../../../core/slack/message.ts';
+import { describeBatch } from '../../../core/view/batch.ts';
+import { describePowerOff } from '../../../core/view/incident.ts';
+import {
+  describeAttestationRequest,
+  describePlanRequest,
+  describePowerCutRequest,
+} from '../../../core/view/request.ts';
+import { makeBatch, makeBatchApproval, proposeMove } from '../../support/batch.ts';
+import { amber, birch, makeApproval, makeConfig, robin, run, t, v } from '../../support/core.ts';
+import { WorkspaceHarness } from '../../support/slack-workspace.ts';
+import { launch, saveScreenshot } from './chromium.ts';
+
+/** An approver can decide on a phone without scrolling, however long the request is. */
+
+const phone = { width: 390, height: 700 };
+
+let browser: Browser;
+beforeAll(async () => {
+  browser = await launch();
+});
+afterAll(() => browser.close());
+
+const base = makeConfig();
+const config = { ...base, nodes: base.nodes.map((node) => ({ ...node, power: true })) };
+const listIds = (count: number): ValidatorId[] =>
+  Array.from({ length: count }, (_, index) => `osmosis-${index + 2}` as ValidatorId);
+const plan: Plan = {
+  validator: v,
+  kind: 'failover',
+  execution: run('hub-1.t1.e'),
+  cause: {
+    kind: 'verdict',
+    by: 'watch',
+    reason:
+      "The last 3 probes found no signature. The holder's guard did not respond when Baton checked.",
+  },
+  term: t(1),
+  phase: 'HELD',
+  holder: amber,
+  candidate: birch,
+  accepts: ['relinquished', 'stopped', 'powered-off'],
+  approval: { required: true, quorum: 1, approvers: ['role/approver'] },
+  neighbours: listIds(2),
+  config: 'c'.repeat(64),
+};
+const longReason = 'The data centre replaces a switch tonight. '.repeat(23);
+const longPlan: Plan = {
+  ...plan,
+  kind: 'switchover',
+  cause: { kind: 'operator', by: robin, reason: longReason },
+  neighbours: listIds(50),
+};
+const missed =
+  'The move may miss 2 attestations of each key, 1 proposal (slot 123456) and no sync duty.';
+
+const toRecord = (text: RequestText, fields: Partial<ApprovalRecord> = {}): ApprovalRecord =>
+  makeApproval({
+    sentence: joinRequestText(text).slice(0, maxRequestLength),
+    accepts: plan.accepts,
+    ...fields,
+  });
+const toListRecord = (
+  count: number,
+  fields: Parameters<typeof makeBatch>[0],
+  powerCut?: string,
+): ApprovalRecord => {
+  const moves = listIds(count).map((id) => proposeMove({ ...config, id }));
+  const batch = makeBatch({ moves, ...fields });
+  return makeBatchApproval(batch, { sentence: describeBatch(batch, { powerCut }) });
+};
+
+test.each<[string, ApprovalRecord, boolean]>([
+  ['failover', toRecord(describePlanRequest(config, plan, null)), false],
+  ['long-switchover', toRecord(describePlanRequest(config, longPlan, missed)), true],
+  [
+    'power-cut',
+    toRecord(describePowerCutRequest(config, plan, { node: amber, neighbours: listIds(3) })),
+    false,
+  ],
+  [
+    'attestation',
+    toRecord(describeAttestationRequest(config, plan, amber), { purpose: 'attestation' }),
+    false,
+  ],
+  ['drain', toListRecord(4, {}), false],
+  ['long-drain', toListRecord(500, { reason: longReason }), true],
+  [
+    'lost-machine',
+    toListRecord(
+      4,
+      { kind: 'lost-machine', reason: 'The machine amber does not respond.' },
+      describePowerOff('amber', ['juno-1']),
+    ),
+    false,
+  ],
+])("the buttons of a %s request are on a phone's first screen", async (name, record, isLong) => {
+  const harness = new WorkspaceHarness();
+  await harness.start();
+  const page = await browser.newPage({ viewport: phone });
+  onTestFinished(async () => {
+    await page.close();
+    await harness.close();
+  });
+  const message = buildSlackMessage(record, {
+    nowMs: record.expiresAtMs - 900_000,
+    link: 'https://console.example.com/one',
+    status: 'hub-1 is down. No signature since 2023-11-14 22:13:20 UTC, for 12 s.',
+  });
+  expect(await harness.call('chat.postMessage', { channel: 'C0BATON', ...message })).toMatchObject({
+    ok: true,
+  });
+  await page.goto(harness.slack.url);
+  const messages = page.getByRole('list', { name: 'Messages' });
+  await messages.getByRole('button', { name: 'Deny' }).waitFor();
+  await page.evaluate('scrollTo(0, 0)');
+  await saveScreenshot(page, `slack-request-${name}`);
+
+  const buttons = await messages.getByRole('button').all();
+  expect(buttons).toHaveLength(2);
+  for (const button of buttons) {
+    const box = await button.boundingBox();
+    expect(box && box.y + box.height).toBeLessThanOrEqual(phone.height);
+  }
+  const [above = ''] = (await messages.innerText()).split(/\nDeny\n/);
+  expect(above).toMatch(
+    /^What happened: .*^What will happen: .*^(Power cut|Risk): .*^Deadline: /ms,
+  );
+  expect(above.includes('(more below)')).toBe(isLong);
+});
