@@ -35,10 +35,11 @@ const collectFindings = async (
   const head = await net.head();
   const after = Math.max(0, head - range.switchedAt);
   return {
+    blocks: head,
     doubleSigned: await net.evidence(1, head, address),
     late: range.newNode !== null && oldHolderLastSigned > range.switchedAt ? 1 : 0,
     missed: await net.missed(range.from + 1, head - 1, address),
-    how: `the evidence of every block from 1 to ${head} was read from a peer; ${after} heights with each validator proposing in turn lie after the switch`,
+    how: `the drill read the double-signing evidence of blocks 1 to ${head} from a peer, ${after} of them after the move`,
   };
 };
 
@@ -81,7 +82,7 @@ export const createCometbftView = (
     collectFindings(net, range, lastSignedBy(range.oldNode), toAddress(publicKey)),
   makeValidatorEssential: async () => {
     await net.stopPeer(3);
-    return 'One of the four validators is down: without this one, the others are no two thirds.';
+    return 'One of the four validators stops, so the chain needs this validator to reach two thirds of the votes.';
   },
   close: () => net.close(),
 });

@@ -34,10 +34,11 @@ const collectFindings = (
     (_, index) => from + 1 + index,
   ).filter((height) => !signed.has(height)).length;
   return {
+    blocks: ledger.height,
     doubleSigned: ledger.equivocations.length,
     late,
     missed,
-    how: `the ledger keeps two different signed messages of one height as proof; it compared every duty up to height ${ledger.height}`,
+    how: `the test chain compared all signed messages of each height up to ${ledger.height}`,
   };
 };
 
@@ -84,7 +85,7 @@ export const createTickerView = async (
     findings: async (range) => collectFindings(ledger, range),
     makeValidatorEssential: async () => {
       ledger.needs(getRawPublicKey(toPrivateKey(seed)).toString('base64'));
-      return 'This validator is the only one left: the next height begins when it has signed the last.';
+      return 'The other validators leave, so the chain makes a block only when this validator signs.';
     },
     close: () => ledger.close(),
   };

@@ -17,6 +17,8 @@ export interface DrillNode {
 
 /** Who signed, according to the chain. It is never read from Baton. */
 export interface Findings {
+  /** How many blocks were checked. */
+  readonly blocks: number;
   readonly doubleSigned: number;
   /** Signatures of the old holder after the first one of the new holder. */
   readonly late: number;

@@ -40,19 +40,27 @@ export const recoverCold = async (
     return { ...context, output: { ...context.output, progress } };
   };
   const first = await recover(
-    createReportingContext('custodian', 'kim'),
+    createReportingContext('custodian', 'kim (custodian)'),
     validator,
     buildRecoverOptions(world),
   );
-  report(`kim: ${first.lines.join(' ')}`);
+  report(`kim (custodian): ${first.lines.join(' ')}`);
   if (first.exitCode !== exitCodes.handedOver || world.cloud.states.executions().length > 0) {
-    throw new BatonError('DrillFailed', 'the custodian alone started a failover', {
-      fix: 'Run the drill again with --keep.',
-    });
+    throw new BatonError(
+      'DrillFailed',
+      'the custodian was able to start a failover without a requester',
+      {
+        fix: 'Run the drill again with --keep.',
+      },
+    );
   }
   // A guard on a loaded machine may report late, so the command is retried.
   const second = await until(clock, readyMs, 'the start of the recovery', () =>
-    recover(createReportingContext('requester', 'robin'), validator, buildRecoverOptions(world)),
+    recover(
+      createReportingContext('requester', 'robin (requester)'),
+      validator,
+      buildRecoverOptions(world),
+    ),
   );
-  report(`robin: ${second.lines.join(' ')}`);
+  report(`robin (requester): ${second.lines.join(' ')}`);
 };

@@ -21,7 +21,7 @@ export const registerDrill = (
     .addOption(
       new Option(
         '--chain <kind>',
-        'ticker needs only Node; cometbft is a real chain, built with Go if needed',
+        'ticker is a test chain that needs only Node; cometbft is a real chain, built with Go if needed',
       )
         .choices(['ticker', 'cometbft'])
         .default('ticker'),
@@ -30,7 +30,7 @@ export const registerDrill = (
       new Option(
         '--scenario <name>',
         [
-          'the scenario to run',
+          'what happens to amber, the node that signs, and birch, its standby',
           ...scenarioNames.map((name) => `${name}: ${scenarios[name].about}`),
         ].join('\n'),
       )
@@ -40,13 +40,13 @@ export const registerDrill = (
     .option('--approve', 'approve the failover yourself at this terminal', false)
     .option(
       '--no-guard',
-      'negative control: fail over without proof; the drill must detect that both nodes sign',
+      'fail over without a guard or proof, to show that the drill detects double signing',
     )
-    .option('--slack', 'answer in a simulated Slack in your browser', false)
+    .option('--slack', 'approve or deny in a fake Slack in your browser', false)
     .option('--keep', 'keep the folder with all logs', false)
     .option(
       '--web',
-      'show a live page, which stays up until you press Enter (a few seconds without a terminal)',
+      'follow the drill in the console, which stays open until you press Enter (a few seconds without a terminal)',
       false,
     )
     .option('--built <template>', 'run what `sam build` built, e.g. .aws-sam/build/template.yaml')

@@ -10,6 +10,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import type { DrillOptions, DrillResult } from './options.ts';
 import { runDrill } from './run.ts';
 import type { ScenarioName } from './scenarios.ts';
+import { formatSummary } from './summary.ts';
 
 /** The terminal front end of `baton drill`. */
 
@@ -46,7 +47,7 @@ const promptApproval = async (question: string): Promise<boolean> => {
 /** Ctrl-C still ends the whole drill. */
 const waitForEnter = async (message: string): Promise<void> => {
   if (!process.stdin.isTTY) return systemClock.sleep(lingerMs);
-  process.stderr.write(`${message}\nThe page stays until you press Enter.\n`);
+  process.stderr.write(`${message}\nThe page stays open until you press Enter.\n`);
   await once(process.stdin.resume(), 'data');
   process.stdin.pause();
 };
@@ -54,35 +55,12 @@ const waitForEnter = async (message: string): Promise<void> => {
 /** The Slack page stays up until the user presses Enter, so that the last messages can be read. */
 const createSlackOptions = (print: (line: string) => void): NonNullable<DrillOptions['slack']> => ({
   page: (url) => {
-    print(`Slack stands at ${url}/ : open it in a browser, choose who you are, and answer there.`);
+    print(`Open the fake Slack at ${url}/ in a browser, choose a user, and approve or deny there.`);
   },
   until: async () => {
-    if (process.stdin.isTTY) await waitForEnter('It has ended.');
+    if (process.stdin.isTTY) await waitForEnter('The drill has ended.');
   },
 });
-
-const formatSeconds = (ms: number | null): string =>
-  ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`;
-
-const formatClosingLine = (result: DrillResult): string => {
-  if (result.scenario === 'no-guard') {
-    return `This was the negative control: it fails with exit code ${exitCodes.signedTwice} when the detector works. It took ${formatSeconds(result.totalMs)}.`;
-  }
-  return result.end === result.expectedEnd
-    ? `It ended as it must: ${result.end}. The drill took ${formatSeconds(result.totalMs)}.`
-    : `It ended in ${result.end}, expected ${result.expectedEnd}.`;
-};
-
-const formatResult = (result: DrillResult): string[] => [
-  '',
-  result.sentence,
-  ...(result.verdictToSignatureMs === null
-    ? []
-    : [
-        `Fault to verdict: ${formatSeconds(result.faultToVerdictMs)}. Verdict to first new signature: ${formatSeconds(result.verdictToSignatureMs)}.`,
-      ]),
-  formatClosingLine(result),
-];
 
 /** `--real`: moves a validator of the stack there and back. @throws BatonError InputInvalid. */
 const runRealDrill = async (
@@ -91,9 +69,9 @@ const runRealDrill = async (
 ): Promise<CommandResult<'drill'>> => {
   const { validator } = flags;
   if (validator === undefined) {
-    throw new BatonError('InputInvalid', '--real moves a validator, and none is named', {
+    throw new BatonError('InputInvalid', '--real needs the name of the validator to move', {
       field: '--validator',
-      fix: 'Give its name: --validator NAME',
+      fix: 'baton drill --real --validator NAME',
     });
   }
   return drillReal(await context(), validator, flags);
@@ -106,9 +84,9 @@ const runRealDrill = async (
 const rejectRealOnlyFlags = (flags: DrillFlags): void => {
   for (const name of ['validator', 'to', 'window', 'yes'] as const) {
     if (flags[name] !== undefined) {
-      throw new BatonError('InputInvalid', `--${name} is of --real, which was not given`, {
+      throw new BatonError('InputInvalid', `--${name} applies only together with --real`, {
         field: `--${name}`,
-        fix: 'Add --real to move a real validator, or leave it out.',
+        fix: `Add --real to move a real validator, or leave out --${name}.`,
       });
     }
   }
@@ -146,7 +124,7 @@ const runLocalDrill = async (
       ...(flags.web
         ? {
             web: {
-              open: (url: string) => print(`The page of this drill: ${url}`),
+              open: (url: string) => print(`Follow this drill in the console: ${url}`),
               stay: waitForEnter,
             },
           }
@@ -160,7 +138,7 @@ const runLocalDrill = async (
       close = end;
     },
   );
-  return { lines: formatResult(result), json: result, exitCode: getDrillExitCode(result) };
+  return { lines: formatSummary(result), json: result, exitCode: getDrillExitCode(result) };
 };
 
 export const drill = async (

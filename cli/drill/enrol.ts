@@ -55,7 +55,8 @@ const withSlackApprovers = ({ policy }: ScenarioConfig): Record<string, unknown>
   approvers: ['role/baton-approver', ...approverEntries],
   assumptions: {
     ...(policy['assumptions'] ?? {}),
-    slack: 'This Slack stands on this machine, and whoever drills is all of its people.',
+    slack:
+      'This Slack is a fake on this machine, and the person who runs the drill plays all its users.',
   },
   approvalMs: Math.max(Number(policy['approvalMs'] ?? 900_000), 60_000),
 });
@@ -117,6 +118,6 @@ export const enrol = async (
   rmSync(files.key);
   await apply(getContext('custodian'), files.yaml, {
     yes: true,
-    attest: 'This key was made for the drill a second ago; no other copy of it exists.',
+    attest: 'This key was just created for the drill, and no other copy exists.',
   });
 };

@@ -16,7 +16,7 @@ import type { World } from './world.ts';
 const id = validatorId.parse(validator);
 const maxTries = 20;
 const retryMs = durationMs(1_000);
-const statement = 'I have pulled the plug of amber, and seen it dark.';
+const statement = 'I unplugged amber and saw that it is off.';
 
 /** @returns a function that checks once for a pending request, and handles it. */
 export const createResponder = (
@@ -31,12 +31,14 @@ export const createResponder = (
   const cutPower = async (): Promise<void> => {
     if (!scenario.attests) return;
     await world.amber.sandbox.powerOff();
-    report('sam has pulled the plug of amber, and seen it dark.');
+    report('The operator sam unplugs amber and sees that it is off.');
   };
 
   const attest = async (): Promise<void> => {
     if (!scenario.attests) {
-      report('A person is asked to attest that amber cannot sign; nobody does.');
+      report(
+        'Baton asks operators to attest that amber cannot sign. In this scenario nobody does.',
+      );
       return;
     }
     await attestWithRetries(world.getContext('second'));
@@ -56,7 +58,7 @@ export const createResponder = (
       });
     } catch (error) {
       if (!(error instanceof BatonError)) throw error;
-      report(`sam is not counted: ${error.message}`);
+      report(`sam’s attestation is not accepted yet: ${error.message}`);
       if (error.code !== 'HolderSigns' || tries >= maxTries) throw error;
       await context.clock.sleep(retryMs);
       await attestWithRetries(context, tries + 1);
@@ -70,10 +72,13 @@ export const createResponder = (
     handled.add(record.id);
     if (record.purpose === 'attestation') await cutPower();
     if (world.slack) {
-      report(`People are asked for the ${record.purpose} in Slack: ${world.slack.server.url}/`);
+      report(`Baton waits for your ${record.purpose} in Slack: ${world.slack.server.url}/`);
       return;
     }
-    if (scenario.answer === 'nothing') return;
+    if (scenario.answer === 'nothing') {
+      report('Baton waits for an approval. In this scenario nobody responds.');
+      return;
+    }
     if (record.purpose === 'attestation') {
       await attest();
       return;
@@ -86,6 +91,6 @@ export const createResponder = (
       purpose: 'approval',
       plan: record.planHash.slice(0, 12),
     });
-    report(`alex ${isApproved ? 'approves' : 'denies'} the plan ${record.planHash.slice(0, 12)}.`);
+    report(`The approver alex ${isApproved ? 'approves' : 'denies'} the plan.`);
   };
 };

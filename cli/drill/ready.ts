@@ -31,6 +31,6 @@ export const untilWatched = ({ clock, records }: Reader, rounds = 3): Promise<un
   until(
     clock,
     timeoutMs,
-    'the watch',
+    'a probe of the chain',
     async () => ((await records.readWatcher('home'))?.round ?? 0) >= rounds,
   );

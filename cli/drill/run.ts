@@ -13,12 +13,13 @@ import { startWeb } from '../local/web/server.ts';
 import { runFault, type Signature } from '../../local/fault-run.ts';
 import { until } from '../../local/until.ts';
 import { createResponder } from './operators.ts';
-import { isSignedTwice, toWitness, type Findings } from './chain.ts';
+import { isSignedTwice, toWitness } from './chain.ts';
 import { recoverCold } from './cold-recovery.ts';
 import { validator } from './enrol.ts';
 import type { DrillOptions, DrillResult } from './options.ts';
 import { untilSigned, untilStandbyReady, untilWatched } from './ready.ts';
 import { scenarios, type Scenario } from './scenarios.ts';
+import { formatFindings } from './summary.ts';
 import { startWorld, type World } from './world.ts';
 
 /**
@@ -27,6 +28,15 @@ import { startWorld, type World } from './world.ts';
  */
 
 const id = validatorId.parse(validator);
+
+const describeTrigger = (scenario: Scenario): string => {
+  if (scenario.byAlarm)
+    return `The alarm ${stack}-failover-${validator} fires and starts a failover`;
+  if (scenario.cold) return 'The recovery starts';
+  if (scenario.byOperator) return 'The operator robin requests a failover';
+  if (scenario.fault === 'none') return 'The operator robin requests a switchover';
+  return 'Baton detects the missed blocks and starts a failover';
+};
 
 class Drill {
   readonly #options: DrillOptions;
@@ -57,13 +67,13 @@ class Drill {
     await untilSigned(this.#options.clock, chain);
     this.report(
       this.#scenario.cold
-        ? 'amber signs, alone; birch is a fresh machine that no configuration names.'
-        : 'amber signs; birch is its standby.',
+        ? 'amber is signing, and has no standby. birch is a new machine that is not in the configuration.'
+        : 'amber holds the key and is signing. birch is the standby.',
     );
     await untilStandbyReady(getContext('requester'));
     await cloud.startSchedules();
     await untilWatched(getContext('requester'));
-    this.report('The watch sees its signatures from two vantages: healthy.');
+    this.report('Baton sees the signatures through two RPC endpoints. The validator is healthy.');
   }
 
   /** From now on the chain advances only while the holder signs. */
@@ -90,7 +100,7 @@ class Drill {
     if (fault === 'destroy') await amber.sandbox.destroy();
     if (this.#scenario.byAlarm)
       await this.#world.cloud.triggerAlarm(`${stack}-failover-${validator}`);
-    this.report(fault === 'none' ? `Asked for: ${about}.` : `Broken: ${about}.`);
+    this.report(fault === 'none' ? `Scenario: ${about}.` : `Fault: ${about}.`);
   }
 
   async #startExecution(): Promise<ExecutionName> {
@@ -106,7 +116,7 @@ class Drill {
     if (this.#scenario.byOperator) {
       await failover(getContext('requester'), validator, {
         kind: 'failover',
-        reason: 'amber hangs, and nothing reaches it',
+        reason: 'amber is frozen and unreachable',
         wait: false,
       });
     }
@@ -121,31 +131,20 @@ class Drill {
       'the start of a failover',
       async () => cloud.states.executions()[0],
     );
-    if (this.#scenario.byAlarm) {
-      this.report(`The alarm ${stack}-failover-${validator} rings; ${started.name} has started.`);
-    } else if (this.#scenario.cold) this.report(`${started.name} has started.`);
-    else if (this.#scenario.byOperator) {
-      this.report(`robin asks for a failover; ${started.name} has started.`);
-    } else {
-      this.report(
-        this.#scenario.fault === 'none'
-          ? `Switchover ${started.name} has started.`
-          : `The verdict is failing; ${started.name} has started.`,
-      );
-    }
+    this.report(`${describeTrigger(this.#scenario)} (execution ${started.name}).`);
     return executionName.parse(started.name);
   }
 
   /** What an operator runs after a failover whose new holder stays silent. */
   async #lowerFloor(): Promise<ExecutionName> {
     const options = {
-      reason: 'the machine of amber is gone, with its disk',
+      reason: 'amber and its disk are lost',
       yes: true,
       wait: false,
     };
     const { json } = await lowerFloor(this.#world.getContext('requester'), validator, options);
     const execution = executionName.parse(json['execution']);
-    this.report(`robin asks for a lower floor; ${execution} has started.`);
+    this.report(`The operator robin runs baton lower-floor (execution ${execution}).`);
     return execution;
   }
 
@@ -159,7 +158,7 @@ class Drill {
     if (this.#scenario.fault === 'freeze') amber.sandbox.thaw();
     if (this.#scenario.fault === 'cut') amber.sandbox.heal();
     if (this.#scenario.fault !== 'crash') {
-      this.report('amber comes back, after birch has begun to sign.');
+      this.report('amber comes back while birch is signing.');
     }
   }
 
@@ -175,6 +174,7 @@ class Drill {
     });
     const back = { back: false };
     let reportedSteps = 0;
+    let lastMessage = '';
     let releasedAt: number | null = null;
     let firstNew: Signature | null = null;
     const reportSteps = async (): Promise<HistoryEvent[]> => {
@@ -183,8 +183,9 @@ class Drill {
         ({ sentence }) => sentence !== '',
       );
 
-      for (const { state, sentence, tookMs } of steps.slice(reportedSteps)) {
-        this.report(`${state}: ${sentence} (${tookMs} ms)`);
+      for (const { state, sentence } of steps.slice(reportedSteps)) {
+        this.report(`${state}: ${sentence}`);
+        lastMessage = sentence;
       }
       reportedSteps = Math.max(reportedSteps, steps.length);
       return events;
@@ -208,7 +209,9 @@ class Drill {
     );
     this.end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
     this.#cause = ended.cause ?? ended.sentence ?? '';
-    this.#summary = findEnding(ended, await reportSteps()).what;
+    const { what } = findEnding(ended, await reportSteps());
+    // The ending repeats the message of Rejoin, which is the line above it.
+    this.#summary = what.replace(` ${lastMessage}`, '');
     return firstNew;
   }
 
@@ -222,24 +225,17 @@ class Drill {
       this.end === 'Joined' && (await this.#world.getContext('requester').approvals.waiting(id));
     if (waiting) takeover = await this.#follow(waiting.execution);
     if (this.#scenario.lowersFloor) {
-      this.report(`It ended in ${this.end}: ${this.#cause}`);
+      this.report(`The workflow ended as ${this.end}: ${this.#cause}`);
       takeover = await this.#follow(await this.#lowerFloor());
     }
     this.report(
       this.end === 'SUCCEEDED'
         ? `Done: ${this.#summary}`
-        : `It ended in ${this.end}: ${this.#cause}`,
+        : `The workflow ended as ${this.end}: ${this.#cause}`,
     );
     return takeover;
   }
 }
-
-const formatVerdict = (findings: Findings, extra: string): string => {
-  if (isSignedTwice(findings)) {
-    return `SIGNED TWICE: ${findings.doubleSigned} double signings and ${findings.late} late signatures are on the chain.`;
-  }
-  return `Nobody signed twice: ${findings.how}; 0 double signings, 0 late signatures.${extra}`;
-};
 
 const drillGuarded = async (
   options: DrillOptions,
@@ -274,10 +270,6 @@ const drillGuarded = async (
   ).length;
   const wasAlerted = scenario.end === 'SUCCEEDED' || scenario.end === 'Denied' || called > 0;
   const toSignatureMs = takeover === null ? null : elapsedMs(verdictMs, takeover.atMs);
-  const extra =
-    takeover === null
-      ? ` Nobody new signed; ${called} message(s) called a person.`
-      : ` Missed duties: ${findings.missed}.`;
   return {
     ok: !signedTwice && end === scenario.end && hasExpectedHolder && wasAlerted,
     signedTwice,
@@ -290,7 +282,7 @@ const drillGuarded = async (
     faultToVerdictMs: scenario.fault === 'none' ? null : elapsedMs(faultMs, verdictMs),
     totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called,
-    sentence: formatVerdict(findings, extra),
+    sentence: formatFindings(findings),
   };
 };
 
@@ -312,13 +304,13 @@ const drillUnguarded = async (
     untilSigning: async () => {
       await amber.sandbox.systemctl('start', chain.unitName);
       await untilSigned(clock, chain);
-      drill.report('amber signs with the key on its disk; there is no guard.');
+      drill.report('amber is signing with a key on its own disk, without a guard.');
     },
     inject: async () => {
       amber.sandbox.cut();
-      drill.report('amber cannot be reached from the cloud. It is not down: it goes on signing.');
+      drill.report('Fault: amber becomes unreachable from AWS, but keeps signing.');
       await birch.sandbox.systemctl('start', chain.unitName);
-      drill.report('Without proof, birch is started with the same key.');
+      drill.report('birch starts with the same key, without proof that amber has stopped.');
     },
     control: { timeoutMs: 90_000, fired: isSignedTwice },
   });
@@ -336,8 +328,8 @@ const drillUnguarded = async (
     totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called: 0,
     sentence: signedTwice
-      ? formatVerdict(findings, '')
-      : 'The detector found nothing, although two nodes had the key: the drill itself cannot be trusted.',
+      ? formatFindings(findings)
+      : 'The drill found no double signing although both nodes had the key, so its check cannot be trusted.',
   };
 };
 
@@ -353,7 +345,7 @@ export const runDrill = async (
   ) {
     throw new BatonError(
       'InputInvalid',
-      `scenario ${options.scenario} is for chains where the guard is the signer; the ticker's daemon signs by itself`,
+      `the scenario ${options.scenario} needs a chain on which the guard signs, and the daemon of the test chain ticker signs by itself`,
       {
         field: '--scenario',
         fix: `baton drill --chain cometbft --scenario ${options.scenario}`,
@@ -364,6 +356,9 @@ export const runDrill = async (
   const report = (line: string): void => {
     options.report(line, elapsedMs(startedMs, options.clock.monotonicMs()));
   };
+  report(
+    `Starting a simulated AWS, a test chain (${options.chain}) and two nodes, amber and birch.`,
+  );
   const world = await startWorld({
     clock: options.clock,
     chain: options.chain,
@@ -384,9 +379,7 @@ export const runDrill = async (
       ? await startWeb(toConsoleDeps(world.getContext('requester'), world.cloud.deployment))
       : null;
     if (web) options.web?.open(web.url);
-    report(
-      `Two nodes, amber and birch, a chain (${options.chain}) and the local cloud are up.${options.keep ? ` Folder: ${world.dir}` : ''}`,
-    );
+    if (options.keep) report(`The logs are kept in ${world.dir}`);
     if (world.slack) options.slack?.page(world.slack.server.url);
     const result = await (options.guarded
       ? drillGuarded(options, world, startedMs)

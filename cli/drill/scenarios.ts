@@ -58,7 +58,9 @@ const defaultEvidence = ['relinquished', 'stopped', 'powered-off'];
 const shortFence = { fenceDeadlineMs: 8_000 };
 const attestationPolicy = {
   evidence: [...defaultEvidence, 'attested'],
-  assumptions: { attested: 'Whoever attests has cut the power and seen it dark.' },
+  assumptions: {
+    attested: 'The operator who attests has cut the power and seen that the machine is off.',
+  },
 };
 
 const defineScenario = (
@@ -87,17 +89,17 @@ const defineScenario = (
 });
 
 export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
-  crash: defineScenario('crash', 'the active node’s validator crashes and cannot restart', {
+  crash: defineScenario('crash', 'the validator process on amber crashes and cannot restart', {
     comesBack: true,
     // The guard is alive and will relinquish. On a slow machine, no harder fence may come first.
     timing: { softFenceMs: 20_000, powerOffAfterMs: 25_000 },
   }),
-  freeze: defineScenario('freeze', 'the active node freezes, and EC2 powers it off', {
+  freeze: defineScenario('freeze', 'amber freezes, so Baton must power it off through EC2', {
     fault: 'freeze',
   }),
   cutoff: defineScenario(
     'cutoff',
-    'the active node loses AWS but still reaches the chain; its guard stops signing',
+    'amber loses its connection to AWS but not to the chain, so its guard must stop signing',
     {
       fault: 'cut',
       power: false,
@@ -109,15 +111,19 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       needsGuardSigner: true,
     },
   ),
-  switchover: defineScenario('switchover', 'a planned move from a healthy node to another', {
-    fault: 'none',
-    // On a busy machine a healthy guard can take seconds to relinquish, and must not be powered off
-    // meanwhile.
-    timing: { powerOffAfterMs: 20_000 },
-  }),
+  switchover: defineScenario(
+    'switchover',
+    'a planned move from amber to birch while both are healthy',
+    {
+      fault: 'none',
+      // On a busy machine a healthy guard can take seconds to relinquish, and must not be powered off
+      // meanwhile.
+      timing: { powerOffAfterMs: 20_000 },
+    },
+  ),
   alarm: defineScenario(
     'alarm',
-    'the active node crashes, and your own CloudWatch alarm starts the failover',
+    'the validator on amber crashes, and your own CloudWatch alarm starts the failover',
     {
       byAlarm: true,
       timing: { probeMs: 5_000 },
@@ -127,7 +133,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   // Both kinds of evidence carry the record of the last vote.
   needed: defineScenario(
     'needed',
-    'the active node crashes, and the chain halts without this validator',
+    'the validator on amber crashes, and the chain halts without its votes',
     {
       haltsChain: true,
       power: false,
@@ -137,7 +143,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   'needed-unproven': defineScenario(
     'needed-unproven',
-    'like needed, but the machine and the record of its last vote are lost; two people lower the floor',
+    'amber is lost with the record of its last vote, and the chain halts until two operators lower the watermark',
     {
       fault: 'destroy',
       haltsChain: true,
@@ -148,7 +154,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   zombie: defineScenario(
     'zombie',
-    'the active node freezes, its lease lapses, and it wakes up after the new holder signs',
+    'amber freezes until its lease has lapsed, and wakes up when birch is already signing',
     {
       fault: 'freeze',
       power: false,
@@ -160,20 +166,28 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       needsGuardSigner: true,
     },
   ),
-  denied: defineScenario('denied', 'an approver denies the failover', {
-    answer: 'deny',
-    end: 'Denied',
-    holder: 'amber',
-  }),
-  expired: defineScenario('expired', 'nobody answers', {
-    answer: 'nothing',
-    end: 'Expired',
-    holder: 'amber',
-    policy: { evidence: defaultEvidence, approvalMs: 5_000 },
-  }),
+  denied: defineScenario(
+    'denied',
+    'the validator on amber crashes, and the approver denies the failover',
+    {
+      answer: 'deny',
+      end: 'Denied',
+      holder: 'amber',
+    },
+  ),
+  expired: defineScenario(
+    'expired',
+    'the validator on amber crashes, and no approver responds in time',
+    {
+      answer: 'nothing',
+      end: 'Expired',
+      holder: 'amber',
+      policy: { evidence: defaultEvidence, approvalMs: 5_000 },
+    },
+  ),
   unfenceable: defineScenario(
     'unfenceable',
-    'the active node is frozen and unreachable, and nobody attests',
+    'amber freezes, Baton cannot power it off, and no operator attests that it is off',
     {
       fault: 'freeze',
       power: false,
@@ -185,7 +199,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   attested: defineScenario(
     'attested',
-    'the active node is frozen and unreachable; a person cuts its power and attests',
+    'amber freezes, Baton cannot power it off, and an operator unplugs it and attests to that',
     {
       fault: 'freeze',
       power: false,
@@ -197,7 +211,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   cold: defineScenario(
     'cold',
-    'the only machine is lost; EC2 confirms that, and two people recover onto a new one',
+    'amber, the only node, is lost; EC2 confirms that, and two operators recover onto a new machine',
     {
       fault: 'destroy',
       cold: true,
@@ -206,7 +220,7 @@ export const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
   ),
   'cold-unproven': defineScenario(
     'cold-unproven',
-    'the only machine is lost, Baton may not ask EC2 about it, and nobody attests',
+    'amber, the only node, is lost; Baton may not query EC2 about it, and no operator attests that it is off',
     {
       fault: 'destroy',
       cold: true,

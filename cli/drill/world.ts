@@ -162,7 +162,7 @@ export const startWorld = async (options: WorldOptions): Promise<World> => {
   const close = async (): Promise<void> => {
     for (const cleanup of cleanups.splice(0).toReversed()) {
       await cleanup().catch((error: unknown) => {
-        progress(`while cleaning up: ${String(error)}`);
+        progress(`Cleaning up failed: ${String(error)}`);
       });
     }
   };

@@ -14,7 +14,8 @@ import type { Shell } from './installed.ts';
 
 /** What every installation must be able to do, on every version of Node. */
 
-export const drillSucceeded = /fenced \(relinquished\).*Nobody signed twice.*It ended as it must/s;
+export const drillSucceeded =
+  /fenced \(relinquished\).*The drill passed.*No double signing in \d+ blocks/s;
 export const longPoll = { timeout: 120_000, interval: 2_000 };
 
 const nodeWarning = /\(node:\d+\)/;

@@ -91,7 +91,7 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
   await expect
     .poll(() => page.locator('#bt-news').innerText(), { timeout: 20_000 })
     .toMatch(/^It succeeded in [\d.]+ (s|min( \d+ s)?)\.$/);
-  expect(await found).toMatch(/^Nobody signed twice/);
+  expect(await found).toMatch(/^No double signing in \d+ blocks/);
   expect(await findAllViolations(page)).toEqual([]);
   await saveScreenshot(page, 'console-drill-succeeded');
   left.open();
