@@ -52,22 +52,18 @@ export const systemdProbe: ChainProbe = {
         return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
       }
       const previousDuty = previous?.memory.lastSigned ?? null;
-      if (previousDuty === null) {
-        return advancedHead(
-          head,
-          progress,
-          head - progress <= 2,
-          `Last duty ${progress}, head ${head}.`,
-        );
-      }
-      return advancedHead(
-        head,
-        progress,
-        progress > previousDuty,
-        progress > previousDuty
+      const isSigning = previousDuty === null ? head - progress <= 2 : progress > previousDuty;
+      const message =
+        isSigning || previousDuty === null
           ? `Last duty ${progress}, head ${head}.`
-          : `No duty since ${previousDuty}, head ${head}.`,
-      );
+          : `No duty since ${previousDuty}, head ${head}.`;
+      const { result, memory } = advancedHead(head, progress, isSigning, message);
+      // The daemon publishes only its last duty, so each probe that finds a new head is one sample.
+      const done = isSigning ? 1 : 0;
+      return {
+        result: { ...result, duties: [{ kind: 'block', at: head, done, missed: 1 - done }] },
+        memory,
+      };
     } catch (error) {
       return probeFailed(error, previous);
     }

@@ -59,7 +59,10 @@ const readEntry = async (context: Context, snapshot: ValidatorSnapshot): Promise
 };
 
 const toRemarksJson = ({ remarks }: ValidatorStatus): ValidatorJson['remarks'] =>
-  remarks.map(({ concern, ...rest }) => ({ ...rest, runbook: runbookByConcern[concern] }));
+  remarks.map(({ concern, parts: _, ...rest }) => ({
+    ...rest,
+    runbook: runbookByConcern[concern],
+  }));
 
 const toJson = (
   { snapshot, view, planned, fences }: StatusEntry,

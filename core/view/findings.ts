@@ -59,6 +59,8 @@ export interface Finding {
   readonly text: string;
   /** The command to run, or null if there is none. */
   readonly command: string | null;
+  /** For an incident, `text` split into what happened and what Baton will do. */
+  readonly parts?: { readonly happened: string; readonly next: string };
 }
 
 export interface Evaluation {
@@ -137,18 +139,23 @@ const describeStall = (
       : undefined;
   const holder = nodes.find((node) => node.holder);
   const distress = holder?.current?.distress;
-  const parts = [
+  const happened = [
     distress && `The guard of ${holder.name} reports: ${endWithPeriod(distress)}`,
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
     unfinished && `Term ${unfinished.term} is unfinished (${unfinished.claim}).`,
+  ].filter(Boolean);
+  const next = [
     outlook?.message ?? 'No failover is running.',
     couldMove.answer === 'no' && watermarkAdvice === undefined && couldMove.reason,
-  ];
+  ].filter(Boolean);
   const command = watermarkAdvice ?? couldMove.next ?? chooseCommand(validator, last, outlook);
   const isOnlyUnsettled =
     outlook?.isAutomatic && health === 'healthy' && lease?.phase === 'RELEASED';
   const level = snapshot.pause || isOnlyUnsettled ? warn : act;
-  return level(health === 'failing' ? 'down' : 'stuck', parts.filter(Boolean).join(' '), command);
+  return {
+    ...level(health === 'failing' ? 'down' : 'stuck', [...happened, ...next].join(' '), command),
+    parts: { happened: happened.join(' '), next: next.join(' ') },
+  };
 };
 
 const healthConcerns = {

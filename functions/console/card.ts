@@ -1,6 +1,6 @@
 import { type Finding, runbookByConcern } from '../../core/view/findings.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { html, type Html } from './html.ts';
+import { html, type Html, type Value } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';
 import { command } from './parts.ts';
 
@@ -12,9 +12,63 @@ export const renderFinding = (mode: Mode, { text, command: line, concern }: Find
     <p class="dim">${runbookLink(mode, runbookByConcern[concern])}</p>`;
 
 /** How long signatures have been missing, and a strip of Watch's latest checks. */
-export const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {
+const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {
   const label = `The last ${checks.length} checks, oldest first: ${checks.filter((check) => check === 'signing').length} saw a signature`;
   const dots = checks.map((check) => html`<i class="${check}"></i>`);
   return html`${outage !== null && html`<p>${outage}</p>`}
   ${checks.length > 0 && html`<p><span class="strip" aria-hidden="true">${dots}</span><small>${label}</small></p>`}`;
+};
+
+const renderLine = (label: string, content: Value): Html =>
+  html`<div>
+    <dt>${label}</dt>
+    <dd>${content}</dd>
+  </div>`;
+
+const describeNextStep = ({ concern, text, parts }: Finding): string => {
+  if (parts) return parts.next;
+  if (concern === 'failing over') return text;
+  return concern === 'missing signatures'
+    ? 'Baton keeps probing, and applies the policy if the validator goes down.'
+    : 'Baton does not fix this by itself.';
+};
+
+const renderAction = ({ concern, command: line }: Finding): Html | string => {
+  if (line === null) return 'Follow the runbook.';
+  const lead = concern === 'failing over' ? 'Nothing yet. To follow it:' : 'Run:';
+  return html`<p>${lead}</p>
+    <p>${command(line)}</p>`;
+};
+
+/** The worst finding of a validator: what happened, what Baton will do, and what you must do. */
+export const renderIncident = (mode: Mode, row: ValidatorStatus): Html | null => {
+  const { waits, remarks } = row;
+  const [finding] = remarks;
+  if (!finding) return null;
+  const isOwnText = !finding.parts && finding.concern !== 'failing over';
+  const happened = isOwnText ? finding.text : finding.parts?.happened || row.healthWhy;
+  const lines = waits
+    ? [
+        row.outage !== null && renderLine('Signatures', renderOutage(row)),
+        waits.lines
+          .filter(({ label }) => label !== 'Deadline')
+          .map(({ label, text }) => renderLine(label, text)),
+        renderLine(
+          'What you must do',
+          html`<p><b>${waits.deadline}</b></p>
+            <p>${command(waits.command)}</p>
+            <p>${command(waits.deny)}</p>`,
+        ),
+      ]
+    : [
+        renderLine(
+          'What happened',
+          html`<p>${happened}</p>
+            ${renderOutage(row)}`,
+        ),
+        renderLine('What Baton will do', describeNextStep(finding)),
+        renderLine('What you must do', renderAction(finding)),
+      ];
+  return html`<dl class="incident">${lines}</dl>
+    <p class="dim">${runbookLink(mode, runbookByConcern[finding.concern])}</p>`;
 };

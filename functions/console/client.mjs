@@ -179,13 +179,12 @@ const updatePage = (text) => {
   const name = getFocusKey(focused);
   const selection =
     focused?.name === 'find' ? [focused.selectionStart, focused.selectionEnd] : null;
-  const open = [...root.querySelectorAll('details')].map((details) => details.open);
+  const open = [...root.querySelectorAll('details[open]')].map((details) => details.id);
   const criteria = readForm();
   const page = new DOMParser().parseFromString(text, 'text/html');
   patchChildren(root, page.body);
   enhancePage();
-  for (const [index, details] of [...root.querySelectorAll('details')].entries())
-    details.open = open[index] ?? false;
+  for (const details of root.querySelectorAll('details')) details.open = open.includes(details.id);
   if (criteria) {
     for (const field of ['find', 'show', 'sort'])
       root.querySelector(`form.find [name=${field}]`).value = criteria[field];

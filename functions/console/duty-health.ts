@@ -161,8 +161,9 @@ export const renderDutyHealth = (health: HealthSummary, nowMs: number): Html => 
   const totals = factsTable('Since Baton began to watch', listDutyTotals(health));
   return html`<section aria-labelledby="bt-duty">
       <h2 id="bt-duty">Duty health</h2>
-      ${renderConditions(health, nowMs)} ${renderOverview(health, nowMs)} ${renderRecent(health)}
-      ${renderFigures(health)}
+      ${renderConditions(health, nowMs)}
+      ${(health.status ?? health.verdict) !== null && renderOverview(health, nowMs)}
+      ${renderRecent(health)} ${renderFigures(health)}
     </section>
     <div class="cols">
       ${
@@ -185,7 +186,3 @@ export const renderRowConditions = (health: HealthSummary, nowMs: number): Html 
   return html`${conditions.length > 0 && html`<span class="tags">${conditions.map(conditionTag)}</span>`}
   ${summary !== null && html`<small>${truncate(summary)}${renderOutdated(health, nowMs)}</small>`}`;
 };
-
-/** Both of the above, for a single cell. */
-export const renderDutyCell = (health: HealthSummary, nowMs: number): Html =>
-  html`${renderRowStrip(health)} ${renderRowConditions(health, nowMs)}`;

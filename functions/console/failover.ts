@@ -3,7 +3,7 @@ import { signerLabel } from '../../core/view/signing-status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, formatSeconds, tag } from './parts.ts';
-import { renderFinding } from './card.ts';
+import { renderIncident } from './card.ts';
 import { renderTimeline } from './timeline.ts';
 import type { FailoverView, StepAttempt, StepView } from '../../core/view/failover.ts';
 
@@ -60,13 +60,9 @@ const renderSteps = (view: FailoverView): Html =>
 
 /** Shows the open approval request if it belongs to this execution. */
 const renderOpenRequest = (mode: Mode, { now, execution }: FailoverView): Html | null => {
-  const finding = now?.remarks[0];
-  if (!finding || now.waits?.execution !== execution) return null;
-  return html`<ul class="cards top">
-    <li class="card bad">
-      ${renderFinding(mode, finding)}
-      <p>${command(now.waits.deny)}</p>
-    </li>
+  if (now?.waits?.execution !== execution) return null;
+  return html`<ul class="cards wide top">
+    <li class="card bad">${renderIncident(mode, now)}</li>
   </ul>`;
 };
 

@@ -24,8 +24,9 @@ import {
   relativeTime,
 } from './parts.ts';
 import { renderDrains } from './drains.ts';
-import { renderDutyCell, renderRowConditions } from './duty-health.ts';
-import { renderFinding, renderOutage } from './card.ts';
+import { renderRowConditions } from './duty-health.ts';
+import { renderFinding, renderIncident } from './card.ts';
+import { renderVitals } from './vitals.ts';
 import { lazyRenderThreshold, matchesWords, renderSearchForm } from './search-form.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
 
@@ -46,7 +47,7 @@ const filters: Readonly<
   all: ['All', () => true],
   attention: ['Needs attention', needsAttention],
   stuck: ['Could not fail over', ({ couldMove: { answer } }) => answer !== 'yes'],
-  waiting: ['Wait for you', ({ waits }) => waits !== null],
+  waiting: ['Waiting for you', ({ waits }) => waits !== null],
 };
 
 /** The text that the search field matches against. */
@@ -87,8 +88,8 @@ const renderCard = (mode: Mode, { title, members }: Card): Html => {
     <h3>${title ?? renderValidatorLink(mode, row)} ${levelTag(row.level)}</h3>
     ${title !== null && html`<p class="names">${members.slice(0, maxListed).map((member) => html`${renderValidatorLink(mode, member)} `)}${others}</p>`}
     <p>${row.headline}</p>
-    ${renderOutage(row)}
-    ${row.remarks.slice(0, maxFindings).map((finding) => renderFinding(mode, finding))}
+    ${renderIncident(mode, row)}
+    ${row.remarks.slice(1, maxFindings).map((finding) => renderFinding(mode, finding))}
     ${row.remarks.length > maxFindings && html`<p class="dim">and ${row.remarks.length - maxFindings} more on its page</p>`}
   </li>`;
 };
@@ -104,7 +105,7 @@ const renderAttention = (mode: Mode, { rows, drains }: FleetView): Html | null =
   const more = groups.slice(maxCards).flatMap(({ members }) => members).length;
   return html`<section aria-labelledby="bt-need">
     <h2 id="bt-need">Needs attention <b class="n">${rows.filter(needsAttention).length}</b></h2>
-    <ul class="cards">
+    <ul class="cards wide">
       ${groups.slice(0, maxCards).map((group) => renderCard(mode, group))}
     </ul>
     ${more > 0 && html`<p class="dim">${more} more are at the top of the table.</p>`}
@@ -125,16 +126,23 @@ const renderLastMove = (mode: Mode, { last, stage }: ValidatorStatus, atMs: numb
     >`;
 };
 
-/** A large fleet shows only what is wrong, and no strips, so that it fits into a widget. */
-const renderDuties = ({ duty }: ValidatorStatus, { rows, atMs }: FleetView): Html | null => {
-  const isLarge = rows.length > maxRowsWithDuties;
-  if (duty === null || (isLarge && duty.level === 'ok')) return null;
-  const render = isLarge ? renderRowConditions : renderDutyCell;
-  return html`<td role="cell" class="duty">${render(duty, atMs)}</td>`;
+/** A long table shows only what is wrong, and no figures, so that it fits into a widget. */
+const renderDuties = (row: ValidatorStatus, atMs: number, isLarge: boolean): Html | null => {
+  const { duty } = row;
+  const conditions = duty?.conditions.length ? renderRowConditions(duty, atMs) : null;
+  if (isLarge && conditions === null) return null;
+  return html`<td role="cell" class="duty">${!isLarge && renderVitals(row)}${conditions}</td>`;
 };
 
-const renderRow = (mode: Mode, row: ValidatorStatus, view: FleetView, hidden: boolean): Html => {
-  const { atMs } = view;
+const renderRow = (
+  mode: Mode,
+  row: ValidatorStatus,
+  {
+    atMs,
+    hidden,
+    isLarge,
+  }: { readonly atMs: number; readonly hidden: boolean; readonly isLarge: boolean },
+): Html => {
   const { couldMove, waits, last } = row;
 
   const kinds = (Object.keys(filters) as FleetFilter['show'][])
@@ -170,7 +178,7 @@ const renderRow = (mode: Mode, row: ValidatorStatus, view: FleetView, hidden: bo
       <span class="dim">${truncate(couldMove.reason)}</span>
     </td>
     <td role="cell">${renderLastMove(mode, row, atMs)}</td>
-    ${renderDuties(row, view)}
+    ${renderDuties(row, atMs, isLarge)}
   </tr> `;
 };
 
@@ -181,7 +189,7 @@ const renderForm = (mode: Mode, rows: readonly ValidatorStatus[], filter: FleetF
       `${label} (${rows.filter(matches).length})`,
     ]),
     sort: [
-      ['attention', 'need'],
+      ['attention', 'urgency'],
       ['name', 'name'],
       ['last', 'last failover'],
     ],
@@ -195,6 +203,7 @@ const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => 
   // matching rows.
   const rows = mode.kind === 'page' ? view.rows.toSorted(comparators[filter.sort]) : matching;
   const shown = new Set(matching);
+  const isLarge = rows.length > maxRowsWithDuties;
   return html`<section aria-labelledby="bt-all">
     <h2 id="bt-all">Validators <b class="n">${view.rows.length}</b></h2>
     ${renderForm(mode, view.rows, filter)}
@@ -203,16 +212,16 @@ const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => 
     </p>
     <table class="fleet${rows.length > lazyRenderThreshold && ' long'}" role="table">
       <caption>
-        Each validator, its health, and what waits
+        Each validator, its health and its open request
       </caption>
       <thead role="rowgroup">
         <tr role="row">
           ${columns('Validator', 'Health', signerLabel, 'Waits for you', 'Could fail over now', 'Last failover')}
-          ${view.rows.some(({ duty }) => duty) && columns('Duty health')}
+          ${columns('Duty health')}
         </tr>
       </thead>
       <tbody role="rowgroup">
-        ${rows.map((row) => renderRow(mode, row, view, !shown.has(row)))}
+        ${rows.map((row) => renderRow(mode, row, { atMs: view.atMs, hidden: !shown.has(row), isLarge }))}
       </tbody>
     </table>
   </section>`;

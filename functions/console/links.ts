@@ -46,8 +46,8 @@ export const link = (
 };
 
 export const runbookLink = (mode: Mode, name: string): Html => {
-  const folder = mode.kind === 'page' ? '/runbooks/' : mode.runbooks;
-  return folder
-    ? html`<a href="${folder}${name}.md">Runbook ${name}</a>`
+  if (mode.kind === 'page') return html`<a href="/runbooks/${name}">Runbook ${name}</a>`;
+  return mode.runbooks
+    ? html`<a href="${mode.runbooks}${name}.md">Runbook ${name}</a>`
     : html`Runbook: docs/runbooks/${name}.md`;
 };

@@ -8,6 +8,7 @@ import {
   states,
 } from '../../test/support/console.ts';
 import { makeConfig, makeApproval } from '../../test/support/core.ts';
+import { makeWatched } from '../../test/support/watched.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { defaultFilter } from './search-form.ts';
 import { buildFleetView } from './fleet-view.ts';
@@ -164,6 +165,24 @@ describe('the fleet', () => {
     }));
     expect(Buffer.byteLength(renderWidget(fleet(makeFleet(1_000)), mode))).toBeLessThan(1_300_000);
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
+  });
+  test('shows the key figures of a healthy validator', () => {
+    const { record } = makeWatched('hub-1');
+    const snapshot = makeSnapshot({ dutyHealth: { record, savedMs: nowMs, chain: '' } });
+    const text = renderWidget(fleet([snapshot]), mode);
+    for (const part of [
+      'Height</small>28,412,907',
+      '99.88 %, missed 12 of 10,000',
+      'Time to penalty</small>none forecast',
+      'Recent duties: 29 done, 1 missed',
+    ]) {
+      expect(text).toContain(part);
+    }
+  });
+  test('shows an incident on separate lines', () => {
+    expect(renderWidget(fleet([makeSnapshot({ verdict: 'failing' })]), mode)).toMatch(
+      /<dt>What happened.*Downtime so far: 2 min.*<dt>What Baton will do.*<dt>What you must do.*baton failover/s,
+    );
   });
   test('shows a banner when health is unknown', () => {
     const view = buildFleetView([makeSnapshot()], { ...fleetFacts, watchAlive: false });

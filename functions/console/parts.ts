@@ -26,10 +26,10 @@ const readinessSigns: Readonly<Record<CouldMove['answer'], readonly [sign: strin
 export const levelSigns: Readonly<
   Record<Level, readonly [sign: string, tone: string, word: string]>
 > = {
-  act: ['▲', 'bad', 'act'],
-  look: ['!', 'warn', 'look'],
+  act: ['▲', 'bad', 'action needed'],
+  look: ['!', 'warn', 'warning'],
   note: ['‖', 'dim', 'note'],
-  calm: ['✓', 'good', 'calm'],
+  calm: ['✓', 'good', 'ok'],
 };
 
 export const tag = (sign: string, tone: string, label: string): Html =>

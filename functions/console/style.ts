@@ -83,6 +83,18 @@ background:linear-gradient(var(--dim),var(--dim)) center/100% 1px no-repeat}
 .bt .rest{margin:0 0 4px}
 .bt .meta{margin:-8px 0 16px;display:flex;flex-wrap:wrap;gap:8px;align-items:baseline}
 .bt .cards{list-style:none;display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,380px),1fr));gap:10px}
+.bt .cards.wide{grid-template-columns:minmax(0,1fr)}
+.bt .incident{display:grid;gap:8px}
+.bt .incident>div{display:grid;grid-template-columns:150px minmax(0,1fr);gap:0 12px}
+.bt .incident dt{font-weight:600}
+.bt .incident dd{display:grid;gap:4px}
+.bt .vitals{width:100%;display:grid;grid-template-columns:2.15fr 1.4fr 1.9fr 2.75fr;gap:6px 24px}
+.bt .runbook{max-width:780px;display:grid;grid-template-columns:minmax(0,1fr);gap:10px;font-size:15px;overflow-wrap:anywhere}
+.bt .runbook h2{font-size:18px;margin:14px 0 0}
+.bt .runbook ul,.bt .runbook ol{padding-left:24px}
+.bt .runbook code{font-size:13px;background:var(--dimbg);border-radius:4px;padding:1px 4px}
+.bt .runbook pre{margin:0;padding:10px;border-radius:8px;background:var(--dimbg);white-space:pre-wrap}
+.bt .runbook td{border-top:1px solid var(--line)}
 .bt .card{background:var(--card);border:1px solid var(--line);border-left:4px solid var(--dim);border-radius:8px;padding:11px 14px;display:grid;
 gap:6px;align-content:start;
 overflow-wrap:anywhere;min-width:0}
@@ -123,7 +135,7 @@ background:none}
 .bt .fleet thead th:nth-child(7){position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%);padding:0}
 .bt .fleet td.duty{grid-column:1/-1;display:flex;flex-wrap:wrap;gap:4px 12px;align-items:center;padding-top:0}
 .bt .fleet.watched tr{grid-template-columns:1.3fr .9fr 1.1fr 1.6fr 2.6fr}
-.bt .nodes tr{grid-template-columns:1.3fr .9fr 3fr 2fr}
+.bt .nodes tr{grid-template-columns:1fr 1fr 3fr}
 .bt .steps tr{grid-template-columns:1.4fr .7fr .7fr 4fr}
 .bt .fleet tbody tr,.bt .nodes tbody tr,.bt .steps tbody tr{border-top:1px solid var(--line);box-shadow:inset 3px 0 0 transparent}
 .bt .long tbody tr{content-visibility:auto;contain-intrinsic-size:auto 62px}
@@ -152,7 +164,7 @@ background:none}
 .bt .sw{display:inline-block;width:22px;height:10px;border-radius:2px;margin:0 6px 0 12px;vertical-align:-1px;background:var(--link)}
 .bt .sw:first-child{margin-left:0}
 .bt .sw.w{background:repeating-linear-gradient(45deg,var(--wait) 0 3px,var(--waitbg) 3px 7px);border:1px solid var(--wait)}
-.bt details{margin:14px 0 18px}
+.bt details{margin:6px 0}
 .bt summary{cursor:pointer;color:var(--link);padding:4px 0}
 .bt .log{list-style:none;display:grid;gap:4px;padding:8px 0;overflow-wrap:anywhere}
 .skip{position:absolute;left:-999px}
@@ -167,13 +179,16 @@ body:has(>.bt){margin:0;background:light-dark(#f5f6f8,#0d1117);color-scheme:ligh
 .bt h1 i{width:28px;height:28px;font-size:15px}
 .bt h2{margin-top:20px}
 .bt .k{display:inline}
+.bt .incident>div{grid-template-columns:minmax(0,1fr)}
+.bt .vitals{grid-template-columns:1fr 1fr;gap:6px 12px;padding-top:4px}
 .bt .find label:first-child{flex-basis:100%;max-width:none}
 .bt .find label{flex:1 1 120px;min-width:0}
 .bt .find input,.bt .find select{font-size:16px;min-height:44px}
 .bt button,.bt .btn a{min-height:44px;padding-block:9px}
 .bt .line{display:flex;align-items:center;justify-content:space-between}
 .bt button.copy{flex:none;min-height:44px;min-width:56px}
-.bt .card a,.bt summary{display:inline-block;min-height:44px;padding-block:12px}
+.bt .card a{display:inline-block}
+.bt .card a,.bt summary{min-height:44px;padding-block:12px}
 .bt .card h3 span a{display:inline}
 .bt .fleet thead,.bt .nodes thead,.bt .steps thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 .bt .fleet tbody tr:first-child,.bt .nodes tbody tr:first-child,.bt .steps tbody tr:first-child{border-top:0}

@@ -22,12 +22,12 @@ const leaseFacts = (snapshot: ValidatorSnapshot): Fact[] => {
   return [
     ...fact('term', lease.term),
     ...fact('phase', lease.phase),
-    ...fact('recorded active', `${getNodeName(snapshot, lease.holder)} (${lease.holder})`),
+    ...fact('holder', `${getNodeName(snapshot, lease.holder)} (${lease.holder})`),
     ...(lease.candidate === lease.holder
       ? []
       : fact('candidate', `${getNodeName(snapshot, lease.candidate)} (${lease.candidate})`)),
     ...fact('claim', lease.claim),
-    ...fact('claim runs', lease.phase === 'HELD' ? null : claimRuns),
+    ...fact('claim is running', lease.phase === 'HELD' ? null : claimRuns),
     ...fact('released in term', lease.releasedTerm),
     ...fact(
       'watermark',
@@ -62,8 +62,8 @@ const policyFacts = ({ custody, kmsKey, policy, timing }: ValidatorConfig): Fact
   ...fact('approvers', policy.approvers.join(', ') || 'nobody'),
   ...fact('quorum', `${policy.quorum}, within ${policy.approvalMs / 1_000} s`),
   ...fact('evidence accepted', policy.evidence.join(', ')),
-  ...fact('lapsed rests on', policy.assumptions.lapsed),
-  ...fact('attested rests on', policy.assumptions.attested),
+  ...fact('assumption for lapsed', policy.assumptions.lapsed),
+  ...fact('assumption for attested', policy.assumptions.attested),
   ...fact('when AWS cannot be reached', policy.onControlPlaneLoss),
   ...fact(
     'automatic failovers',
@@ -90,15 +90,15 @@ const previewAssessments = (
   const byWatch = { kind: 'verdict' as const, by: 'watch', reason: '' };
   const now = row.health;
   const cases = [
-    { when: 'the watch finds it failing', kind: 'failover', health: 'failing', cause: byWatch },
+    { when: 'Watch finds it failing', kind: 'failover', health: 'failing', cause: byWatch },
     {
-      when: 'a person asks for a failover now',
+      when: 'an operator requests a failover now',
       kind: 'failover',
       health: now,
       cause: hypotheticalCause,
     },
     {
-      when: 'a person asks for a switchover now',
+      when: 'an operator requests a switchover now',
       kind: 'switchover',
       health: now,
       cause: hypotheticalCause,
@@ -152,7 +152,7 @@ const listCommands = (
     ...(row.execution === null
       ? []
       : [{ what: 'the last execution', command: `baton explain ${row.execution}` }]),
-    { what: 'look', command: `baton doctor ${validator}` },
+    { what: 'diagnose', command: `baton doctor ${validator}` },
     { what: 'fail over', command: `baton failover ${validator}` },
     { what: 'planned move', command: `baton switchover ${validator}` },
     getPauseCommand(row),
@@ -193,7 +193,7 @@ export const buildMonitoredView = (
 ): ValidatorView => {
   const row = buildMonitoredStatus(snapshot, watchAlive);
   const commands = [
-    { what: 'look', command: `baton doctor ${row.validator}` },
+    { what: 'diagnose', command: `baton doctor ${row.validator}` },
     getPauseCommand(row),
     snapshot.prepared
       ? { what: 'test its fences', command: `baton fence-test ${row.validator}` }

@@ -5,7 +5,7 @@ import type { NodeView } from '../../core/view/nodes.ts';
 import { describeAway, returnCommand } from '../../core/view/preferred.ts';
 import { signerLabel } from '../../core/view/signing-status.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { renderDutyHealth } from './duty-health.ts';
+import { renderConditions, renderDutyHealth } from './duty-health.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import {
@@ -19,7 +19,8 @@ import {
   relativeTime,
   levelSigns,
 } from './parts.ts';
-import { renderFinding, renderOutage } from './card.ts';
+import { renderFinding, renderIncident } from './card.ts';
+import { renderVitals } from './vitals.ts';
 import type { SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 
 /** Renders the page of one validator. */
@@ -42,12 +43,9 @@ const readyTag = ({ notReady, guard, drain }: NodeView): Html => {
 const renderNodeRow = (node: NodeView): Html =>
   html`<tr role="row">
     <th role="rowheader" scope="row">
-      ${node.name}${node.holder && html` <span class="t wait"><i aria-hidden="true">◆</i>active</span>`}<small
-        >${node.id}</small
-      >
+      ${node.name}${node.holder && html` <span class="t wait"><i aria-hidden="true">◆</i>holder</span>`}
     </th>
     <td role="cell"><span class="k">Guard </span>${tag(...guardSigns[node.guard], node.guard)}</td>
-    <td role="cell" class="wide">${node.text}</td>
     <td role="cell" class="wide">${readyTag(node)}</td>
   </tr> `;
 
@@ -58,11 +56,11 @@ const renderNodeTable = (nodes: readonly NodeView[]): Html | null =>
         <h2 id="bt-nodes">Nodes</h2>
         <table class="nodes" role="table">
           <caption>
-            What each guard says of its node
+            Each node and its guard
           </caption>
           <thead role="rowgroup">
             <tr role="row">
-              ${columns('Node', 'Guard', 'Report', 'Ready')}
+              ${columns('Node', 'Guard', 'Ready to sign')}
             </tr>
           </thead>
           <tbody role="rowgroup">
@@ -75,7 +73,7 @@ const renderPreviewRow = ({ when: name, code, sentence, next }: SimulatedRequest
   html`<tr>
     <th scope="row">If ${name}</th>
     <td>
-      ${code === null ? tag('✓', 'good', 'goes on') : tag('✕', 'bad', code)}
+      ${code === null ? tag('✓', 'good', 'proceeds') : tag('✕', 'bad', code)}
       ${sentence}${next !== null && html`<br />${command(next)}`}
     </td>
   </tr>`;
@@ -83,11 +81,11 @@ const renderPreviewRow = ({ when: name, code, sentence, next }: SimulatedRequest
 const renderPreviews = (previews: readonly SimulatedRequest[]): Html =>
   previews.length === 0
     ? html`<p class="dim">
-        ? Not everything could be read: nobody can say what a failover would meet.
+        Some items could not be read, so the result of a failover cannot be predicted.
       </p>`
     : html`<table class="facts">
         <caption>
-          What a failover would be answered, if the chain is as the watch last saw it
+          What Baton would decide, given what Watch last saw on the chain
         </caption>
         <tbody>
           ${previews.map(renderPreviewRow)}
@@ -99,16 +97,24 @@ const renderFindings = (mode: Mode, row: ValidatorStatus): Html | null => {
   const findings = row.remarks.filter((finding) => !isDutyFinding(finding));
   return findings.length === 0
     ? null
-    : html`<ul class="cards top">
+    : html`<ul class="cards wide top">
         ${findings.map(
-          (finding, index) =>
+          (finding) =>
             html`<li class="card ${levelSigns[finding.level][1]}">
               <p>${levelTag(finding.level)}</p>
-              ${index === 0 && renderOutage(row)} ${renderFinding(mode, finding)}
+              ${finding === row.remarks[0] ? renderIncident(mode, row) : renderFinding(mode, finding)}
             </li>`,
         )}
       </ul>`;
 };
+
+/** The id lets the page's script keep it open across live updates. */
+const fold = (id: string, title: string, content: Html | null): Html | null =>
+  content &&
+  html`<details id="bt-fold-${id}">
+    <summary>${title}</summary>
+    ${content}
+  </details>`;
 
 const renderHistory = (mode: Mode, view: ValidatorView): Html => {
   const entries = [
@@ -131,14 +137,18 @@ const renderHistory = (mode: Mode, view: ValidatorView): Html => {
         </td>
       </tr>`,
   );
-  return html`<table class="facts">
-    <caption>
-      Every attempt, newest first
-    </caption>
-    <tbody>
-      ${lines}
-    </tbody>
-  </table>`;
+  const renderTable = (caption: string, rows: readonly Html[]): Html =>
+    html`<table class="facts">
+      <caption>
+        ${caption}
+      </caption>
+      <tbody>
+        ${rows}
+      </tbody>
+    </table>`;
+  const earlier = lines.slice(1);
+  return html`${renderTable('The latest attempt', lines.slice(0, 1))}
+  ${earlier.length > 0 && fold('earlier', `Earlier attempts (${earlier.length})`, renderTable('Newest first', earlier))}`;
 };
 
 const renderSummary = (mode: Mode, row: ValidatorStatus): Html =>
@@ -193,31 +203,28 @@ const renderAway = ({ away, validator }: ValidatorStatus): Html | null =>
     ${describeAway(away)} ${away.notReady === null && command(`${returnCommand} ${validator}`)}
   </p>`;
 
+const renderInternals = ({ row, lease, pause, evidence }: ValidatorView): Html => {
+  const reports = row.nodes.map(({ name, id, text }) => ({ name: `${name} (${id})`, value: text }));
+  return html`${factsTable('Guard reports', reports)}
+  ${factsTable('Lease', lease) ?? html`<p class="dim">No lease was read.</p>`}
+  ${factsTable('Current pause', pause)} ${factsTable('Fence proof of this term', evidence)}`;
+};
+
 const renderProtected = (mode: Mode, view: ValidatorView): Html =>
   html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
     ${renderFindings(mode, view.row)} ${renderAway(view.row)} ${renderSummary(mode, view.row)}
-    ${renderNodeTable(view.row.nodes)} ${renderDuties(view)}
-    <div class="cols">
-      <section aria-labelledby="bt-gates">
-        <h2 id="bt-gates">If a failover is asked for</h2>
-        ${renderPreviews(view.supposed)}
-      </section>
-      ${renderCommands(view)}
-      <section aria-labelledby="bt-lease">
-        <h2 id="bt-lease">Lease</h2>
-        ${factsTable('Lease', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
-        ${factsTable('Current pause', view.pause)}
-        ${factsTable('Proof for this term', view.evidence)}
-      </section>
-      <section aria-labelledby="bt-policy">
-        <h2 id="bt-policy">Policy</h2>
-        ${factsTable('Policy', view.policy) ?? html`<p class="dim">There is no configuration.</p>`}
-      </section>
-      <section aria-labelledby="bt-moves">
-        <h2 id="bt-moves">Failovers</h2>
-        ${renderHistory(mode, view)}
-      </section>
-    </div>`;
+    ${view.row.duty && renderConditions(view.row.duty, view.atMs)}
+    <div class="recent">${renderVitals(view.row)}</div>
+    ${renderNodeTable(view.row.nodes)}
+    <section aria-labelledby="bt-moves">
+      <h2 id="bt-moves">Failovers</h2>
+      ${renderHistory(mode, view)}
+    </section>
+    ${fold('duties', 'Duty details', view.row.duty && renderDutyHealth({ ...view.row.duty, conditions: [] }, view.atMs))}
+    ${fold('gates', 'What a failover would do now', renderPreviews(view.supposed))}
+    ${fold('commands', 'Commands', renderCommands(view))}
+    ${fold('policy', 'Policy', factsTable('From validators.yaml', view.policy))}
+    ${fold('internals', 'Lease and guard reports', renderInternals(view))}`;
 
 const renderMonitored = (mode: Mode, view: ValidatorView): Html =>
   html`${renderFindings(mode, view.row)} ${renderDuties(view)} ${renderCommands(view)}`;

@@ -43,8 +43,9 @@ interface HealthRequest {
 const findMonitor = ({ chain }: MonitoredConfig): (typeof monitors)[string] | undefined =>
   Object.hasOwn(monitors, chain.kind) ? monitors[chain.kind] : undefined;
 
-export const getMainDuty = (config: MonitoredConfig): DutyKind | undefined =>
-  findMonitor(config)?.mainDuty;
+/** A chain without a monitor has only the blocks that its probe samples. */
+export const getMainDuty = (config: MonitoredConfig): DutyKind =>
+  findMonitor(config)?.mainDuty ?? 'block';
 
 /**
  * The vantages are tried in the configured order, so that the validators of a chain share requests.

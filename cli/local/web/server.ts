@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { toPage } from '../../../functions/console/page.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
@@ -16,6 +16,7 @@ import {
 } from '../../../functions/operators/console-read.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { PageServer, textReply, type ServedPage } from '../../shared/page-server.ts';
+import { renderRunbook } from './runbook.ts';
 
 /** Serves the console on loopback, with the same queries and pages as its Lambda function. */
 
@@ -24,6 +25,7 @@ const pollMs = durationMs(500);
 
 const runbooks = join(import.meta.dirname, '..', '..', '..', 'docs', 'runbooks');
 const runbookFiles = readdirSync(runbooks);
+const readRunbook = (file: string): string => readFileSync(join(runbooks, file), 'utf8');
 
 const fleetFilter = contract.input.pick({ find: true, show: true, sort: true });
 const invalid = (what: string) => ({
@@ -64,6 +66,11 @@ const servePage = async (
   closed: AbortSignal,
 ): Promise<ServedPage> => {
   const { clock } = deps;
+  const runbook = runbookFiles.find((file) => `${address.pathname}.md` === `/runbooks/${file}`);
+  if (runbook) {
+    const page = renderRunbook(basename(runbook, '.md'), readRunbook(runbook), clock.epochMs());
+    return { status: 200, page };
+  }
   let request: PageRequest;
   try {
     request = parsePageRequest(address);
@@ -85,7 +92,7 @@ export const startWeb = async (deps: Pick<Deps, ConsoleDeps>): Promise<WebPage> 
     isOwnHost: (host) => `http://${host}` === url,
     readFile: (path) => {
       const runbook = runbookFiles.find((file) => path === `/runbooks/${file}`);
-      return runbook ? textReply(200, readFileSync(join(runbooks, runbook), 'utf8')) : null;
+      return runbook ? textReply(200, readRunbook(runbook)) : null;
     },
     readPage: (address, signal) => servePage(deps, address, signal),
     getPollMs: () => pollMs,

@@ -66,6 +66,7 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
     .getByRole('region', { name: 'Validators' })
     .getByRole('link', { name: 'drill', exact: true })
     .click();
+  await page.getByText('Lease and guard reports').click(limit);
   await page.getByText(/^gate open, armed/).waitFor(limit);
   healthy.open();
   await headline(/^drill is down\./);
@@ -82,15 +83,15 @@ test('a crash is followed from healthy to SUCCEEDED', async () => {
   await page.getByRole('img', { name: /^Timeline of drill\.t1\./ }).waitFor(limit);
   const before = await page.locator('.steps tbody tr').count();
   approved.open();
-  await headline(/^It succeeded in/);
+  await headline(/^The execution succeeded/);
   expect(await page.locator('.steps tbody tr').count()).toBeGreaterThan(before);
-  for (const name of ['evidence', 'release', 'first signature']) {
-    expect(await page.locator('.sum dt', { hasText: name }).count()).toBe(1);
+  for (const name of ['fence proof', 'key released', 'new signature']) {
+    expect(await page.locator('.time .mt', { hasText: name }).count()).toBe(1);
   }
   // The live region announces the result to screen readers.
   await expect
     .poll(() => page.locator('#bt-news').innerText(), { timeout: 20_000 })
-    .toMatch(/^It succeeded in [\d.]+ (s|min( \d+ s)?)\.$/);
+    .toMatch(/^The execution succeeded\. Downtime: \d+ (s|min( \d+ s)?)\.$/);
   expect(await found).toMatch(/^No double signing in \d+ blocks/);
   expect(await findAllViolations(page)).toEqual([]);
   await saveScreenshot(page, 'console-drill-succeeded');

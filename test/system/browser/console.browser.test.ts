@@ -103,11 +103,11 @@ describe('by keyboard', () => {
         'document.activeElement.getAttribute("name") ?? document.activeElement.textContent.trim()',
       );
     const walk: unknown[] = [];
-    for (let step = 0; step < 4; step += 1) {
+    for (let step = 0; step < 5; step += 1) {
       await page.keyboard.press('Tab');
       walk.push(await focused());
     }
-    expect(walk).toEqual(['Skip to content', 'hub-10', 'Copy', 'Runbook ApprovalWaiting']);
+    expect(walk).toEqual(['Skip to content', 'hub-10', 'Copy', 'Copy', 'Runbook ApprovalWaiting']);
     expect(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle')).toBe(
       'solid',
     );
