@@ -120,6 +120,10 @@ describe('a validator that is down', () => {
         concern: 'down',
         command: 'baton failover hub-1',
         text: 'Tried hub-1.t1.e: Nobody approved. Baton tries again at 2026-11-28 04:13:23 UTC.',
+        parts: {
+          happened: 'Tried hub-1.t1.e: Nobody approved.',
+          next: 'Baton tries again at 2026-11-28 04:13:23 UTC.',
+        },
       },
     ]);
   });

@@ -35,7 +35,7 @@ const describeNextStep = ({ concern, text, parts }: Finding): string => {
 
 const renderAction = ({ concern, command: line }: Finding): Html | string => {
   if (line === null) return 'Follow the runbook.';
-  const lead = concern === 'failing over' ? 'Nothing yet. To follow it:' : 'Run:';
+  const lead = concern === 'failing over' ? 'Nothing yet. To follow it:' : 'To act now, run:';
   return html`<p>${lead}</p>
     <p>${command(line)}</p>`;
 };
