@@ -66,7 +66,10 @@ test('an arbiter restored from a backup releases nothing', async () => {
   // This is above the restored watermark but below what was signed, so the claim would win.
   expect(await arbiter.claim(claim(12))).toMatchObject({
     outcome: 'unknown',
-    cause: { name: 'ArbiterWentBack', message: 'it shows 3 writes after 4' },
+    cause: {
+      name: 'ArbiterWentBack',
+      message: 'the arbiter is at version 3, but was already at version 4',
+    },
   });
   expect(await arbiter.claim(claim(5))).toMatchObject({
     outcome: 'unknown',

@@ -128,7 +128,7 @@ export class ArbiterClient {
   async claim(claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> {
     let outcome: ClaimOutcome | UnknownOutcome = {
       outcome: 'unknown',
-      cause: new Error('not asked'),
+      cause: new Error('no claim was sent'),
     };
     for (
       let attempts = 0;
@@ -152,7 +152,7 @@ export class ArbiterClient {
     return {
       outcome: 'unknown',
       cause: new ArbiterWentBack(
-        `it shows ${version} writes after ${this.#versions.highestSeen(lane)}`,
+        `the arbiter is at version ${version}, but was already at version ${this.#versions.highestSeen(lane)}`,
       ),
     };
   }

@@ -55,7 +55,7 @@ export class Horizon {
     this.#head ??= this.#options.signed() || null;
     return position <= this.#limit()
       ? null
-      : `${position} lies too far ahead: this node is at ${this.#head ?? 'no known height'}`;
+      : `${position} is too far ahead: this node is at ${this.#head ?? 'no known height'}`;
   }
 
   #limit(): number {

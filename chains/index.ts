@@ -85,7 +85,10 @@ export interface Chains {
 /** A chain that this version does not know is always unobservable. */
 const unknownChainProbe: ChainProbe = {
   observe: async (config, _endpoint, previous) =>
-    unobservable(`This version knows no chain of kind ${config.chain.kind}.`, previous),
+    unobservable(
+      `This version of Baton does not support chains of kind ${config.chain.kind}.`,
+      previous,
+    ),
   findSignature: async () => ({ signed: false, head: null, whole: false }),
   getHead: async () => null,
 };

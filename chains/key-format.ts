@@ -46,7 +46,7 @@ export interface KeyFormat {
 }
 
 const keepCopiesAdvice =
-  'Nothing was sealed; keep every copy of the key. Give the file as the chain’s own program wrote it.';
+  'Nothing was sealed; keep every copy of the key. Pass the file exactly as the chain’s own program wrote it.';
 
 /** The file is intact, but Baton does not sign with such a key. A daemon of kind systemd may. */
 export class UnsupportedKey extends BatonError {
@@ -82,7 +82,7 @@ export const queryVantages = async <T>(
     .filter((result) => result.status === 'fulfilled')
     .map(({ value }) => value);
   if (responses.length > 0) return responses;
-  throw new BatonError('ProbeFailed', `no vantage tells which key the chain expects of ${id}`, {
+  throw new BatonError('ProbeFailed', `no vantage reported which key the chain expects for ${id}`, {
     cause: results.find((result) => result.status === 'rejected')?.reason,
     field: 'vantages',
     fix: 'Run it again from a machine that reaches the vantages.',

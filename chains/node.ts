@@ -130,7 +130,7 @@ export const ensureStopped = async ({
     if (elapsedMs(startedMs, clock.monotonicMs()) > stopMs) await units.kill(unit);
     await clock.sleep(pollMs);
   }
-  if (!(await units.isDown(unit))) throw new Error(`${unit} does not stop`);
+  if (!(await units.isDown(unit))) throw new Error(`${unit} did not stop`);
 };
 
 const keepUpIntervalMs = durationMs(1_000);
@@ -240,7 +240,8 @@ export class RestartWatermark {
     { floor, isResumed, term }: Pick<Activation, 'floor' | 'isResumed' | 'term'>,
     readHead: () => Promise<number>,
   ): Promise<number> {
-    if (floor.kind !== 'slot') throw new Error(`the floor is no height but ${floor.kind}`);
+    if (floor.kind !== 'slot')
+      throw new Error(`the starting watermark is of kind ${floor.kind}: expected a height`);
     if (isResumed !== true) return floor.slot;
     if (this.#cached === null || this.#cached.term !== term) {
       this.#cached = { term, slot: (await readHead()) + this.#margin };
@@ -272,12 +273,12 @@ export class StartupDelay {
     const clock = this.#clock;
     const leftMs = (): number => this.#endMs - clock.monotonicMs();
     const ended = await pollUntil({ clock, timeoutMs: maxWaitMs, signal }, async () => {
-      if (isClosing()) throw new Error('closed before it was started');
+      if (isClosing()) throw new Error('the gate closed before the activation finished');
       return leftMs() <= 0;
     });
     if (!ended) {
       throw new Error(
-        `it may have signed just before it stopped, and rests for ${Math.ceil(leftMs() / 1_000)} s more`,
+        `the validator may have signed just before it stopped, so it stays down for another ${Math.ceil(leftMs() / 1_000)} s`,
       );
     }
   }

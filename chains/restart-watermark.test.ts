@@ -16,7 +16,7 @@ test('a new term starts at the lease’s watermark, without reading the head', a
       { floor: { kind: 'eip3076', slot: 1, source: 0, target: 1 } },
       head,
     ),
-  ).rejects.toThrow('no height');
+  ).rejects.toThrow('expected a height');
 });
 
 test('a resumed term starts above the head, which is read once, and never below the lease’s watermark', async () => {

@@ -40,7 +40,7 @@ export const createRpc =
       const { code, message } = rpcError.parse(reply['error']);
       throw new RpcRefused(code, message);
     }
-    if (!Object.hasOwn(reply, 'result')) throw new Error(`${method} was answered without a result`);
+    if (!Object.hasOwn(reply, 'result')) throw new Error(`${method} returned no result`);
     return reply['result'];
   };
 

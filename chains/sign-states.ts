@@ -21,12 +21,10 @@ export const importState = (text: string): Watermark => {
   if (format) return format.from(text);
   throw new BatonError(
     'InputInvalid',
-    value === undefined
-      ? 'the sign state is not JSON'
-      : 'the sign state is of no format that is known',
+    value === undefined ? 'the sign state is not JSON' : 'the sign state has an unknown format',
     {
       field: '--state',
-      fix: 'Give priv_validator_state.json, the state file of tmkms or horcrux, or an interchange file of EIP-3076.',
+      fix: 'Pass priv_validator_state.json, the state file of tmkms or horcrux, or an EIP-3076 interchange file.',
     },
   );
 };
@@ -43,7 +41,8 @@ export const getStateWriter = (
   const convert = Object.hasOwn(converters, format) ? converters[format] : undefined;
   if (convert) return (watermark) => JSON.stringify(convert(watermark, config.chain), null, 2);
   const expected =
-    Object.keys(converters).join(', ') || `nothing: no format is known for ${config.chain.kind}`;
+    Object.keys(converters).join(', ') ||
+    `no format, because Baton cannot export one for ${config.chain.kind}`;
   throw new BatonError(
     'InputInvalid',
     `--format is "${format.slice(0, 40)}": expected ${expected}`,

@@ -78,7 +78,7 @@ describe('the watermark', () => {
     expect(() => file.load()).toThrow('cannot be read');
     expect(() => file.load()).toThrow(
       expect.objectContaining({
-        fix: expect.stringContaining('Do not put a copy there') as string,
+        fix: expect.stringContaining('Do not restore a copy') as string,
       }),
     );
   });

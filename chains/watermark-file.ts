@@ -58,7 +58,7 @@ export const realDisk: Disk = {
 const unreadableError = (file: string, cause: unknown): BatonError =>
   new BatonError('GuardRefused', `the watermark in ${file} cannot be read`, {
     cause,
-    fix: 'Do not put a copy there: it lacks the last signatures, and this node would sign twice. Switch over to another node, then remove the file.',
+    fix: 'Do not restore a copy: it would lack the last signatures, and this node would sign twice. Switch over to another node, then remove the file.',
   });
 
 /** @throws BatonError GuardRefused. */

@@ -108,7 +108,7 @@ describe('behind a proxy', () => {
     const { logs, read } = startGuard({ role });
     expect([await read(), await read(), await read()]).toEqual([true, true, true]);
     expect(proxy.tunnels).toBe(2);
-    expect(logs).toEqual([`Connects to AWS through the proxy ${proxy.host}.`]);
+    expect(logs).toEqual([`Connecting to AWS through the proxy ${proxy.host}.`]);
   });
 
   test('no_proxy bypasses it', async () => {
@@ -142,7 +142,7 @@ describe('behind a proxy', () => {
       expect(logs.at(-1)).toContain('ECONNREFUSED');
     }, 10_000);
     expect(logs.slice(1, 4)).toEqual([
-      expect.stringContaining('ERR_PROXY_TUNNEL 403. The proxy opens no tunnel.'),
+      expect.stringContaining('ERR_PROXY_TUNNEL 403. The proxy refuses to open a tunnel.'),
       expect.stringContaining('TimeoutError. There is no response.'),
       'DynamoDB responds again.',
     ]);
@@ -160,7 +160,7 @@ describe('behind a proxy', () => {
     vi.stubEnv('https_proxy', 'socks5://127.0.0.1:1');
     const { logs, read } = startGuard();
     expect(await read()).toBe(true);
-    expect(logs).toEqual([expect.stringContaining('Ignores https_proxy')]);
+    expect(logs).toEqual([expect.stringContaining('Ignoring https_proxy')]);
   });
 });
 

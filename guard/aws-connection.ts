@@ -40,9 +40,9 @@ export const requireRegion = (config: GuardConfig): string => {
 
 const logProxy = (log: ConnectionOptions['log']): void => {
   const proxy = readProxySetting();
-  if (proxy.state === 'set') log(`Connects to AWS through the proxy ${proxy.host}.`);
+  if (proxy.state === 'set') log(`Connecting to AWS through the proxy ${proxy.host}.`);
   if (proxy.state === 'unusable') {
-    log(`Ignores https_proxy and connects to AWS directly: ${proxy.reason}.`);
+    log(`Ignoring https_proxy and connecting to AWS directly: ${proxy.reason}.`);
   }
 };
 

@@ -25,7 +25,7 @@ const advice: readonly (readonly [RegExp, string])[] = [
   ],
   [/^ResourceNotFoundException$/, 'Check "table" and "region" in the guard\'s file.'],
   [/^ERR_PROXY_TUNNEL 407$/, 'The proxy rejects the user name or password in https_proxy.'],
-  [/^ERR_PROXY_TUNNEL/, 'The proxy opens no tunnel. Allow CONNECT to AWS on port 443.'],
+  [/^ERR_PROXY_TUNNEL/, 'The proxy refuses to open a tunnel. Allow CONNECT to AWS on port 443.'],
   [
     /CERT|^UNABLE_TO_VERIFY/,
     'The TLS certificate is not trusted. If a proxy inspects TLS, exempt AWS from that, because keys travel on these connections.',

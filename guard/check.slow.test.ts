@@ -98,7 +98,7 @@ describe("the installer's check", () => {
         [],
         machine,
       ),
-    ).rejects.toThrow('custody gate: there is no signer for systemd that asks the arbiter');
+    ).rejects.toThrow('custody is gate, but Baton has no active-active signer for systemd');
   });
   test('unsafe timing is refused', async () => {
     await expect(

@@ -46,7 +46,7 @@ export const checkKeyFile = ({ chain }: GuardConfig, file: string): void => {
   if (!existsSync(file) || isForeignKey(file, chain)) return;
   throw new BatonError(
     'GuardRefused',
-    `${file} is there: the validator could sign with it, whatever the lease says`,
+    `${file} exists, so the validator could sign with it regardless of the lease`,
     {
       field: 'key-file',
       fix: `Seal it (baton seal VALIDATOR --key-file ${file}), then remove it and every copy of it.`,

@@ -184,7 +184,7 @@ test('the writer reports that it has a rival', async () => {
     if (harness.stored) harness.stored = { ...harness.stored, rival: other };
     await harness.during(4_500);
     expect(harness.stored?.distress).toContain(
-      `NodeCloned: another guard with this node's identity wants to write here (${other})`,
+      `NodeCloned: another guard with this node's identity is trying to report (${other})`,
     );
     expect(signs(harness)).toBe(true);
     await harness.during(125_000);

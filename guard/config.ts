@@ -25,7 +25,7 @@ import { checkPeers, peers } from './peers/config.ts';
 const absolutePath = z.string().startsWith('/').max(300);
 
 const [first, ...others] = Object.values(registry).map(({ node }) => node);
-if (first === undefined) throw new Error('no chain is known');
+if (first === undefined) throw new Error('no chain is registered');
 /** Each chain's folder defines what its driver needs on a node. */
 const chain: z.ZodType<ChainConfig> = z.discriminatedUnion('kind', [first, ...others]);
 
@@ -84,7 +84,7 @@ const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig): void
   if (registry[chain.kind]?.arbiter?.(chain) !== true) {
     throw new BatonError(
       'GuardRefused',
-      `custody gate: there is no signer for ${chain.kind} that asks the arbiter`,
+      `custody is gate, but Baton has no active-active signer for ${chain.kind}`,
       { field: 'custody', fix: 'Set custody to release.' },
     );
   }
@@ -92,7 +92,7 @@ const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig): void
     throw new BatonError(
       'GuardRefused',
       `custody gate signs nothing without the arbiter: onControlPlaneLoss is ${onControlPlaneLoss}, expected stop`,
-      { field: 'onControlPlaneLoss', fix: 'Set it to stop.' },
+      { field: 'onControlPlaneLoss', fix: 'Set onControlPlaneLoss to stop.' },
     );
   }
 };

@@ -66,7 +66,7 @@ const run = (file: string, until: string): Promise<string> =>
 test.each(guardFiles)(
   '%s, custody %s',
   async (...item) => {
-    const waits = 'The table has not answered yet';
+    const waits = 'The table has not responded yet';
     const file = join(root, 'guard.json');
     writeFileSync(file, await makeGuardFile(item, { root, url }), { mode: 0o600 });
     expect(await run(file, waits)).toContain(waits);

@@ -129,7 +129,7 @@ describe('opening', () => {
       await harness.during(5_000);
       expect(signs(harness)).toBe(false);
       expect(harness.stored?.distress).toContain(
-        'GuardRefused: term 1 was declared with other timing',
+        'GuardRefused: the timing or the peers have changed since this node began term 1',
       );
       harness.lease = makeLease({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
       await harness.during(3_000);

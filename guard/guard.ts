@@ -299,7 +299,7 @@ export class Guard {
     this.#closeGate();
     await this.#driver.demote(this.#stopSignal());
     this.#isOpen = false;
-    this.#log('The gate is closed, verified, and the key is dropped.');
+    this.#log('The gate is closed: this node cannot sign, and its key is wiped.');
     await this.#tryReport();
   }
 
@@ -313,7 +313,7 @@ export class Guard {
       if (lastReport?.armedTerm === term) {
         if (isDeclarationChanged(lastReport, declaration)) {
           throw new Error(
-            `GuardRefused: term ${term} was declared with other timing or peers; switch over to begin a new term`,
+            `GuardRefused: the timing or the peers have changed since this node began term ${term}; switch over to begin a new term`,
           );
         }
         if (this.#driver.lostWatermark()) {

@@ -21,16 +21,16 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
   --unit NAME        the validator's own systemd unit
   --socket PATH      CometBFT only: the priv_validator_laddr socket; it must be the one of the configuration
   --key-file PATH    where the validator would find a key of its own: refused while the validator's key is there; may be repeated.
-                     With --hand-over: a key file to take away that Baton cannot find. With --hand-back: the key to restore
+                     With --hand-over: a key file to move aside that Baton cannot find. With --hand-back: the key to restore
   --keep-running     leave a running validator alone until --hand-over. Otherwise a first installation stops it, except on CometBFT
   --stop             stop a validator that was left running, and bind it to its guard now
   --hand-over        stop the validator, move its key aside, and make it sign only through its guard
   --hand-back        make it sign with a plain key file again; refused while a lease can give the key to a node
   --state FILE       CometBFT only: the sign state of tmkms or horcrux, or the output of baton export-state
   --home DIR         CometBFT only: the node's home folder, if its unit does not show it
-  --sums SHA256      what `npm run bundle:guard` printed: the sum of SHA256SUMS
-  --rollback         back to the release before this one, with its configuration
-  --uninstall        stop and mask the validator, then take its guard away; says what is left.
+  --sums SHA256      the checksum of SHA256SUMS, as `npm run bundle:guard` printed it
+  --rollback         return to the previous release and its configuration
+  --uninstall        stop and mask the validator, then remove its guard and list what remains.
                      A validator that has its own key keeps running, and so does a standby that never had the key
 TEXT
 }
@@ -155,14 +155,14 @@ switch_to() { # RELEASE
 expect_property() { # UNIT PROPERTY PATTERN
   found=$(show "$1" "$2") || found=unknown
   printf '%s\n' "$found" | tr '\n' ' ' | grep -Eq -- "$3" && return 0
-  printf 'install.sh: %s of %s is "%s": expected %s. Look for it in: systemctl cat %s\n' "$2" "$1" "$found" "$3" "$1" >&2
+  printf 'install.sh: %s of %s is "%s": expected %s. Find the setting with: systemctl cat %s\n' "$2" "$1" "$found" "$3" "$1" >&2
   return 1
 }
 check_effective_units() { # KIND
   expect_property "$guard" Type '^notify ' && expect_property "$guard" RuntimeDirectoryPreserve '^no ' &&
     expect_property "$guard" FragmentPath "^$guard_file " || return 1
   if show "$guard" Environment | grep -Eq 'BATON_ROOT|NODE_OPTIONS|LD_PRELOAD'; then
-    printf 'install.sh: a drop-in of %s sets BATON_ROOT, NODE_OPTIONS or LD_PRELOAD: take it out (systemctl cat %s)\n' "$guard" "$guard" >&2
+    printf 'install.sh: a drop-in of %s sets BATON_ROOT, NODE_OPTIONS or LD_PRELOAD: remove that setting (systemctl cat %s)\n' "$guard" "$guard" >&2
     return 1
   fi
   if [ "$1" = cometbft ] || [ "$keeps_key" = yes ]; then return 0; fi
@@ -188,9 +188,9 @@ read_kind() { # RELEASE
 require_unmasked() {
   for entry in "$unit" "$guard"; do
     case "$entry:$(show "$entry" LoadState)" in
-      *:masked) fail "$entry is masked: this node is fenced. Let baton rejoin it first (baton status $validator)" 4 ;;
+      *:masked) fail "$entry is masked: this node is fenced. Wait until Baton has made it a standby again (baton status $validator)" 4 ;;
       *:loaded | "$guard":not-found) ;;
-      *) fail "systemd does not know $entry as a unit that it can load: systemctl status $entry" ;;
+      *) fail "systemd cannot load $entry. See: systemctl status $entry" ;;
     esac
   done
 }
@@ -208,7 +208,7 @@ lock_node() {
   install -d -m 0700 "$state_dir"
   (umask 077 && : >>"$state_dir/lock")
   exec 8>>"$state_dir/lock"
-  flock -w 60 8 || fail "another command for $validator is at work on this machine" 4
+  flock -w 60 8 || fail "another command for $validator is running on this machine. Try again when it has finished" 4
 }
 if [ "$act" != install ] || [ -d "$state_dir" ]; then
   lock_node
@@ -250,7 +250,7 @@ if [ "$act:$keeps_key" = uninstall:yes ] || [ "$is_released" = yes ]; then
   systemctl stop --no-block "$companions_unit" 2>/dev/null || true
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
-  is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
+  is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file" "/etc/baton/$validator.env"
   rm -rf "/run/baton/$validator" "$home" "$marker"
   systemctl daemon-reload
@@ -277,13 +277,13 @@ if [ "$act" = uninstall ]; then
     (umask 077 && systemctl show "$unit" >"/var/lib/baton/$validator/unit")
   fi
   [ ! -e "$config" ] || install -D -m 0600 "$config" "/var/lib/baton/$validator/guard.json"
-  systemctl stop "$unit" || fail "$unit does not stop; nothing was taken away" 3
+  systemctl stop "$unit" || fail "$unit did not stop, so nothing was removed" 3
   # A container outlives its unit. If the unit is masked, a fence has already stopped the container.
   # An older release does not support --check-unit.
   launch=''
   [ -z "$ran" ] || launch=$("$home/current/run" --check-unit "$config" 2>/dev/null) || launch=''
   case "$launch" in
-    launches=container*) why=$("$home/current/run" --stop-unit "$config") || fail "the container of $unit may still run; nothing was taken away: $why" 3 ;;
+    launches=container*) why=$("$home/current/run" --stop-unit "$config") || fail "the container of $unit may still run, so nothing was removed: $why" 3 ;;
     launches=unknown*) log "Warning: what $unit has launched may still run. Stop it yourself." ;;
   esac
   if [ -e "$file" ] && [ "$(readlink "$file" || true)" != /dev/null ]; then
@@ -291,9 +291,9 @@ if [ "$act" = uninstall ]; then
     systemctl daemon-reload
   fi
   systemctl mask "$unit" >/dev/null 2>&1 || true
-  [ "$(show "$unit" LoadState)" = masked ] || fail "$unit is not masked; its guard was not taken away" 3
+  [ "$(show "$unit" LoadState)" = masked ] || fail "$unit could not be masked, so its guard was not removed" 3
   systemctl stop "$unit" 2>/dev/null || true
-  is_down "$unit" || fail "$unit does not stop; its guard was not taken away" 3
+  is_down "$unit" || fail "$unit did not stop, so its guard was not removed" 3
   held=unknown
   program="$home/current/run"
   if [ -x "$program" ]; then held=$("$program" --held-here "/etc/baton/$validator.json" 2>/dev/null) || held=unknown; fi
@@ -307,7 +307,7 @@ if [ "$act" = uninstall ]; then
   # folder.
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
-  is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
+  is_down "$guard" || fail "$guard did not stop, so it was not removed" 3
   for companion in $(list_companions); do systemctl stop --no-block "$companion" || log "Warning: $companion may still run. Stop it yourself."; done
   rm -f "$guard_file" "/etc/baton/$validator.json" "$proxy_file"
   rm -rf "/run/baton/$validator" "/run/baton-companions/$validator" "$home"
@@ -316,25 +316,25 @@ if [ "$act" = uninstall ]; then
   case "$held" in
     no) log 'The lease names another node.' ;;
     yes) log "The lease names this node, so nobody signs now. Next: baton failover $validator" ;;
-    *) log "Whether the lease names this node is not known; if it does, nobody signs now. Next: baton status $validator" ;;
+    *) log "The lease could not be read. If it names this node, nobody signs now. Next: baton status $validator" ;;
   esac
-  log 'Left on purpose, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
+  log 'These remain, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
   log "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
   for companion in $(list_companions); do log "  $(companion_dropin "$companion") keeps $companion from starting."; done
   [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
   [ ! -d "$state_dir/hand-over" ] || log "  $state_dir/hand-over may hold the key file that the hand-over kept."
-  log "Take them away only when no other node can sign for $validator, and never the watermark while its key exists."
+  log "Remove them only when no other node can sign for $validator. Never remove the watermark while the key exists."
   exit 0
 fi
 
 if [ "$act" = rollback ]; then
   now=$(read_release current) before=$(read_release previous)
-  if [ -z "$before" ] || [ ! -d "$home/$before/installed" ]; then fail "there is no release of $validator before this one"; fi
+  if [ -z "$before" ] || [ ! -d "$home/$before/installed" ]; then fail "the guard of $validator has no previous release on this machine"; fi
   require_unmasked
   [ "$keeps_key" = no ] || grep -qs -- --hand-over "$home/$before/install.sh" || fail "release $before would not leave a validator with its own key alone" 4
-  (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the release $before is not as it was installed"
+  (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the files of release $before have changed since it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
-  stop_for "$(read_kind "$now")" || fail "$unit or $guard does not stop; nothing was changed" 3
+  stop_for "$(read_kind "$now")" || fail "$unit or $guard did not stop, so nothing was changed" 3
   switch_to "$before"
   point previous "$now"
   check_effective_units "$(read_kind "$before")" || fail "the guard was not started, and $unit is down" 3
@@ -346,11 +346,11 @@ fi
 # --- Checks. Nothing is written until all of them pass.
 version=$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]\{1,5\}\).*/\1/p')
 if [ "${version:-0}" -lt 239 ]; then
-  fail "systemd is ${version:-of no version that systemctl tells}: expected 239 or later. Upgrade the system of this machine, look with systemctl --version, and run this again"
+  fail "systemd is ${version:-of an unknown version}: expected 239 or later (systemctl --version). Upgrade the operating system, and run this again"
 fi
 [ -r "$config" ] || fail "--config '$config' cannot be read"
 [ -r "$here/SHA256SUMS" ] || fail "SHA256SUMS is not beside this script; build it with: npm run bundle:guard"
-(cd "$here" && sha256sum -c --quiet --strict SHA256SUMS >&2) || fail 'a file beside this script is not as it was built: copy dist/guard again'
+(cd "$here" && sha256sum -c --quiet --strict SHA256SUMS >&2) || fail 'a file beside this script does not match SHA256SUMS: copy dist/guard again'
 own_sum=$(sha256sum <"$here/SHA256SUMS" | cut -d ' ' -f 1)
 [ -z "$sums" ] || [ "$sums" = "$own_sum" ] || fail "SHA256SUMS has the sum $own_sum: expected $sums"
 for entry in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/validator-signer.conf systemd/run-baton.mount; do
@@ -359,7 +359,7 @@ done
 # A user who can change a file that root runs, or a folder or link on the path to it, can become
 # root. A sticky folder protects its files.
 require_root_only() { # PATH
-  way=$(namei -l "$1" 2>/dev/null) || [ ! -e "$1" ] || fail "namei cannot tell who owns $1: install util-linux"
+  way=$(namei -l "$1" 2>/dev/null) || [ ! -e "$1" ] || fail "namei cannot determine who owns $1: install util-linux"
   open=$(printf '%s\n' "$way" | awk '$1 ~ /^[-dl][-r][-w]/ && ($2 != "root" || ($1 ~ /^[-d](....w|.......w)/ && $1 !~ /^d.*t$/)) { print $4, "(" $1, $2 ")"; exit }')
   [ -z "$open" ] || fail "root runs $1, and another user may change $open. Give it to root alone (chown root:root, chmod go-w); see namei -l $1"
 }
@@ -381,7 +381,7 @@ set -- --check-config "$config"
 while IFS= read -r entry; do [ -z "$entry" ] || set -- "$@" --key-file "$entry"; done <<KEYS
 $key_files
 KEYS
-facts=$(check "$@") || fail "the guard would not run with '$config' on this machine: ${facts:-it gives no answer}"
+facts=$(check "$@") || fail "the guard would not run with '$config' on this machine: ${facts:-it printed no reason}"
 fact() { printf '%s\n' "$facts" | sed -n "s/^$1=//p" | head -n 1; }
 # The guard must use the paths that a fence wipes and reads. A fence would miss a key elsewhere, and
 # still report proof.
@@ -405,12 +405,12 @@ kind=$(fact kind)
 socket=$(fact socket)
 require_private_socket "$socket"
 [ -z "$(find_other_owner)" ] || fail "$unit belongs to the guard of another validator: $(find_other_owner)"
-case "$(read_installed_unit)" in '' | "$unit") ;; *) fail "the guard of $validator is for $(read_installed_unit) now: take it away first (--uninstall)" ;; esac
+case "$(read_installed_unit)" in '' | "$unit") ;; *) fail "the guard of $validator is for $(read_installed_unit) now: remove it first with --uninstall" ;; esac
 # A unit can follow only one gate.
 [ ! -e "$(companion_dropin "$unit")" ] || fail "$unit is a companion service of a validator: see $(companion_dropin "$unit")"
 for companion in $(fact companions); do
   owner=$(grep -lsxF "VALIDATOR_UNIT=$companion" /etc/baton/*.env | head -n 1)
-  [ -z "$owner" ] || fail "companion service $companion is the unit of a validator ($owner): take it out of companions"
+  [ -z "$owner" ] || fail "companion service $companion is the unit of a validator ($owner): remove it from companions"
   owner=$(companion_dropin "$companion")
   [ ! -e "$owner" ] || grep -qF "/run/baton-companions/$validator/" "$owner" ||
     fail "companion service $companion follows another validator ($owner): give each validator its own unit, or leave a shared one out of companions"
@@ -421,7 +421,7 @@ for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/l
   if [ ! -f "$entry" ] || [ "${entry##*/}" = baton.conf ]; then continue; fi
   [ "$(printf '%s\n' baton.conf "${entry##*/}" | LC_ALL=C sort | head -n 1)" = baton.conf ] || continue
   undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry" | head -n 1) || continue
-  [ "$kind" = cometbft ] || fail "$entry comes after baton.conf and says '$undone': that would undo what binds $unit to its guard. Take the line out, or rename the file to sort before baton.conf"
+  [ "$kind" = cometbft ] || fail "$entry is read after baton.conf and sets '$undone', which would detach $unit from its guard. Remove the line, or rename the file to sort before baton.conf"
 done
 # A first guard may leave a running validator alone. A CometBFT guard always does, and checks for itself
 # whether the node has a key (guard/hand-over/own-key.ts).
@@ -437,7 +437,7 @@ if [ "$stop" = yes ] && [ "$keeps_key" = yes ] && [ "$kind" != cometbft ]; then 
 # --- Staging. Files are written, but none of them runs yet.
 release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; } | sha256sum | cut -c 1-12)
 now=$(read_release current)
-[ "$binds" = yes ] || [ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is installed and runs."; exit 0; }
+[ "$binds" = yes ] || [ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is already installed and running."; exit 0; }
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
 rm -rf "$stage"
@@ -450,7 +450,7 @@ done <"$here/SHA256SUMS"
 install -m 0644 "$here/SHA256SUMS" "$stage/SHA256SUMS"
 # Verify again, because the copy is what will run.
 printf '%s  SHA256SUMS\n' "$own_sum" >"$stage/.own"
-(cd "$stage" && sha256sum -c --quiet --strict .own SHA256SUMS >&2) || fail 'what was copied is not what was checked: is the disk full?' 3
+(cd "$stage" && sha256sum -c --quiet --strict .own SHA256SUMS >&2) || fail 'the copied files do not match SHA256SUMS. Check that the disk is not full' 3
 rm -f "$stage/.own"
 printf '#!/bin/sh\nexec %s "$@"\n' "$(printf '%s' "$command" | sed "s|/current/|/$release/|")" >"$stage/run"
 chmod 0755 "$stage/run"
@@ -524,14 +524,14 @@ roll_back() { # REASON
     fail "the guard of $validator is not running, and $unit stays down. See: journalctl -u $guard" 3
   fi
   switch_to "$now"
-  start_guard || fail "the release before ($now) does not start either; $unit stays down. See: journalctl -u $guard" 3
-  fail "back to release $now: its guard runs, and opens when it has read the lease" 3
+  start_guard || fail "the previous release ($now) does not start either; $unit stays down. See: journalctl -u $guard" 3
+  fail "rolled back to release $now: its guard runs, and resumes when it has read the lease" 3
 }
 running_kind=$kind
 if [ -n "$now" ]; then running_kind=$(read_kind "$now"); fi
 # A change of kind stops the node as well.
 [ "$running_kind" = "$kind" ] || running_kind=both
-stop_for "$running_kind" || fail "$unit or $guard does not stop; release $now stays" 3
+stop_for "$running_kind" || fail "$unit or $guard did not stop, so release $now stays installed" 3
 if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
   install -d -m 0700 "$state_dir"
   (umask 077 && echo found >"$marker" && sync "$marker" "$state_dir")
@@ -540,7 +540,7 @@ if [ "$is_first:$keeps_key" = yes:yes ] && [ ! -e "$marker" ]; then
 fi
 switch_to "$release"
 [ "$binds" = no ] || rm -f "$marker"
-check_effective_units "$kind" || roll_back "a drop-in or another unit file undoes what was installed"
+check_effective_units "$kind" || roll_back "a drop-in or another unit file overrides the installed settings"
 [ "$standby" = yes ] || [ "$keeps_key" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
 start_guard || roll_back "the guard of release $release does not start"
 [ -z "$now" ] || [ "$now" = "$release" ] || point previous "$now"
@@ -555,5 +555,5 @@ if [ -e "$marker" ]; then
   log "The guard of $validator runs (release $release). It only reports, and leaves $unit alone until: $hand_over"
   exit 0
 fi
-log "The guard of $validator runs (release $release) and holds nothing until the lease names this node."
+log "The guard of $validator runs (release $release) and holds no key until the lease names this node."
 log "Next: baton status $validator"

@@ -32,7 +32,7 @@ const lockFolder = (folder: string, validator: ValidatorId): void => {
   closeSync(fd);
   if (status === lockedExitCode) {
     throw new BatonError('GuardRefused', `another guard of ${validator} runs on this machine`, {
-      fix: 'systemctl list-units "*guard*", and end the one that is not baton-guard@VALIDATOR.service',
+      fix: 'Run systemctl list-units "*guard*", and stop the one that is not baton-guard@VALIDATOR.service',
     });
   }
   throw new BatonError(

@@ -97,7 +97,7 @@ export const parseDiskSwaps = (
   text: string | null,
   backing: (name: string) => string | null,
 ): string[] => {
-  if (text === null) throw new Error('/proc/swaps is not there');
+  if (text === null) throw new Error('/proc/swaps does not exist');
   const names = text
     .split('\n')
     .slice(1)

@@ -88,7 +88,7 @@ let loggedWaiting = false;
 const onWaitingForTable = (watchdog: Watchdog): void => {
   watchdog.feed();
   if (!loggedWaiting)
-    log('The table has not answered yet; nothing is held or signed until it does.');
+    log('The table has not responded yet. This node gets no key and signs nothing until it does.');
   loggedWaiting = true;
 };
 
@@ -474,7 +474,7 @@ const main = async (): Promise<void> => {
   }
   await guard.run(controller.signal);
   notify.send('STOPPING=1');
-  log('Stopped: holds nothing.');
+  log('The guard has stopped, and holds no key.');
 };
 
 setUpNetwork('guard');

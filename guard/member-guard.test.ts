@@ -184,7 +184,7 @@ describe('a member', () => {
       harness.reachable = false;
       await harness.during(600_000);
       expect(signs(harness)).toBe(true);
-      expect(harness.logs.at(-1)).toBe('Its membership cannot be read (TypeError).');
+      expect(harness.logs.at(-1)).toBe('The membership of this node cannot be read (TypeError).');
     });
   });
   test('whose membership is void drops its key, and reports why until it is valid again', async () => {

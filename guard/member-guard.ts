@@ -143,7 +143,7 @@ export class MemberGuard {
     this.#readFailed = true;
     if (!(error instanceof BatonError) || !['TableReplaced', 'GuardRefused'].includes(error.code)) {
       // Keep the key: the arbiter decides whether it signs.
-      this.#log(`Its membership cannot be read (${(error as Error).name}).`);
+      this.#log(`The membership of this node cannot be read (${(error as Error).name}).`);
       return;
     }
     this.#memberVersion = null;
@@ -162,7 +162,9 @@ export class MemberGuard {
     this.#memberVersion = member?.version ?? null;
     if (this.#loadedVersion !== null && this.#loadedVersion !== this.#memberVersion) {
       this.#log(
-        member === null ? 'This node is no longer a member.' : 'Its membership has changed.',
+        member === null
+          ? 'This node is no longer a member.'
+          : 'The membership of this node has changed.',
       );
       this.#dropKey();
       return;
@@ -184,7 +186,7 @@ export class MemberGuard {
     await this.#driver.demote(
       this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4)),
     );
-    this.#log('The key is dropped.');
+    this.#log('The key is wiped.');
   }
 
   async #open(member: Member, signal: AbortSignal): Promise<void> {

@@ -34,9 +34,13 @@ export const createMemberKeyOpener =
     const { validator } = config;
     if (sealed !== null) return keys.open({ sealed, validator }, signal);
     if (kmsKey === undefined || publicKey === null) {
-      throw new BatonError('KeyMissing', `${validator}: there is no key that could sign here`, {
-        fix: `baton gate show ${validator}`,
-      });
+      throw new BatonError(
+        'KeyMissing',
+        `${validator}: this node has neither a sealed key nor a key in KMS`,
+        {
+          fix: `baton gate show ${validator}`,
+        },
+      );
     }
     const key = new KmsKey({
       client: clientFor({ region: getKeyRegion(kmsKey), ...caller }),

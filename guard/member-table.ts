@@ -136,9 +136,13 @@ export class MemberTable {
     if (known && found.id !== known.id) {
       this.#readMs = null;
       this.#options.onReplaced();
-      throw new BatonError('TableReplaced', 'the table was replaced under this guard.', {
-        fix: 'docs/runbooks/TableUnsafe.md',
-      });
+      throw new BatonError(
+        'TableReplaced',
+        'the table was replaced while this guard was running.',
+        {
+          fix: 'docs/runbooks/TableUnsafe.md',
+        },
+      );
     }
     this.#hasFailed = false;
     this.#table = found;

@@ -83,7 +83,7 @@ describe('a holder', () => {
         await harness.during(3_000);
         expect(signs(harness)).toBe(false);
         expect(harness.logLines.join()).toContain(
-          'GuardRefused: term 1 was declared with other timing or peers',
+          'GuardRefused: the timing or the peers have changed since this node began term 1',
         );
       },
     );

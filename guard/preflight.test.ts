@@ -105,7 +105,7 @@ test('a machine as the installer leaves it is accepted, before and after install
   );
 });
 
-const expectedMode = 'expected no write for group and others';
+const expectedMode = 'expected no write access for group and others';
 test.each<[string, Changes, string[]]>([
   [
     'folder above the keys',
@@ -144,7 +144,7 @@ test.each<[string, Changes, string[]]>([
     'key folder that others may list',
     { files: { '/run/baton/hub-1': folder(0o750) } },
     [
-      'PathUnsafe paths.keyDir: /run/baton/hub-1 is mode 0750: expected nothing for group and others',
+      'PathUnsafe paths.keyDir: /run/baton/hub-1 is mode 0750: expected no access for group and others',
     ],
   ],
   [
@@ -156,7 +156,7 @@ test.each<[string, Changes, string[]]>([
     'key that others could read',
     { list: ['key'], files: { '/run/baton/hub-1/key': file(0o440) } },
     [
-      'PathUnsafe key file: /run/baton/hub-1/key is mode 0440: expected nothing for group and others',
+      'PathUnsafe key file: /run/baton/hub-1/key is mode 0440: expected no access for group and others',
     ],
   ],
   [
@@ -251,7 +251,7 @@ test.each<[string, Changes, string | null]>([
     },
     null,
   ],
-  ['no list of swaps', { kernel: { '/proc/swaps': null } }, '/proc/swaps is not there'],
+  ['no list of swaps', { kernel: { '/proc/swaps': null } }, '/proc/swaps does not exist'],
 ])('swap on a disk, and %s', async (_, changes, reason) => {
   const found = await refusals(changes);
   expect(found.map((item) => item.split(' ')[0])).toEqual(reason === null ? [] : ['SwapUnsafe']);
@@ -318,7 +318,7 @@ test.each<[string, Changes, string]>([
   for (const as of ['guard', 'check'] as const) {
     const kernelFiles = { ...changes.kernel, '/sys/fs/cgroup/cgroup.controllers': 'memory' };
     expect(await refusals({ ...changes, as, kernel: kernelFiles })).toEqual([
-      `HibernationUnsafe hibernation: is set up (${setup}): expected none: it writes the keys in memory to a disk, and a machine that wakes up keeps signing`,
+      `HibernationUnsafe hibernation: is set up (${setup}): expected it to be off, because it writes the keys in memory to a disk, and a machine that wakes up keeps signing`,
     ]);
   }
 });
@@ -390,7 +390,7 @@ test.each([
   [
     'no clock that counts a suspend',
     [{ fineMs: 0, bootMs: null }],
-    'without one that counts a suspended machine',
+    'unable to count suspended time',
   ],
   [
     'a fine clock that goes back',
@@ -406,10 +406,10 @@ test.each([
   [
     'a coarse clock that does not count',
     [0, 200].map((at) => ({ fineMs: at, bootMs: 7 })),
-    'slower where it counts',
+    'too slow in /proc/uptime',
   ],
-  ['no number', [{ fineMs: 0, bootMs: Number.NaN }], 'without a number'],
-  ['nothing', [], 'not there'],
+  ['no number', [{ fineMs: 0, bootMs: Number.NaN }], 'returning an invalid time'],
+  ['nothing', [], 'missing'],
 ])('%s', async (_, clocks, reason) => {
   const found = await refusals({ clocks });
   expect(found).toHaveLength(1);
@@ -562,7 +562,7 @@ test.each(['/dev/shm/p.sock', '/dev/shm/not-yet/p.sock'])(
       rpc: 'http://127.0.0.1:1',
     };
     expect(await refusals({ chain, files: { '/dev/shm': folder(0o1777) } })).toEqual([
-      'PathUnsafe chain.socket: /dev/shm is mode 01777: expected no write for others',
+      'PathUnsafe chain.socket: /dev/shm is mode 01777: expected no write access for others',
     ]);
   },
 );

@@ -68,7 +68,7 @@ const checkParent = (input: PreflightInput, field: string, path: string): BatonE
   if (facts.kind !== 'folder' || (facts.mode & othersWrite) === 0 || (facts.mode & sticky) !== 0) {
     return null;
   }
-  const expected = 'no write for group and others';
+  const expected = 'no write access for group and others';
   return refuse('PathUnsafe', {
     field,
     path,
@@ -97,7 +97,9 @@ const checkPath = (
   if (!isTrusted(input.machine, facts)) return foreignOwnerFault(field, path, facts);
   if ((facts.mode & rule.refused) === 0) return null;
   const expected =
-    rule.refused === othersAny ? 'nothing for group and others' : 'no write for group and others';
+    rule.refused === othersAny
+      ? 'no access for group and others'
+      : 'no write access for group and others';
   const fix = `chmod ${rule.refused === othersAny ? 'go=' : 'go-w'} ${shellQuote(path)}`;
   return refuse('PathUnsafe', { field, path, is: `mode ${octal(facts.mode)}`, expected, fix });
 };
@@ -187,7 +189,7 @@ const checkSocket: Check = ({ config: { chain }, machine }) => {
       field: 'chain.socket',
       path,
       is: `mode ${octal(mode)}`,
-      expected: 'no write for others',
+      expected: 'no write access for others',
       fix,
     }),
   ];
@@ -250,8 +252,8 @@ const checkSwap: Check = (input) => {
     ? 'and nothing keeps the memory of the guard out of it'
     : `and ${config.paths.keyDir} could be written to it`;
   const expected =
-    'none, or a key folder on tmpfs with noswap (kernel 6.4) or ramfs together with cgroups of version 2';
-  const fix = 'swapoff -a, and take the swap out of /etc/fstab (systemctl list-units --type swap)';
+    'none, or a key folder on tmpfs with noswap (kernel 6.4) or ramfs together with cgroup v2';
+  const fix = 'swapoff -a, and remove the swap from /etc/fstab (systemctl list-units --type swap)';
   return [
     refuse('SwapUnsafe', {
       field: 'swap',
@@ -267,10 +269,10 @@ const checkHibernation: Check = (input) => {
   const setup = findHibernationSetup(input.machine, () => listDiskSwaps(input));
   if (setup === null) return [];
   const expected =
-    'none: it writes the keys in memory to a disk, and a machine that wakes up keeps signing';
+    'it to be off, because it writes the keys in memory to a disk, and a machine that wakes up keeps signing';
   const fix =
     'grubby --update-kernel=ALL --args=nohibernate && reboot  # Debian and Ubuntu: add nohibernate to GRUB_CMDLINE_LINUX in /etc/default/grub, then ' +
-    'update-grub && reboot. An EC2 instance: launch another one without hibernation';
+    'update-grub && reboot. On EC2, launch another instance without hibernation';
   return [
     refuse('HibernationUnsafe', { field: 'hibernation', is: `set up (${setup})`, expected, fix }),
   ];
@@ -280,12 +282,12 @@ const checkClocks = async ({ machine }: PreflightInput): Promise<BatonError[]> =
   const fault = findClockFault(await machine.clocks());
   if (fault === null) return [];
   const fix =
-    'cat /proc/uptime /sys/devices/system/clocksource/clocksource0/current_clocksource; take another clocksource, or another machine';
+    'cat /proc/uptime /sys/devices/system/clocksource/clocksource0/current_clocksource; use another clocksource, or another machine';
   return [
     refuse('ClockUnsafe', {
       field: 'clock',
       is: fault,
-      expected: 'two clocks that only go forward, one of which counts a suspended machine',
+      expected: 'two clocks that only go forward, one of which counts suspended time',
       fix,
     }),
   ];
@@ -307,7 +309,7 @@ const runCheck = (
       refuse(code, {
         field: 'machine',
         is,
-        expected: 'an answer',
+        expected: 'a machine that the guard can inspect',
         fix: `findmnt --target ${shellQuote(input.config.paths.keyDir)}; cat /proc/swaps`,
       }),
     ];

@@ -43,7 +43,7 @@ const updateLostTermDistress = ({ reporter, config }: GuardOptions): void => {
     lease.term === lastReport?.armedTerm;
   const code: DistressCode = 'RecordLost';
   if (isHolderOfLostTerm) {
-    const message = `this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
+    const message = `this node gave up its term, because its watermark lacks some signatures. Next: baton failover ${config.validator}`;
     reporter.distress = { code, message };
   } else if (reporter.distress?.code === code) reporter.distress = null;
 };

@@ -174,7 +174,7 @@ export class Reporter {
       return null;
     return (
       this.#checkTakeover() ??
-      'No report of this guard was acknowledged in time: it may not be the only one of its node.'
+      'No report of this guard was acknowledged in time, so it cannot rule out a second guard for this node.'
     );
   }
 
@@ -295,7 +295,8 @@ export class Reporter {
     else memory.save(progress);
     this.#state = onSent(this.#state, next.sequence);
     const reply = await this.#options.write(next, condition, signal ?? this.#options.timeout());
-    if (reply.outcome === 'unknown') throw new Error('it is not known who wrote this report');
+    if (reply.outcome === 'unknown')
+      throw new Error('the outcome of writing the report is unknown');
     if (reply.outcome === 'refused') {
       await this.#onWriteRefused(reply.found);
       return;
@@ -361,7 +362,7 @@ export class Reporter {
     if (rival !== null && elapsedMs(rival.atMs, clock.monotonicMs()) < rivalShownMs) {
       return {
         code: 'NodeCloned',
-        message: `another guard with this node's identity wants to write here (${rival.id}): find the copied machine and take it down.`,
+        message: `another guard with this node's identity is trying to report (${rival.id}). Find the copied machine and shut it down.`,
       };
     }
     return this.distress ?? this.health.distress;

@@ -22,13 +22,13 @@ test.each<[string, string, RestartOptions['driver'], string]>([
     'a chain without planned restarts',
     'quietly',
     {},
-    'a validator of kind near does not restart by itself at a height',
+    'a validator of kind near cannot schedule a restart at a height',
   ],
   [
     'a chain that cannot cancel it',
     'cancel',
     {},
-    'a validator of kind near does not restart by itself at a height',
+    'a validator of kind near cannot schedule a restart at a height',
   ],
   [
     'a restart that failed',

@@ -34,7 +34,7 @@ export const restart = async (
   if (result === undefined) {
     throw new BatonError(
       'GuardRefused',
-      `a validator of kind ${config.chain.kind} does not restart by itself at a height`,
+      `a validator of kind ${config.chain.kind} cannot schedule a restart at a height`,
       {
         field: 'restart',
         fix,

@@ -51,7 +51,7 @@ describe('the watchdog', () => {
     const { fed, logs } = run(seconds(60, { loop, atS: 10 }));
     expect(fed.at(-1)).toBe(9_000 + limitMs);
     expect(logs).toEqual([
-      `The loop "${loop}" makes no progress: systemd ends this guard if that lasts.`,
+      `The loop "${loop}" makes no progress. If that lasts, systemd will restart this guard.`,
     ]);
   });
   test('a loop that never ran is late too', () => {

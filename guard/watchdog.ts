@@ -67,7 +67,7 @@ export class Watchdog {
     const [late] =
       [...this.#lastBeatMs].find(([name, beatMs]) => elapsedMs(beatMs, now) > limits[name]) ?? [];
     if (late !== undefined && late !== this.#late) {
-      log(`The loop "${late}" makes no progress: systemd ends this guard if that lasts.`);
+      log(`The loop "${late}" makes no progress. If that lasts, systemd will restart this guard.`);
     }
     this.#late = late ?? null;
     if (late === undefined) this.feed();

@@ -119,7 +119,7 @@ describe('a new test', () => {
   test('throws if the table does not respond', async () => {
     await expect(testsWith(new Error('socket hang up')).tests.begin(sent)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'no answer from the table to: write alert-test',
+      message: 'the table did not respond (write alert-test)',
       cause: { message: 'socket hang up' },
     });
   });
@@ -153,7 +153,7 @@ describe("the relay's results", () => {
       testsWith(new Error('socket hang up')).tests.recordRelayResults(id, relays),
     ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'no answer from the table to: write alert-test',
+      message: 'the table did not respond (write alert-test)',
     });
   });
 });
@@ -203,7 +203,7 @@ describe('an acknowledgement', () => {
       code: 'AlertTestUnknown',
       message: 'this is not the code of the newest alert test',
       field: '--ack',
-      fix: 'Type the code of the newest message, or send another: baton alert-test',
+      fix: 'Enter the code from the newest test alert, or send another: baton alert-test',
     });
   });
   test('on a malformed item is not reported as a wrong code', async () => {
@@ -216,7 +216,7 @@ describe('an acknowledgement', () => {
       testsWith(new Error('socket hang up')).tests.acknowledge(acknowledged),
     ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'no answer from the table to: write alert-test',
+      message: 'the table did not respond (write alert-test)',
     });
   });
 });

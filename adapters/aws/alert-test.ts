@@ -145,7 +145,7 @@ export class AlertTests {
       if (stored?.code === acknowledgement.code && stored.acknowledged) return stored.acknowledged;
       throw new BatonError('AlertTestUnknown', 'this is not the code of the newest alert test', {
         field: '--ack',
-        fix: 'Type the code of the newest message, or send another: baton alert-test',
+        fix: 'Enter the code from the newest test alert, or send another: baton alert-test',
       });
     }
   }

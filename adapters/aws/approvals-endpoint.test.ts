@@ -31,7 +31,7 @@ const failure = {
   fix: 'Read the plan.',
   field: 'plan',
 };
-const retryFix = 'Answer again: an answer is counted once per person.';
+const retryFix = 'Run the command again. Each approver’s decision counts only once.';
 
 interface Sent {
   readonly url: string;
@@ -133,7 +133,7 @@ describe('a request', () => {
     const cause = Object.assign(new Error('no credentials'), { name: 'CredentialsProviderError' });
     await expect(submit({ credentials: () => Promise.reject(cause) })).rejects.toMatchObject({
       code: 'InputInvalid',
-      message: 'AWS does not know who you are: CredentialsProviderError: no credentials',
+      message: 'AWS could not authenticate you: CredentialsProviderError: no credentials',
       fix: expect.stringContaining('aws sts get-caller-identity') as string,
       cause,
     });
@@ -148,10 +148,10 @@ describe('the endpoint', () => {
     ['ftp://a.execute-api.x-1.amazonaws.com', 'does not begin with https://'],
     ['http://a.execute-api.x-1.amazonaws.com', 'does not begin with https://'],
     ['ftp://127.0.0.1', 'does not begin with https://'],
-    [`${url}/prod`, 'is more than https:// and a host'],
-    [`${url}/?a=1`, 'is more than https:// and a host'],
-    [`${url}/#a`, 'is more than https:// and a host'],
-    ['https://me:secret@a.execute-api.x-1.amazonaws.com', 'is more than https:// and a host'],
+    [`${url}/prod`, 'must contain only https:// and a host'],
+    [`${url}/?a=1`, 'must contain only https:// and a host'],
+    [`${url}/#a`, 'must contain only https:// and a host'],
+    ['https://me:secret@a.execute-api.x-1.amazonaws.com', 'must contain only https:// and a host'],
   ])('%s is refused', (text, reason) => {
     expect(() => new ApprovalsEndpoint({ url: text, region: 'x-1', clock })).toThrow(
       expect.objectContaining({
@@ -213,7 +213,7 @@ describe('a retry', () => {
     ['429', () => json(429, { message: 'Too Many Requests' })],
     [
       '503',
-      () => json(503, { code: 'WorkflowFailed', message: 'no answer', fix: 'Answer again.' }),
+      () => json(503, { code: 'WorkflowFailed', message: 'no answer', fix: 'Submit your decision again.' }),
     ],
     ['503 of the gateway', () => json(503, { message: 'Service Unavailable' })],
   ])('happens twice after %s, and is signed again each time', async (_, failure) => {
@@ -234,7 +234,7 @@ describe('a retry', () => {
     respondWith(() => lost);
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the approvals endpoint gives no answer: TypeError: fetch failed',
+      message: 'the approvals endpoint did not respond: TypeError: fetch failed',
       fix: retryFix,
       cause: lost,
     });
@@ -275,78 +275,90 @@ describe('a refusal', () => {
     });
   });
   const allowed =
-    'Answer in a role that may (aws sts get-caller-identity shows yours), and check the clock of this machine.';
+    'Use a role that has the approver’s policy (aws sts get-caller-identity shows yours), and check the clock of this machine.';
   const urlFix = 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)';
   test.each<[number, unknown, string, string, string]>([
     [
       401,
       { message: 'Unauthorized' },
       'ApproverNotAllowed',
-      'the approvals endpoint answers 401 "Unauthorized"',
+      'the approvals endpoint returned HTTP 401 "Unauthorized"',
       allowed,
     ],
     [
       403,
       { message: 'Forbidden' },
       'ApproverNotAllowed',
-      'the approvals endpoint answers 403 "Forbidden"',
+      'the approvals endpoint returned HTTP 403 "Forbidden"',
       allowed,
     ],
-    [403, { message: 7 }, 'ApproverNotAllowed', 'the approvals endpoint answers 403', allowed],
+    [
+      403,
+      { message: 7 },
+      'ApproverNotAllowed',
+      'the approvals endpoint returned HTTP 403',
+      allowed,
+    ],
     [
       404,
       { message: 'Not Found' },
       'InputInvalid',
-      'BATON_APPROVALS_URL is not the approvals endpoint: the approvals endpoint answers 404 "Not Found"',
+      'BATON_APPROVALS_URL is not the approvals endpoint: the approvals endpoint returned HTTP 404 "Not Found"',
       urlFix,
     ],
     [
       500,
       { message: 'Internal Server Error' },
       'WorkflowFailed',
-      'the approvals endpoint answers 500 "Internal Server Error"',
+      'the approvals endpoint returned HTTP 500 "Internal Server Error"',
       retryFix,
     ],
-    [502, '<html>', 'WorkflowFailed', 'the approvals endpoint answers 502', retryFix],
-    [302, '', 'WorkflowFailed', 'the approvals endpoint answers 302', retryFix],
+    [502, '<html>', 'WorkflowFailed', 'the approvals endpoint returned HTTP 502', retryFix],
+    [302, '', 'WorkflowFailed', 'the approvals endpoint returned HTTP 302', retryFix],
     [
       500,
       { message: '\u001b[2J' },
       'WorkflowFailed',
-      String.raw`the approvals endpoint answers 500 "\u001b[2J"`,
+      String.raw`the approvals endpoint returned HTTP 500 "\u001b[2J"`,
       retryFix,
     ],
     [
       500,
       { message: 'x'.repeat(301) },
       'WorkflowFailed',
-      `the approvals endpoint answers 500 "${'x'.repeat(300)}"`,
+      `the approvals endpoint returned HTTP 500 "${'x'.repeat(300)}"`,
       retryFix,
     ],
     [
       500,
       { ...failure, message: '' },
       'WorkflowFailed',
-      'the approvals endpoint answers 500 ""',
+      'the approvals endpoint returned HTTP 500 ""',
       retryFix,
     ],
-    [201, reply, 'WorkflowFailed', 'the approvals endpoint answers 201', retryFix],
-    [200, '', 'WorkflowFailed', 'the approvals endpoint answers 200', retryFix],
+    [201, reply, 'WorkflowFailed', 'the approvals endpoint returned HTTP 201', retryFix],
+    [200, '', 'WorkflowFailed', 'the approvals endpoint returned HTTP 200', retryFix],
     [
       200,
       { ...reply, state: 'parked' },
       'WorkflowFailed',
-      'the approvals endpoint answers 200',
+      'the approvals endpoint returned HTTP 200',
       retryFix,
     ],
     [
       200,
       { ...reply, validator: 'hub-2' },
       'WorkflowFailed',
-      'the approvals endpoint answers 200',
+      'the approvals endpoint returned HTTP 200',
       retryFix,
     ],
-    [200, failure, 'WorkflowFailed', 'the approvals endpoint answers 200 "not that one"', retryFix],
+    [
+      200,
+      failure,
+      'WorkflowFailed',
+      'the approvals endpoint returned HTTP 200 "not that one"',
+      retryFix,
+    ],
   ])('%i %j from another server is reported briefly', async (status, body, code, message, fix) => {
     respondWith(() => json(status, body));
     await expect(submit()).rejects.toMatchObject({ code, message, fix });
@@ -356,7 +368,7 @@ describe('a refusal', () => {
     respondWith(() => new Response(null, { status: 500 }));
     await expect(submit()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: 'the approvals endpoint answers 500',
+      message: 'the approvals endpoint returned HTTP 500',
     });
   });
 });
@@ -390,7 +402,7 @@ describe('the response size is limited', () => {
     await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message:
-        'the approvals endpoint gives no answer: Error: the answer is larger than 32768 bytes',
+        'the approvals endpoint did not respond: Error: the response is larger than 32768 bytes',
     });
   });
 });

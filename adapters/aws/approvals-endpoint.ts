@@ -58,8 +58,8 @@ const answersRoute = ({ validator }: DecisionRequest): Route<DecisionResponse> =
   reply: decisionResponse.refine((reply) => reply.validator === validator),
   denied: 'ApproverNotAllowed',
   unreachable: 'LeaseUnreachable',
-  deniedFix: 'Answer in a role that may',
-  retryFix: 'Answer again: an answer is counted once per person.',
+  deniedFix: 'Use a role that has the approver’s policy',
+  retryFix: 'Run the command again. Each approver’s decision counts only once.',
   throttleDelays: [],
 });
 
@@ -68,8 +68,9 @@ const requestsRoute = ({ want }: OperatorRequest): Route<RequestResponse> => ({
   reply: requestResponse,
   denied: want === 'alert-test' || want === 'tell-stop' ? 'AlertFailed' : 'WorkflowFailed',
   unreachable: 'WorkflowFailed',
-  deniedFix: 'Ask in a role with the requester’s policy',
-  retryFix: 'See with baton status whether it was done; if not, run it again.',
+  deniedFix: 'Use a role that has the requester’s policy',
+  retryFix:
+    'Check with baton status whether the request took effect. If not, run the command again.',
   throttleDelays,
 });
 
@@ -109,7 +110,7 @@ const parseEndpoint = (text: string): URL => {
   if (url.protocol !== 'https:' && !(url.protocol === 'http:' && loopback.includes(url.hostname))) {
     throw invalidUrl('does not begin with https://');
   }
-  if (url.href !== `${url.origin}/`) throw invalidUrl('is more than https:// and a host');
+  if (url.href !== `${url.origin}/`) throw invalidUrl('must contain only https:// and a host');
   return url;
 };
 
@@ -127,7 +128,7 @@ const gatewayError = z.object({ message: z.string() });
 /** A response from API Gateway itself, or from some other server at that address. */
 const unexpectedResponse = (route: Route<unknown>, status: number, body: unknown): BatonError => {
   const parsed = gatewayError.safeParse(body);
-  const description = `the approvals endpoint answers ${status}${parsed.success ? ` ${JSON.stringify(parsed.data.message.slice(0, maxMessageLength))}` : ''}`;
+  const description = `the approvals endpoint returned HTTP ${status}${parsed.success ? ` ${JSON.stringify(parsed.data.message.slice(0, maxMessageLength))}` : ''}`;
   if (status === 401 || status === 403) {
     return new BatonError(route.denied, description, {
       reason: 'AccessDenied',
@@ -221,7 +222,7 @@ export class ApprovalsEndpoint implements DecisionClient, RequestClient {
       return {
         error: new BatonError(
           route.unreachable,
-          `the approvals endpoint gives no answer: ${name}: ${message}`,
+          `the approvals endpoint did not respond: ${name}: ${message}`,
           { reason: 'ServiceUnreachable', cause, fix: route.retryFix },
         ),
         status: null,

@@ -124,7 +124,7 @@ describe('the newest record', () => {
       Item: stored(makeApproval({ id: 'b'.repeat(32) })),
     }));
     await expect(approvals.read(id)).rejects.toMatchObject({
-      message: `approval#${id}: id is not ${id}, as its key says`,
+      message: `approval#${id}: id is not ${id}, which its key requires`,
     });
   });
 });
@@ -178,7 +178,11 @@ describe("the operators' view of the newest record", () => {
     expect(await seeing(undefined).approvals.waiting(v)).toBeUndefined();
   });
   test.each<[string, Record<string, unknown>, string]>([
-    ['of another id', { ...shown, id }, `approval#${open}: id is not ${open}, as its key says`],
+    [
+      'of another id',
+      { ...shown, id },
+      `approval#${open}: id is not ${open}, which its key requires`,
+    ],
   ])('%s is rejected', async (_, item, message) => {
     await expect(seeing(item).approvals.waiting(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
@@ -289,8 +293,8 @@ describe('a decision', () => {
     );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: '11 other answers came in between',
-      fix: 'Answer again.',
+      message: 'the write conflicted with other decisions 11 times',
+      fix: 'Submit your decision again.',
     });
     expect(sent.filter(({ action }) => action === 'PutItem').length).toBe(11);
   });

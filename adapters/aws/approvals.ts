@@ -53,7 +53,7 @@ const validateRecord = (record: ApprovalRecord): ApprovalRecord => {
   parseWith(approvalRecord, record, {
     what: `approval of ${record.validator}`,
     code: 'InputInvalid',
-    fix: 'Shorten what is stated.',
+    fix: 'Shorten the statement.',
   });
   return record;
 };
@@ -249,8 +249,8 @@ export class Approvals {
     await readModifyWrite(this.#table, itemKeys.approval(id), prepare, {
       signal,
       maxTries,
-      formatContention: (tries) => `${tries} other answers came in between`,
-      fix: 'Answer again.',
+      formatContention: (tries) => `the write conflicted with other decisions ${tries} times`,
+      fix: 'Submit your decision again.',
     });
     return result;
   }

@@ -191,7 +191,7 @@ describe('the outcome of a claim', () => {
     const { sent, store } = storeWith({ Attributes: stored() });
     expect(await store.claim(wrong)).toMatchObject({
       outcome: 'unknown',
-      cause: { code: 'LeaseInvalid', fix: 'This is a defect of Baton: report it.' },
+      cause: { code: 'LeaseInvalid', fix: 'This is a bug in Baton. Please report it.' },
     });
     expect(sent).toEqual([]);
   });
@@ -360,14 +360,14 @@ test('the cause of an unknown outcome is reported', async () => {
     const outcome = await pending;
     return 'cause' in outcome ? (outcome.cause as Error).message : outcome.outcome;
   };
-  expect(await why(storeWith({}).store.claim(claim))).toBe('the answer holds no item');
+  expect(await why(storeWith({}).store.claim(claim))).toBe('DynamoDB returned no item');
   expect(
     await why(
       storeWith({ Attributes: stored({ watermark: { ...at, height: 12 } }) }).store.claim(claim),
     ),
-  ).toBe('the answer holds another claim');
+  ).toBe('DynamoDB returned another claim');
   expect(await why(storeWith({ Attributes: stored() }).store.close(closing))).toBe(
-    'the answer says that it is open',
+    'DynamoDB returned an arbiter that is still open',
   );
   const wrongDuty = { kind: 'consensus' as const, height: 11, round: -1, step: 2 };
   expect(await why(storeWith({}).store.claim({ ...claim, duty: wrongDuty }))).toContain(

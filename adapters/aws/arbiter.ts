@@ -182,7 +182,7 @@ const asDefect = (what: string) => ({
   what,
   code: 'LeaseInvalid' as const,
   reason: 'OutputInvalid' as const,
-  fix: 'This is a defect of Baton: report it.',
+  fix: 'This is a bug in Baton. Please report it.',
 });
 
 export class ArbiterStore {
@@ -233,7 +233,7 @@ export class ArbiterStore {
     // The stored claim must equal the one that was sent, because it is all that the other signers
     // will see.
     if (resolved.outcome !== 'repeat' || resolved.claimed.signature !== claim.claimed.signature) {
-      return { outcome: 'unknown', cause: new Error('the answer holds another claim') };
+      return { outcome: 'unknown', cause: new Error('DynamoDB returned another claim') };
     }
     return { outcome: 'won', item: response.item, claimed: resolved.claimed };
   }
@@ -269,7 +269,10 @@ export class ArbiterStore {
     if (response.outcome === 'unknown') return response;
     if (!response.accepted) return resolveRefusedClose(response.item);
     if (response.item.phase !== 'closed') {
-      return { outcome: 'unknown', cause: new Error('the answer says that it is open') };
+      return {
+        outcome: 'unknown',
+        cause: new Error('DynamoDB returned an arbiter that is still open'),
+      };
     }
     return { outcome: 'done', item: response.item, earlier: false };
   }
@@ -290,7 +293,7 @@ export class ArbiterStore {
         new UpdateItemCommand(write()),
         withSignal(signal),
       );
-      if (!Attributes) return { outcome: 'unknown', cause: new Error('the answer holds no item') };
+      if (!Attributes) return { outcome: 'unknown', cause: new Error('DynamoDB returned no item') };
       return { outcome: 'answered', accepted: true, item: parse(Attributes) };
     } catch (cause) {
       if (!(cause instanceof ConditionalCheckFailedException)) return { outcome: 'unknown', cause };

@@ -91,11 +91,11 @@ describe('reads of many items', () => {
     expect(found).toMatchObject([
       {
         status: 'rejected',
-        reason: { code: 'LeaseUnreachable', message: 'no answer from the table to: read a' },
+        reason: { code: 'LeaseUnreachable', message: 'the table did not respond (read a)' },
       },
       {
         status: 'rejected',
-        reason: { code: 'LeaseUnreachable', message: 'no answer from the table to: read b' },
+        reason: { code: 'LeaseUnreachable', message: 'the table did not respond (read b)' },
       },
     ]);
   });

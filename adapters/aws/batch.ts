@@ -62,7 +62,9 @@ export class BatchReads {
     try {
       for (let attempt = 0; pending.size > 0; attempt += 1) {
         if (attempt >= maxAttempts) {
-          throw new Error(`${pending.size} of the items were left out ${maxAttempts} times`);
+          throw new Error(
+            `${pending.size} of the items remained unprocessed after ${maxAttempts} attempts`,
+          );
         }
         const { found, missing } = await this.#batchGet([...pending.keys()], signal);
         for (const [pk, { resolve }] of pending) {

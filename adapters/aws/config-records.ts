@@ -70,7 +70,8 @@ export const updateIdList = async (
   };
   await readModifyWrite(table, pk, prepare, {
     signal,
-    formatContention: (tries) => `the fleet was changed ${tries} times in between`,
+    formatContention: (tries) =>
+      `the write to the list of validators conflicted with other writes ${tries} times`,
   });
 };
 
@@ -92,7 +93,7 @@ export const configRecords = (table: Table) => {
       return cache.get(pk, item, () => {
         const raw = fromItem(item, rawConfigItem, pk);
         if (hashJson(raw.config) !== raw.hash) {
-          throw invalid(pk, 'the configuration does not have the hash that stands beside it');
+          throw invalid(pk, 'the configuration does not match its stored hash');
         }
         const stored = fromItem(item, configItem, pk);
         if (stored.config.id !== validator) {

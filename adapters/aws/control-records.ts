@@ -38,7 +38,8 @@ export const controlRecords = (table: Table) => ({
     };
     return readModifyWrite(table, itemKeys.breaker('suspicions'), prepare, {
       signal,
-      formatContention: (tries) => `the breaker was changed ${tries} times in between`,
+      formatContention: (tries) =>
+        `the write to the breaker conflicted with other writes ${tries} times`,
     });
   },
 

@@ -31,14 +31,14 @@ const announceStop = async (
   const message = `${getPrincipalName(by)} stopped all failovers. ${frozenEffectMessage}\nReason: ${stop.what}\nNext: baton breaker`;
   if (
     await notify.send(
-      { kind: 'trouble', subject: 'Baton: a person stopped all failovers', message },
+      { kind: 'trouble', subject: 'Baton: an operator stopped all failovers', message },
       signal,
     )
   ) {
     return;
   }
-  throw new BatonError('AlertFailed', 'the topic did not take the message', {
-    fix: 'Tell those who are on call.',
+  throw new BatonError('AlertFailed', 'the alert could not be published to the SNS topic', {
+    fix: 'Notify the on-call operators yourself.',
   });
 };
 

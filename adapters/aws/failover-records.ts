@@ -49,7 +49,7 @@ export const failoverRecords = (table: Table) => ({
     };
     const result = await putItem(table, pk, intent, condition, signal);
     if (result.outcome === 'refused' && result.found?.nonce !== intent.nonce) {
-      throw new BatonError('StaleTerm', `${pk} holds the intent of another execution`, {
+      throw new BatonError('StaleTerm', `${pk} was written by another execution`, {
         fix: `baton status ${validator}`,
       });
     }
@@ -95,7 +95,7 @@ export const failoverRecords = (table: Table) => ({
     await readModifyWrite(table, pk, prepare, {
       signal,
       formatContention: (tries) =>
-        `the history of ${validator} was changed ${tries} times in between`,
+        `the write to the history of ${validator} conflicted with other writes ${tries} times`,
     });
   },
 });

@@ -37,12 +37,12 @@ test.each([
   [
     'one that was cut off',
     { FunctionError: 'Unhandled', Payload: Buffer.from('{') },
-    'baton-fence-test failed: it tells no reason',
+    'baton-fence-test failed: the function returned no reason',
   ],
   [
     'one that may not be asked',
     Object.assign(new Error('secret'), { name: 'AccessDeniedException' }),
-    'baton-fence-test could not be asked: AccessDeniedException',
+    'baton-fence-test could not be invoked: AccessDeniedException',
   ],
 ])('%s', async (_, answer, message) => {
   await expect(testerWith(answer).tester.run(request)).rejects.toMatchObject({

@@ -22,7 +22,7 @@ const parseErrorMessage = (payload: Uint8Array | undefined): string => {
     };
     return String(errorMessage).slice(0, maxErrorLength);
   } catch {
-    return 'it tells no reason';
+    return 'the function returned no reason';
   }
 };
 
@@ -49,7 +49,7 @@ export class FenceTester {
     const response = await this.#client.send(command).catch((cause: unknown) => {
       throw new BatonError(
         'CommandFailed',
-        `${this.#name} could not be asked: ${(cause as Error).name}`,
+        `${this.#name} could not be invoked: ${(cause as Error).name}`,
         { cause, fix },
       );
     });

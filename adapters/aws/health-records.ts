@@ -53,7 +53,7 @@ export class HealthRecords {
       const text = inflateRawSync(bytes, { maxOutputLength: maxInflatedBytes }).toString();
       return parseCompatible(storedHealth, JSON.parse(text), { what: pk, code: 'LeaseInvalid' });
     } catch (cause) {
-      throw invalid(pk, 'it holds no health record that this version can read', cause);
+      throw invalid(pk, 'the item contains no health record that this version can read', cause);
     }
   }
 

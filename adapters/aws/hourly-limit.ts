@@ -214,7 +214,8 @@ export class Limits extends LimitRecords {
     return readModifyWrite(this.table, limitKeys.starts(scope), prepare, {
       signal,
       maxTries: this.#getMax(scope) + spareTries,
-      formatContention: (tries) => `the count of ${scope} was changed ${tries} times in between`,
+      formatContention: (tries) =>
+        `the write to the hourly count of ${scope} conflicted with other writes ${tries} times`,
     });
   }
 }

@@ -19,13 +19,13 @@ test.each<[string, FakeResponse, string, string]>([
   [
     'an answer that names nobody',
     identity('<UserId>U</UserId>'),
-    'Error: the answer holds no ARN',
+    'Error: STS returned no ARN',
     'aws sts get-caller-identity',
   ],
 ])('%s is reported with its cause and the next step', async (_, answer, cause, fix) => {
   await expect(whoAmIWith(answer)).rejects.toMatchObject({
     code: 'InputInvalid',
-    message: expect.stringContaining(`AWS does not know who you are: ${cause}`) as string,
+    message: expect.stringContaining(`AWS could not authenticate you: ${cause}`) as string,
     fix: expect.stringContaining(fix) as string,
     cause: expect.any(Error) as Error,
   });

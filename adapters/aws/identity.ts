@@ -34,7 +34,7 @@ export const adviseOnRefusal = (error: Error, profile = process.env['AWS_PROFILE
 export const noCredentials = (cause: unknown): BatonError =>
   new BatonError(
     'InputInvalid',
-    `AWS does not know who you are: ${formatRefusal(cause as Error)}`,
+    `AWS could not authenticate you: ${formatRefusal(cause as Error)}`,
     {
       reason: 'CredentialsInvalid',
       cause,
@@ -50,7 +50,7 @@ export const getCallerArn = async (client: STSClient): Promise<string> => {
   try {
     const { Arn } = await client.send(new GetCallerIdentityCommand({}));
     if (Arn !== undefined) return Arn;
-    throw new Error('the answer holds no ARN');
+    throw new Error('STS returned no ARN');
   } catch (cause) {
     throw noCredentials(cause);
   }

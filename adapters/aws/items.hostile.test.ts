@@ -36,7 +36,7 @@ describe('an item that cannot be trusted', () => {
       expect.objectContaining({ code: 'LeaseInvalid' }),
     );
     expect(() => fromItem({ ...item, list: { L: [{ M: hidden }] } }, nodeReport, 'node')).toThrow(
-      'it holds a value that cannot be read',
+      'the item contains a value that cannot be read',
     );
   });
   test('integers and fractions that fit in a double are read unchanged', () => {

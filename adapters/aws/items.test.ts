@@ -18,11 +18,11 @@ import {
 const schema = z.strictObject({ validator: z.string(), term: z.number() });
 const stored = { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } };
 const malformedItemFix = [
-  'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
-  'Put no older copy back: docs/runbooks/TableUnsafe.md.',
+  'This item was written by a newer version of Baton, or edited by hand. Upgrade this program, or pause the validator and repair the item.',
+  'Do not restore an older copy: see docs/runbooks/TableUnsafe.md.',
 ].join(' ');
 const checkTable =
-  'Check DynamoDB in this Region and the role of the caller, then run it again: every write finds out whether it happened earlier.';
+  'Check DynamoDB in this Region and the role of the caller, then run the command again. Repeating a write is safe.';
 const failures: [string, FakeResponse, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['a throttle', new Refusal('ThrottlingException'), 'ThrottlingException'],
@@ -85,7 +85,7 @@ test('unreachable and invalid are distinct errors, each with a cause and a fix',
   });
   expect(unreachable('read fleet', cause)).toMatchObject({
     code: 'LeaseUnreachable',
-    message: 'no answer from the table to: read fleet',
+    message: 'the table did not respond (read fleet)',
     fix: checkTable,
     cause,
   });
@@ -105,14 +105,14 @@ describe('an item', () => {
       'speaks for another',
       stored,
       { term: 2, validator: 'hub-2' },
-      'x#1: validator is not hub-2, as its key says',
+      'x#1: validator is not hub-2, which its key requires',
       undefined,
     ],
     [
       'speaks for nobody',
       { term: { N: '2' } },
       { validator: 'hub-1' },
-      'x#1: validator is not hub-1, as its key says',
+      'x#1: validator is not hub-1, which its key requires',
       undefined,
     ],
     [
@@ -126,7 +126,7 @@ describe('an item', () => {
       'holds a number that cannot be read',
       { ...stored, term: { N: '9007199254740993.5' } },
       {},
-      'x#1: it holds a value that cannot be read',
+      'x#1: the item contains a value that cannot be read',
       undefined,
     ],
   ])('that %s is not trusted', (_, item, own, message, field) => {
@@ -176,7 +176,7 @@ describe('a read', () => {
   test.each(failures)('%s is not mistaken for a missing item', async (_, answer, name) => {
     await expect(readItem(tableWith(answer).table, 'x#1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'no answer from the table to: read x#1',
+      message: 'the table did not respond (read x#1)',
       cause: { name },
     });
   });
@@ -245,13 +245,13 @@ describe('a write', () => {
     const unreadable = { ...stored, term: { N: '9007199254740993.5' } };
     await expect(putItem(refusedWith(unreadable), 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseInvalid',
-      message: 'x#1: it holds a value that cannot be read',
+      message: 'x#1: the item contains a value that cannot be read',
     });
   });
   test.each(failures)('%s is neither done nor refused', async (_, answer, name) => {
     await expect(putItem(tableWith(answer).table, 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'no answer from the table to: write x#1',
+      message: 'the table did not respond (write x#1)',
       cause: { name },
     });
   });

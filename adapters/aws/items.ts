@@ -115,8 +115,8 @@ export const toStoredItem = (value: Record<string, unknown>, pk: string): Item =
   toItem({ ...(restoreUnknownFields(value) as Record<string, unknown>), pk });
 
 const malformedItemFix = [
-  'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
-  'Put no older copy back: docs/runbooks/TableUnsafe.md.',
+  'This item was written by a newer version of Baton, or edited by hand. Upgrade this program, or pause the validator and repair the item.',
+  'Do not restore an older copy: see docs/runbooks/TableUnsafe.md.',
 ].join(' ');
 
 /** The LeaseInvalid error for an item that cannot be used. `what` names the item. */
@@ -149,7 +149,7 @@ const unmarshallItem = (item: Item, what: string): Record<string, unknown> => {
     if (hidesFields({ M: item })) throw new Error('a field is called __proto__');
     return unmarshall(item, { wrapNumbers: parseExactNumber });
   } catch (cause) {
-    throw invalid(what, 'it holds a value that cannot be read', cause);
+    throw invalid(what, 'the item contains a value that cannot be read', cause);
   }
 };
 
@@ -168,7 +168,7 @@ export const fromItem = <S extends z.ZodType>(
   const { pk: _pk, ...rest } = unmarshallItem(item, what);
   const mismatch = Object.entries(keyFields).find(([field, value]) => rest[field] !== value);
   if (mismatch)
-    throw invalid(what, `${mismatch[0]} is not ${String(mismatch[1])}, as its key says`);
+    throw invalid(what, `${mismatch[0]} is not ${String(mismatch[1])}, which its key requires`);
   return parseCompatible(schema, rest, { what, code: 'LeaseInvalid', fix: malformedItemFix });
 };
 
@@ -216,9 +216,9 @@ export const readItem = async (
 };
 
 export const unreachable = (what: string, cause: unknown): BatonError =>
-  new BatonError('LeaseUnreachable', `no answer from the table to: ${what}`, {
+  new BatonError('LeaseUnreachable', `the table did not respond (${what})`, {
     cause,
-    fix: 'Check DynamoDB in this Region and the role of the caller, then run it again: every write finds out whether it happened earlier.',
+    fix: 'Check DynamoDB in this Region and the role of the caller, then run the command again. Repeating a write is safe.',
   });
 
 export const readParsed = async <S extends z.ZodType>(

@@ -21,7 +21,7 @@ const boxOfHub2 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAN5aPrBQ4zmucOHnsEVfGWg='
 const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
 const releaseContext = { validator: 'hub-1', node: birch, term: '2' };
 const failedFix =
-  'Check the key policy and the caller’s role, then run it again; nothing was released.';
+  'Check the key policy and the caller’s role, then run the command again. No key was released.';
 const lost = new Error('socket hang up');
 
 /** Keys over a real client. `plain` collects the data keys in its responses. */
@@ -96,7 +96,7 @@ describe('sealing', () => {
     await expect(box).rejects.toMatchObject({
       code: 'KeyTooLarge',
       message: `the key has ${bytes} bytes, expected 1 to 65536`,
-      fix: 'Give the key file itself.',
+      fix: 'Pass the key file itself.',
     });
     expect(sent).toEqual([]);
   });
@@ -112,13 +112,13 @@ describe('sealing', () => {
       'an answer without a data key',
       { CiphertextBlob: 'YQ==' },
       'Error',
-      { message: 'the answer holds no data key' },
+      { message: 'KMS returned no data key' },
     ],
     [
       'an answer without the encrypted one',
       { Plaintext: plainKey },
       'Error',
-      { message: 'the answer holds no encrypted data key' },
+      { message: 'KMS returned no encrypted data key' },
     ],
   ])('%s is reported', async (_, answer, name, cause) => {
     await expect(sealed(answer).box).rejects.toMatchObject(
@@ -230,15 +230,9 @@ describe('releasing', () => {
       moved,
       { GrantId: 'g' },
       'Error',
-      { message: 'the answer holds no grant token' },
+      { message: 'KMS returned no grant token' },
     ],
-    [
-      'no moved data key',
-      {},
-      granted,
-      'Error',
-      { message: 'the answer holds no encrypted data key' },
-    ],
+    ['no moved data key', {}, granted, 'Error', { message: 'KMS returned no encrypted data key' }],
   ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name, cause) => {
     await expect(released(reEncrypt, createGrant).keys.releaseTo(input)).rejects.toMatchObject(
       serviceFailed(`KMS did not seal the key for the node: ${name}`, cause),
@@ -278,7 +272,7 @@ describe('opening', () => {
     await keys.open({ sealed, validator: v });
     await expect(
       keys.open({ sealed: { ...sealed, box: boxOfHub2 }, validator: v }),
-    ).rejects.toThrow('does not open');
+    ).rejects.toThrow('cannot be decrypted');
     expect(plain).toEqual([zeros, zeros]);
   });
   test.each<[string, FakeResponse, string, object]>([
@@ -289,7 +283,7 @@ describe('opening', () => {
       { name: 'AccessDeniedException' },
     ],
     ['no answer', lost, 'Error', { message: 'socket hang up' }],
-    ['an answer without a data key', {}, 'Error', { message: 'the answer holds no data key' }],
+    ['an answer without a data key', {}, 'Error', { message: 'KMS returned no data key' }],
   ])('%s is reported', async (_, response, name, cause) => {
     await expect(
       keysWith(() => response).keys.open({ sealed, validator: v }),
@@ -304,8 +298,8 @@ describe('opening', () => {
       keysWith(() => answer).keys.open({ sealed: { ...sealed, ...changed }, validator: v }),
     ).rejects.toMatchObject({
       code: 'KeyInvalid',
-      message: 'the sealed key of hub-1 does not open',
-      fix: 'Seal it anew: baton seal hub-1 --key-file FILE --replace',
+      message: 'the sealed key of hub-1 cannot be decrypted',
+      fix: 'Seal it again: baton seal hub-1 --key-file FILE --replace',
       cause: expect.any(Error) as Error,
     });
   });

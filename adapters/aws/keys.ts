@@ -73,7 +73,7 @@ export const releaseContext = (
 const kmsError = (what: string, cause: unknown): BatonError =>
   new BatonError('KeyServiceFailed', `KMS did not ${what}: ${(cause as Error).name}`, {
     cause,
-    fix: 'Check the key policy and the caller’s role, then run it again; nothing was released.',
+    fix: 'Check the key policy and the caller’s role, then run the command again. No key was released.',
   });
 
 /** True if KMS failed in a way that may pass, unlike a refusal. */
@@ -84,7 +84,7 @@ export const isKmsOutage = (error: unknown): boolean =>
   !kmsRefusals.includes(error.cause.name);
 
 const requireField = <T>(value: T | undefined, what: string): T => {
-  if (value === undefined) throw new Error(`the answer holds no ${what}`);
+  if (value === undefined) throw new Error(`KMS returned no ${what}`);
   return value;
 };
 
@@ -135,7 +135,7 @@ export class Keys {
         'KeyTooLarge',
         `the key has ${request.plaintext.length} bytes, expected 1 to ${maxPlaintextBytes}`,
         {
-          fix: 'Give the key file itself.',
+          fix: 'Pass the key file itself.',
         },
       );
     }
@@ -265,7 +265,7 @@ export class Keys {
         `KMS did not seal the key for ${keyArn}: ${(cause as Error).name}`,
         {
           cause,
-          fix: 'Set CarryToKeyArn in this stack and CarryFromRoleArn in the other. Both must lie in one Region: docs/operations/retire.md',
+          fix: 'Set CarryToKeyArn in this stack and CarryFromRoleArn in the other. Both stacks must be in the same Region: docs/operations/retire.md',
         },
       );
     }
@@ -317,10 +317,14 @@ export class Keys {
       decipher.final();
       return key;
     } catch (cause) {
-      throw new BatonError('KeyInvalid', `the sealed key of ${request.validator} does not open`, {
-        cause,
-        fix: `Seal it anew: baton seal ${request.validator} --key-file FILE --replace`,
-      });
+      throw new BatonError(
+        'KeyInvalid',
+        `the sealed key of ${request.validator} cannot be decrypted`,
+        {
+          cause,
+          fix: `Seal it again: baton seal ${request.validator} --key-file FILE --replace`,
+        },
+      );
     } finally {
       dataKey.fill(0);
     }

@@ -26,7 +26,7 @@ const keyResponse = {
   KeyUsage: 'SIGN_VERIFY',
 };
 const serviceFix =
-  'See that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.';
+  'Check that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.';
 
 const keyWith = (answer: FakeResponse) => {
   const { sent, options } = createWire(() => answer);
@@ -40,7 +40,7 @@ const signed = (hex: string): FakeResponse => ({
 });
 const invalid = {
   code: 'KeyInvalid',
-  message: 'what KMS gave is no signature of the message by this validator',
+  message: 'the signature from KMS does not match the public key of this validator',
 };
 
 describe('a signature', () => {
@@ -172,7 +172,7 @@ describe('the key itself', () => {
   test('that KMS does not return is an error', async () => {
     await expect(keyWith(new Refusal('DisabledException')).key.check()).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: 'KMS did not tell the public key: DisabledException',
+      message: 'KMS did not return the public key: DisabledException',
       fix: serviceFix,
     });
   });

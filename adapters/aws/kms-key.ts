@@ -27,7 +27,7 @@ export const maxMessageBytes = 4_096;
 const kmsError = (what: string, cause: unknown): BatonError =>
   new BatonError('KeyServiceFailed', `KMS did not ${what}: ${(cause as Error).name}`, {
     cause,
-    fix: 'See that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.',
+    fix: 'Check that the key is enabled, and that its policy and the role allow it: docs/advanced/active-active.md.',
   });
 
 const invalidKey = (message: string): BatonError =>
@@ -64,7 +64,7 @@ export const readKmsKey = async (
     } = await client.send(new GetPublicKeyCommand({ KeyId: arn }), withSignal(signal));
     return { spec: KeySpec, usage: KeyUsage, publicKey: toRawPublicKey(PublicKey) };
   } catch (cause) {
-    throw kmsError('tell the public key', cause);
+    throw kmsError('return the public key', cause);
   }
 };
 
@@ -92,7 +92,7 @@ export class KmsKeys {
       );
       return JSON.parse(String(Policy)) as unknown;
     } catch (cause) {
-      throw kmsError('tell the key policy', cause);
+      throw kmsError('return the key policy', cause);
     }
   }
 
@@ -144,7 +144,7 @@ export class KmsKey {
         'KeyServiceFailed',
         `KMS signs messages of 1 to ${maxMessageBytes} bytes, and this one has ${message.length}`,
         {
-          fix: 'Have the key sealed: take kmsKey out of validators.yaml.',
+          fix: 'Use a sealed key instead: remove kmsKey from validators.yaml.',
         },
       );
     }
@@ -163,7 +163,7 @@ export class KmsKey {
       throw kmsError('sign', cause);
     }
     if (!verify(null, message, this.#public, signature)) {
-      throw invalidKey('what KMS gave is no signature of the message by this validator');
+      throw invalidKey('the signature from KMS does not match the public key of this validator');
     }
     return signature;
   }

@@ -14,7 +14,7 @@ describe('a value that could not be read back', () => {
     );
     expect(await new LeaseStore(table).write(long)).toMatchObject({
       outcome: 'unknown',
-      cause: { code: 'LeaseInvalid', fix: 'This is a defect of Baton: report it.' },
+      cause: { code: 'LeaseInvalid', fix: 'This is a bug in Baton. Please report it.' },
     });
     expect(sent).toEqual([]);
   });
@@ -26,7 +26,7 @@ describe('a value that could not be read back', () => {
     ).rejects.toMatchObject({
       code: 'InputInvalid',
       message: expect.stringMatching(/^approval of hub-1: sentence is /) as unknown,
-      fix: 'Shorten what is stated.',
+      fix: 'Shorten the statement.',
     });
     expect(sent).toEqual([]);
   });

@@ -172,7 +172,7 @@ describe('the outcome of a write', () => {
     });
     await expect(other.mustWrite(settling)).rejects.toMatchObject({
       code: 'StaleTerm',
-      message: `Settle of hub-1 was refused: term 3 is FENCING, driven by two; ${amber} is the recorded active`,
+      message: `Settle of hub-1 was refused: term 3 is FENCING, driven by two; ${amber} is the holder`,
       fix: 'baton status hub-1',
     });
     const none = storeWith(refusal()).store;
@@ -182,7 +182,7 @@ describe('the outcome of a write', () => {
     });
   });
   test.each<[string, FakeResponse, object]>([
-    ['no item', {}, { message: 'the answer holds no item' }],
+    ['no item', {}, { message: 'DynamoDB returned no item' }],
     ['a throttle', new Refusal('ThrottlingException'), { name: 'ThrottlingException' }],
     [
       'a conflict of Regions',
@@ -195,7 +195,7 @@ describe('the outcome of a write', () => {
     expect(await store.write(settling)).toMatchObject({ outcome: 'unknown', cause });
     await expect(store.mustWrite(settling)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'no answer from the table to: Settle of hub-1',
+      message: 'the table did not respond (Settle of hub-1)',
       cause,
     });
   });
@@ -211,7 +211,7 @@ describe('the outcome of a write', () => {
     const { store } = storeWith(answer);
     const cause = {
       code: 'LeaseInvalid',
-      message: 'lease#hub-1: validator is not hub-1, as its key says',
+      message: 'lease#hub-1: validator is not hub-1, which its key requires',
     };
     expect(await store.write(settling)).toMatchObject({ outcome: 'unknown', cause });
     await expect(store.mustWrite(settling)).rejects.toMatchObject(cause);

@@ -174,7 +174,7 @@ export class LeaseStore {
       what: write.transition,
       code: 'LeaseInvalid',
       reason: 'OutputInvalid',
-      fix: 'This is a defect of Baton: report it.',
+      fix: 'This is a bug in Baton. Please report it.',
     });
     const parse = (item: Item): Lease =>
       fromItem(item, lease, itemKeys.lease(write.validator), { validator: write.validator });
@@ -185,7 +185,7 @@ export class LeaseStore {
       );
       return Attributes
         ? { outcome: 'done', lease: parse(Attributes), earlier: false }
-        : { outcome: 'unknown', cause: new Error('the answer holds no item') };
+        : { outcome: 'unknown', cause: new Error('DynamoDB returned no item') };
     } catch (cause) {
       if (!(cause instanceof ConditionalCheckFailedException)) throw cause;
       if (!cause.Item) return { outcome: 'refused', found: undefined };
@@ -211,7 +211,7 @@ export class LeaseStore {
     }
     const { found } = result;
     const now = found
-      ? `term ${found.term} is ${found.phase}, driven by ${found.claim}; ${found.holder} is the recorded active`
+      ? `term ${found.term} is ${found.phase}, driven by ${found.claim}; ${found.holder} is the holder`
       : 'there is no lease';
     throw new BatonError(
       'StaleTerm',

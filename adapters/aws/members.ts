@@ -56,7 +56,7 @@ export class MemberStore {
       what: 'member',
       code: 'LeaseInvalid',
       reason: 'OutputInvalid',
-      fix: 'This is a defect of Baton: report it.',
+      fix: 'This is a bug in Baton. Please report it.',
     });
     const condition =
       expectedVersion === null

@@ -50,7 +50,7 @@ describe('the parameter', () => {
     const { sent, parameter } = parameterWith((index) => (index === 0 ? answer : holding(good)));
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `parameter /baton/relay gives no answer: ${kind}`,
+      message: `parameter /baton/relay could not be read: ${kind}`,
       field: name,
       fix,
       cause: expect.objectContaining({ name: kind }) as Error,
@@ -61,19 +61,19 @@ describe('the parameter', () => {
 
 describe('an invalid value', () => {
   test.each<[string, FakeResponse, string]>([
-    ['is not there', new Refusal('ParameterNotFound'), 'parameter /baton/relay is not there'],
+    ['does not exist', new Refusal('ParameterNotFound'), 'parameter /baton/relay does not exist'],
     ['no JSON', holding('SECRET00'), 'parameter /baton/relay is not JSON'],
     ['nothing', {}, 'parameter /baton/relay is not JSON'],
-    ['a text', holding('"SECRET00"'), 'parameter /baton/relay: the whole is not as expected'],
+    ['a text', holding('"SECRET00"'), 'parameter /baton/relay: the value is missing or invalid'],
     [
       'one field more',
       holding({ ...good, SECRET00: 1 }),
-      'parameter /baton/relay: the whole is not as expected',
+      'parameter /baton/relay: the value is missing or invalid',
     ],
     [
       'a wrong field',
       holding({ all: [{ key: 'SECRET00' }, { key: 'SECRET000' }] }),
-      'parameter /baton/relay: all.1.key is not as expected',
+      'parameter /baton/relay: all.1.key is missing or invalid',
     ],
   ])('is reported by field name only: %s', async (_, answer, message) => {
     const failure: unknown = await parameterWith(() => answer)

@@ -73,7 +73,7 @@ export class SecretParameter<S extends z.ZodType> {
     const found = await this.find(signal);
     if (found !== null) return found;
     this.#cached = undefined;
-    throw this.#invalid('is not there');
+    throw this.#invalid('does not exist');
   }
 
   async #fetch(name: string, signal: AbortSignal | undefined): Promise<z.output<S> | null> {
@@ -84,7 +84,7 @@ export class SecretParameter<S extends z.ZodType> {
     } catch (cause) {
       if (cause instanceof BatonError) throw cause;
       const { name: kind } = cause as Error;
-      throw new BatonError('WorkflowFailed', `parameter ${name} gives no answer: ${kind}`, {
+      throw new BatonError('WorkflowFailed', `parameter ${name} could not be read: ${kind}`, {
         reason: 'ServiceUnreachable',
         cause,
         field: name,
@@ -104,7 +104,7 @@ export class SecretParameter<S extends z.ZodType> {
     const found = this.#options.schema.safeParse(value);
     if (found.success) return found.data;
     throw this.#invalid(
-      `${firstIssue(found.error).path.map(String).join('.') || 'the whole'} is not as expected`,
+      `${firstIssue(found.error).path.map(String).join('.') || 'the value'} is missing or invalid`,
       ':',
     );
   }

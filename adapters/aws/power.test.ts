@@ -59,7 +59,7 @@ describe('off', () => {
       powerWith(new Refusal('IncorrectInstanceState')).power.off(amber),
     ).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: `EC2 did not take the order to stop ${amber}: IncorrectInstanceState`,
+      message: `EC2 did not accept the request to stop ${amber}: IncorrectInstanceState`,
       fix: `aws ec2 stop-instances --force --instance-ids ${amber}`,
       cause: { name: 'IncorrectInstanceState' },
     });
@@ -149,7 +149,7 @@ describe('the test', () => {
     expect(await tested).toEqual({
       works: true,
       code: 'works',
-      how: 'EC2 would take the order to stop it, and shows it as running.',
+      how: 'EC2 allows Baton to stop the instance, which is running.',
     });
     expect(sent.map(({ action, input }) => [action, input])).toEqual([
       [
@@ -179,8 +179,8 @@ describe('the test', () => {
       works: true,
       code: 'works',
       how:
-        'EC2 would take the order to stop it, and shows it as running. ' +
-        'Its Auto Scaling group nodes terminates it, with its disk, once it is stopped: take it out of there.',
+        'EC2 allows Baton to stop the instance, which is running. ' +
+        'Its Auto Scaling group nodes would terminate the stopped instance and its disk. Detach the instance from that group.',
     });
   });
   test('an instance that EC2 would not stop is a failure', async () => {

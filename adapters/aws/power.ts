@@ -76,7 +76,7 @@ export class Power {
     } catch (cause) {
       throw new BatonError(
         'PowerFailed',
-        `EC2 did not take the order to stop ${node}: ${(cause as Error).name}`,
+        `EC2 did not accept the request to stop ${node}: ${(cause as Error).name}`,
         {
           cause,
           fix: `aws ec2 stop-instances --force --instance-ids ${node}${formatSiteHint(site)}`,
@@ -150,18 +150,22 @@ export class Power {
         (error: unknown) => (error as Error).name,
       );
     if (errorName === 'UnauthorizedOperation') {
-      return { works: false, code: 'PowerNotAllowed', how: `EC2 would not let it stop ${node}.` };
+      return {
+        works: false,
+        code: 'PowerNotAllowed',
+        how: `EC2 does not allow Baton to stop ${node}.`,
+      };
     }
     if (errorName !== 'DryRunOperation') {
       return {
         works: false,
         code: 'PowerUnreachable',
-        how: `EC2 tells nothing of an order to stop ${node}: ${errorName.slice(0, 100)}.`,
+        how: `The dry run of stopping ${node} failed in EC2: ${errorName.slice(0, 100)}.`,
       };
     }
     const instance = await this.#describe(node, signal, site);
     if (!instance) {
-      return { works: false, code: 'PowerUnusable', how: `EC2 shows no state of ${node}.` };
+      return { works: false, code: 'PowerUnusable', how: `EC2 reports no state for ${node}.` };
     }
     const obstacle = await findStopObstacle(this.#clientAt(site), instance, signal);
     if (obstacle !== null) return { works: false, ...obstacle };
@@ -169,11 +173,11 @@ export class Power {
     const warning =
       group === undefined
         ? ''
-        : ` Its Auto Scaling group ${group} terminates it, with its disk, once it is stopped: take it out of there.`;
+        : ` Its Auto Scaling group ${group} would terminate the stopped instance and its disk. Detach the instance from that group.`;
     return {
       works: true,
       code: 'works',
-      how: `EC2 would take the order to stop it, and shows it as ${instance.State.Name}.${warning}`,
+      how: `EC2 allows Baton to stop the instance, which is ${instance.State.Name}.${warning}`,
     };
   }
 }

@@ -47,7 +47,7 @@ export const assumeRole = async (
     const { AccessKeyId, SecretAccessKey, SessionToken, Expiration } =
       (await sts.send(new AssumeRoleCommand(input))).Credentials ?? {};
     if (!AccessKeyId || !SecretAccessKey || !SessionToken || !Expiration) {
-      throw new Error('the answer holds no credentials');
+      throw new Error('STS returned no credentials');
     }
     return {
       accessKeyId: AccessKeyId,

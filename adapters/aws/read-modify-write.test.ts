@@ -36,7 +36,7 @@ test('reports contention under the code that the workflow retries, with its own 
   await expect(run()).rejects.toMatchObject({
     name: 'LeaseUnreachable',
     reason: 'WriteContention',
-    message: '3 other writes to item came in between',
+    message: 'the write to item conflicted with other writes 3 times',
   });
   expect(send).toHaveBeenCalledTimes(3);
 });

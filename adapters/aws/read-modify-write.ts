@@ -37,6 +37,7 @@ export const readModifyWrite = async (
     if (await putIf(table, pk, put.item, put.condition, signal)) return true;
   }
   const message =
-    formatContention?.(maxTries) ?? `${maxTries} other writes to ${pk} came in between`;
+    formatContention?.(maxTries) ??
+    `the write to ${pk} conflicted with other writes ${maxTries} times`;
   throw new BatonError('LeaseUnreachable', message, { reason: 'WriteContention', fix });
 };

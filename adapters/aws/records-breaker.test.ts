@@ -113,7 +113,7 @@ describe('the circuit breaker', () => {
     await expect(records.suspect(suspicion)).rejects.toThrow(
       expect.objectContaining({
         name: 'LeaseUnreachable',
-        message: 'the breaker was changed 8 times in between',
+        message: 'the write to the breaker conflicted with other writes 8 times',
         fix: 'Run it again.',
       }) as Error,
     );

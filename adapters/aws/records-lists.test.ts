@@ -60,7 +60,7 @@ describe('the fleet', () => {
     const { written, records } = tableWithList(9, undefined);
     await expect(records.writeFleet([v])).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the fleet was changed 8 times in between',
+      message: 'the write to the list of validators conflicted with other writes 8 times',
       fix: 'Run it again.',
     });
     expect(written().length).toBe(8);
@@ -136,7 +136,7 @@ describe('the history', () => {
     const { written, records } = tableWithList(9, failovers(old(1)));
     await expect(records.addHistory(v, item)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: 'the history of hub-1 was changed 8 times in between',
+      message: 'the write to the history of hub-1 conflicted with other writes 8 times',
       fix: 'Run it again.',
     });
     expect(written().length).toBe(8);

@@ -213,7 +213,7 @@ describe('reads', () => {
     ['another validator', { validator: validatorId.parse('hub-2') }, 'validator', 'hub-1'],
   ])('a report of %s is not trusted', async (_, other, field, expected) => {
     await expect(holding(makeReport(other)).readReport(v, amber)).rejects.toMatchObject({
-      message: `node#hub-1#${amber}: ${field} is not ${expected}, as its key says`,
+      message: `node#hub-1#${amber}: ${field} is not ${expected}, which its key requires`,
     });
   });
 });
@@ -232,7 +232,7 @@ describe('the configuration', () => {
     [
       'with the hash of another',
       { config: older, hash: hashJson(config) },
-      'the configuration does not have the hash that stands beside it',
+      'the configuration does not match its stored hash',
     ],
     [
       'of another validator',
@@ -326,7 +326,7 @@ describe('writes', () => {
   ])('no response to "%s" is reported', async (what, write) => {
     await expect(write(recordsWith(() => lost).records)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: `no answer from the table to: ${what}`,
+      message: `the table did not respond (${what})`,
       cause: { message: 'socket hang up' },
     });
   });
@@ -442,7 +442,7 @@ describe('an intent to fence', () => {
     const { records } = recordsWith(() => conditionFailed(found));
     await expect(records.writeFenceIntent(v, t(2), intent)).rejects.toMatchObject({
       code: 'StaleTerm',
-      message: 'fence#hub-1#2 holds the intent of another execution',
+      message: 'fence#hub-1#2 was written by another execution',
       fix: 'baton status hub-1',
     });
   });

@@ -31,7 +31,7 @@ export const sendAlertTest = async (
   const id = deps.randomHex(idBytes);
   const code = deps.randomHex(codeBytes);
   await deps.alertTests.begin({ id, code, sentAtMs: deps.clock.epochMs(), by }, signal);
-  const message = `This is a test of the way that alerts take to you; nothing is wrong. Type what shows that it came: baton alert-test --ack ${code}`;
+  const message = `This is a test of alert delivery. Nothing is wrong.\nTo confirm that it arrived, run: baton alert-test --ack ${code}`;
   if (
     await deps.notify.send(
       { kind: 'test', subject: 'Baton: alert test', message, test: id },
@@ -40,7 +40,7 @@ export const sendAlertTest = async (
   ) {
     return { id };
   }
-  throw new BatonError('AlertFailed', 'the topic did not take the message', {
+  throw new BatonError('AlertFailed', 'the alert could not be published to the SNS topic', {
     field: 'BATON_TOPIC',
     fix: 'Run it again. If it fails again, check the policies of the topic and of its key.',
   });

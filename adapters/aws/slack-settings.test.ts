@@ -64,8 +64,8 @@ describe('the parameter', () => {
     );
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `parameter /baton/slack gives no answer: ${kind}`,
-      fix: 'Press again; or answer with baton approve or baton deny.',
+      message: `parameter /baton/slack could not be read: ${kind}`,
+      fix: 'Press the button again, or use baton approve or baton deny.',
       cause: expect.objectContaining({ name: kind }) as Error,
     });
     expect([await parameter.read(), sent.length]).toEqual([settings, 2]);
@@ -73,9 +73,10 @@ describe('the parameter', () => {
 });
 
 describe('its value', () => {
-  const fix = 'Put the parameter again as docs/guides/slack.md says.';
+  const fix = 'Store the parameter again, as described in docs/guides/slack.md.';
   const withSecret = (secret: string) => ({ ...settings, signingSecrets: [secret] });
-  const invalid = (field: string): string => `parameter /baton/slack: ${field} is not as expected`;
+  const invalid = (field: string): string =>
+    `parameter /baton/slack: ${field} is missing or invalid`;
   test.each<[string, unknown, string]>([
     ['no JSON', `xoxb-${'s'.repeat(30)}`, 'parameter /baton/slack is not JSON'],
     ['nothing', '', 'parameter /baton/slack is not JSON'],

@@ -32,8 +32,8 @@ export class SlackParameter {
   readonly #parameter: SecretParameter<typeof slackSettings> | null;
 
   constructor(options: SlackParameterOptions) {
-    const fix = 'Put the parameter again as docs/guides/slack.md says.';
-    const again = 'Press again; or answer with baton approve or baton deny.';
+    const fix = 'Store the parameter again, as described in docs/guides/slack.md.';
+    const again = 'Press the button again, or use baton approve or baton deny.';
     this.#parameter =
       options.name === ''
         ? null

@@ -211,8 +211,8 @@ describe('a dedupe key', () => {
     const { sent, threads } = threadsWith((action) => (action === 'PutItem' ? refused() : {}));
     await expect(threads.claim(execution, 'sns/1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
-      message: '6 other writes came in between',
-      fix: 'It is tried again.',
+      message: 'the write conflicted with other writes 6 times',
+      fix: 'Baton will retry.',
     });
     expect(sent.length).toBe(12);
   });

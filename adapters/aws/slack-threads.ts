@@ -133,8 +133,8 @@ export class SlackThreads {
     const wrote = await readModifyWrite(this.#table, itemKeys.slack(execution), prepare, {
       signal,
       maxTries,
-      formatContention: (tries) => `${tries} other writes came in between`,
-      fix: 'It is tried again.',
+      formatContention: (tries) => `the write conflicted with other writes ${tries} times`,
+      fix: 'Baton will retry.',
     });
     return wrote || wroteEarlier;
   }

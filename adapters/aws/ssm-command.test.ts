@@ -106,13 +106,13 @@ describe('sending', () => {
       { name: 'InvalidInstanceId' },
     ],
     ['an order without an answer', {}, lost, 'Error', { message: 'socket hang up' }],
-    ['an answer without a command', {}, {}, 'Error', { message: 'the answer holds no command id' }],
+    ['an answer without a command', {}, {}, 'Error', { message: 'SSM returned no command id' }],
     [
       'an answer without a command id',
       {},
       { Command: {} },
       'Error',
-      { message: 'the answer holds no command id' },
+      { message: 'SSM returned no command id' },
     ],
   ])(
     '%s is reported with the node and a command to check it',
@@ -235,7 +235,7 @@ describe('the result', () => {
     const answer = { ...target, Status: 'Success', StandardOutputContent: '{"ok":true}' };
     expect(await getResult(answer)).toEqual({
       outcome: 'unknown',
-      reason: 'the answer is of another command or node',
+      reason: 'SSM returned the result of another command or node',
     });
   });
 });

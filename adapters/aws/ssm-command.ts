@@ -21,7 +21,7 @@ import { withSignal } from './signal.ts';
 export type CommandResult =
   | { readonly outcome: 'done'; readonly output: unknown }
   /**
-   * `isQueued` is set if SSM says that the agent has not received it. `failure` names the error of
+   * `isQueued` is set if SSM reports that the agent has not received it. `failure` names the error of
    * a poll that got no status, and therefore shows nothing about the agent.
    */
   | { readonly outcome: 'pending'; readonly isQueued?: true; readonly failure?: string }
@@ -172,7 +172,7 @@ export class Command {
         }),
         withSignal(signal),
       );
-      if (sent?.CommandId === undefined) throw new Error('the answer holds no command id');
+      if (sent?.CommandId === undefined) throw new Error('SSM returned no command id');
       return sent.CommandId;
     } catch (cause) {
       throw new BatonError(
@@ -201,7 +201,7 @@ export class Command {
       );
       const status = invocation.Status ?? 'unknown';
       if (invocation.InstanceId !== request.node || invocation.CommandId !== request.commandId) {
-        return { outcome: 'unknown', reason: 'the answer is of another command or node' };
+        return { outcome: 'unknown', reason: 'SSM returned the result of another command or node' };
       }
       if (queuedStatuses.includes(status)) return { outcome: 'pending', isQueued: true };
       if (sentStatuses.includes(status)) return { outcome: 'pending' };
@@ -215,7 +215,7 @@ export class Command {
           this.#options.maxReasonLength,
         );
       }
-      if (status !== 'Success') return { outcome: 'unknown', reason: `SSM says ${details}` };
+      if (status !== 'Success') return { outcome: 'unknown', reason: `SSM reports ${details}` };
       return parseSuccess(outputLine);
     } catch (cause) {
       const { name, code } = cause as NodeJS.ErrnoException;

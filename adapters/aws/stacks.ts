@@ -80,7 +80,7 @@ export class Stacks {
   async #stackError(name: string, message: string): Promise<BatonError> {
     const region = await this.#client.config.region();
     return new BatonError('SetupFailed', message, {
-      fix: `Find the cause with: aws cloudformation describe-stack-events --stack-name ${name} --region ${region}. Correct it, then run the same command again.`,
+      fix: `Find the cause with: aws cloudformation describe-stack-events --stack-name ${name} --region ${region}. Fix it, then run the same command again.`,
     });
   }
 

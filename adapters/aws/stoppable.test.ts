@@ -28,7 +28,7 @@ test.each<[string, FakeResponse, string, string]>([
     'a right that is missing',
     new Refusal('UnauthorizedOperation'),
     'PowerNotAllowed',
-    'EC2 would not tell whether',
+    'EC2 does not allow Baton to read whether',
   ],
   ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', 'InternalError'],
   ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 does not tell whether'],
@@ -67,12 +67,12 @@ test.each<[string, DescribedInstance, string]>([
   [
     'is terminated',
     { ...running, State: { Name: 'terminated' } },
-    `EC2 shows ${amber} as terminated, and soon forgets it. Name the machine that took its place in validators.yaml.`,
+    `EC2 shows ${amber} as terminated. Enter the id of its replacement in validators.yaml.`,
   ],
   [
     'is about to be',
     { ...running, State: { Name: 'shutting-down' } },
-    `EC2 shows ${amber} as shutting-down, and soon forgets it. Name the machine that took its place in validators.yaml.`,
+    `EC2 shows ${amber} as shutting-down. Enter the id of its replacement in validators.yaml.`,
   ],
   [
     'has no disk of its own',
@@ -99,7 +99,7 @@ test.each<[string, string, string | null]>([
   [
     'one-time',
     'terminate',
-    `${amber} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch one on demand.`,
+    `${amber} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch an on-demand instance.`,
   ],
   [
     'persistent',

@@ -19,9 +19,9 @@ const unusable = (how: string): Obstacle => ({ code: 'PowerUnusable', how });
 const queryFailed = (subject: string, error: unknown): Obstacle => {
   const { name } = error as Error;
   if (name === 'UnauthorizedOperation') {
-    return { code: 'PowerNotAllowed', how: `EC2 would not tell ${subject}.` };
+    return { code: 'PowerNotAllowed', how: `EC2 does not allow Baton to read ${subject}.` };
   }
-  return { code: 'PowerUnreachable', how: `EC2 does not tell ${subject}: ${name.slice(0, 100)}.` };
+  return { code: 'PowerUnreachable', how: `EC2 did not report ${subject}: ${name.slice(0, 100)}.` };
 };
 
 /** Checks the instance's launch settings and current state. */
@@ -33,7 +33,7 @@ const checkInstance = ({
 }: DescribedInstance): Obstacle | null => {
   if (State.Name === 'terminated' || State.Name === 'shutting-down') {
     return unusable(
-      `EC2 shows ${id} as ${State.Name}, and soon forgets it. Name the machine that took its place in validators.yaml.`,
+      `EC2 shows ${id} as ${State.Name}. Enter the id of its replacement in validators.yaml.`,
     );
   }
   if (RootDeviceType === 'instance-store') {
@@ -61,7 +61,7 @@ const checkStopProtection = async (
       withSignal(signal),
     );
     const isProtected = response.DisableApiStop?.Value;
-    if (isProtected === undefined) return unusable(`EC2 does not tell ${subject}.`);
+    if (isProtected === undefined) return unusable(`EC2 did not report ${subject}.`);
     return isProtected
       ? unusable(
           `${id} has stop protection. Turn it off: aws ec2 modify-instance-attribute --instance-id ${id} --no-disable-api-stop`,
@@ -84,7 +84,7 @@ const checkSpotRequest = async (
   const { InstanceId: id, InstanceLifecycle, SpotInstanceRequestId: requestId } = instance;
   if (InstanceLifecycle !== 'spot') return null;
   const subject = `the Spot request of ${id}`;
-  if (!requestId) return unusable(`EC2 does not tell ${subject}.`);
+  if (!requestId) return unusable(`EC2 did not report ${subject}.`);
   try {
     const response = await client.send(
       new DescribeSpotInstanceRequestsCommand({ SpotInstanceRequestIds: [requestId] }),
@@ -93,10 +93,10 @@ const checkSpotRequest = async (
     const request = response.SpotInstanceRequests?.find(
       ({ SpotInstanceRequestId }) => SpotInstanceRequestId === requestId,
     );
-    if (!request) return unusable(`EC2 does not tell ${subject}.`);
+    if (!request) return unusable(`EC2 did not report ${subject}.`);
     if (request.Type !== 'persistent') {
       return unusable(
-        `${id} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch one on demand.`,
+        `${id} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch an on-demand instance.`,
       );
     }
     if (request.InstanceInterruptionBehavior === 'hibernate') {

@@ -20,7 +20,7 @@ test('the table itself is described, and the request is abortable', async () => 
   const signal = someSignal();
   expect(await check.safety(signal)).toEqual({
     state: 'safe',
-    sentence: 'The table lies in one Region.',
+    sentence: 'The table is in one Region.',
   });
   expect(sent).toEqual([{ action: 'DescribeTable', input: { TableName: 'baton' }, signal }]);
 });
@@ -32,7 +32,7 @@ test.each<[string, Record<string, unknown>]>([
 ])('with %s it is safe', async (_, options) => {
   expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'safe',
-    sentence: 'The table lies in one Region.',
+    sentence: 'The table is in one Region.',
   });
 });
 
@@ -50,7 +50,7 @@ test.each<[string, Record<string, unknown>]>([
     await checkWith(described({ ...options, MultiRegionConsistency: 'STRONG' })).check.safety(),
   ).toEqual({
     state: 'safe',
-    sentence: 'The table is strongly consistent over its Regions.',
+    sentence: 'The table is strongly consistent across its Regions.',
   });
 });
 
@@ -75,7 +75,7 @@ test.each<[string, Record<string, unknown>, string]>([
 ])('with %s it is not a safe lock', async (_, options, where) => {
   expect(await checkWith(described(options)).check.safety()).toEqual({
     state: 'unsafe',
-    sentence: `The table has copies in ${where} and the last writer wins: it is no lock.`,
+    sentence: `The table has eventually consistent replicas in ${where}, so it cannot serve as a lock.`,
   });
 });
 
@@ -87,7 +87,7 @@ test.each<[string, FakeResponse, string]>([
 ])('a response that is %s gives an unknown state', async (_, answer, name) => {
   expect(await checkWith(answer).check.safety()).toEqual({
     state: 'unknown',
-    sentence: `Nobody knows whether the table is a lock: DescribeTable gave ${name}.`,
+    sentence: `Baton cannot check whether the table is safe to use as a lock: DescribeTable failed with ${name}.`,
   });
 });
 
@@ -145,14 +145,14 @@ describe("the table's identity", () => {
     const unsafe = {
       state: 'unsafe',
       sentence:
-        'The table was restored from old as it was at 1970-01-01 00:00:01 UTC, and nobody has adopted it: nobody is released.',
+        'The table was restored from old as it was at 1970-01-01 00:00:01 UTC. Baton releases no key until an operator adopts the table.',
       next: 'baton adopt-table validators.yaml',
     };
     expect(await safety(undefined)).toEqual(unsafe);
     expect(await safety({ ...adopted, table: 'id-1' })).toEqual(unsafe);
     expect(await safety(adopted)).toEqual({
       state: 'safe',
-      sentence: 'The table lies in one Region.',
+      sentence: 'The table is in one Region.',
     });
   });
 });

@@ -63,15 +63,15 @@ const checkConsistency = (description: DescribedTable): TableSafety => {
     (region) => region !== ownRegion,
   );
   if (description.MultiRegionConsistency === 'STRONG') {
-    return { state: 'safe', sentence: 'The table is strongly consistent over its Regions.' };
+    return { state: 'safe', sentence: 'The table is strongly consistent across its Regions.' };
   }
   if (regions.length === 0 && description.GlobalTableVersion !== legacyVersion) {
-    return { state: 'safe', sentence: 'The table lies in one Region.' };
+    return { state: 'safe', sentence: 'The table is in one Region.' };
   }
   const regionList = regions.length === 0 ? 'other Regions' : regions.join(', ');
   return {
     state: 'unsafe',
-    sentence: `The table has copies in ${regionList} and the last writer wins: it is no lock.`,
+    sentence: `The table has eventually consistent replicas in ${regionList}, so it cannot serve as a lock.`,
   };
 };
 
@@ -129,13 +129,13 @@ export class TableCheck {
       const facts = toTableFacts(description);
       if (consistency.state === 'unsafe' || !facts?.restored) return consistency;
       if (getAdoption(facts, await this.adoption(signal))) return consistency;
-      const sentence = `The table was ${describeRestore(facts.restored)}, and nobody has adopted it: nobody is released.`;
+      const sentence = `The table was ${describeRestore(facts.restored)}. Baton releases no key until an operator adopts the table.`;
       return { state: 'unsafe', sentence, next: adoptCommand };
     } catch (cause) {
       logFailure('Describing the table', cause);
       return {
         state: 'unknown',
-        sentence: `Nobody knows whether the table is a lock: DescribeTable gave ${(cause as Error).name}.`,
+        sentence: `Baton cannot check whether the table is safe to use as a lock: DescribeTable failed with ${(cause as Error).name}.`,
       };
     }
   }

@@ -37,7 +37,7 @@ describe('a decision', () => {
         tasksWith(new Refusal(code)).tasks.sendAnswer('token-1', {}),
       ).rejects.toMatchObject({
         code: 'ApprovalExpired',
-        message: 'the execution no longer waits for this answer',
+        message: 'the execution no longer waits for this decision',
         fix: 'baton status',
         cause: { name: code },
       });
@@ -48,8 +48,8 @@ describe('a decision', () => {
     async (_, answer, cause) => {
       await expect(tasksWith(answer).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
         code: 'WorkflowFailed',
-        message: `the answer could not be handed over: ${cause}`,
-        fix: 'Answer again.',
+        message: `the decision could not be delivered to the execution: ${cause}`,
+        fix: 'Submit your decision again.',
         cause: { name: cause },
       });
     },

@@ -39,15 +39,19 @@ export class DecisionSender {
       // The SDK's first attempt completed the task, but its response was lost.
       if (name === 'TaskTimedOut' && ($metadata?.attempts ?? 1) > 1) return;
       if (taskClosedErrors.includes(name)) {
-        throw new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
+        throw new BatonError('ApprovalExpired', 'the execution no longer waits for this decision', {
           cause,
           fix: 'baton status',
         });
       }
-      throw new BatonError('WorkflowFailed', `the answer could not be handed over: ${name}`, {
-        cause,
-        fix: 'Answer again.',
-      });
+      throw new BatonError(
+        'WorkflowFailed',
+        `the decision could not be delivered to the execution: ${name}`,
+        {
+          cause,
+          fix: 'Submit your decision again.',
+        },
+      );
     }
   }
 }

@@ -42,7 +42,7 @@ describe('starting', () => {
     await expect(workflowWith(answer).workflow.start({ name, input: {} })).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: `hub-1.t2.e1 could not be started: ${cause}`,
-      fix: 'Run it again: the same name starts it only once.',
+      fix: 'Run the command again. An execution of the same name starts only once.',
       cause: { name: cause },
     });
   });
@@ -99,8 +99,8 @@ describe('describing', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.describe(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `hub-1.t2.e1 could not be looked up: ${cause}`,
-      fix: 'Check the name: baton status shows the claim of each validator.',
+      message: `hub-1.t2.e1 could not be read: ${cause}`,
+      fix: 'Check the name: baton history lists the executions.',
       cause: { name: cause },
     });
   });
@@ -226,7 +226,7 @@ describe('the running executions', () => {
   test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.running()).rejects.toMatchObject({
       code: 'WorkflowFailed',
-      message: `what runs could not be listed: ${cause}`,
+      message: `the running executions could not be listed: ${cause}`,
       fix: 'Run it again.',
     });
   });

@@ -135,7 +135,7 @@ export class Workflow {
       throw workflowError(
         `${execution.name} could not be started`,
         cause,
-        'Run it again: the same name starts it only once.',
+        'Run the command again. An execution of the same name starts only once.',
       );
     }
   }
@@ -164,9 +164,9 @@ export class Workflow {
       };
     } catch (cause) {
       throw workflowError(
-        `${name} could not be looked up`,
+        `${name} could not be read`,
         cause,
-        'Check the name: baton status shows the claim of each validator.',
+        'Check the name: baton history lists the executions.',
       );
     }
   }
@@ -202,7 +202,7 @@ export class Workflow {
         .flatMap(({ name }) => executionName.safeParse(name).data ?? [])
         .filter((name) => !isThrowaway(name));
     } catch (cause) {
-      throw workflowError('what runs could not be listed', cause, 'Run it again.');
+      throw workflowError('the running executions could not be listed', cause, 'Run it again.');
     }
   }
 

@@ -48,7 +48,7 @@ export const createMonotonicClock = (clocks: {
     const coarse = bootAtStart === undefined ? fine : (clocks.bootMs() ?? Number.NaN) - bootAtStart;
     if (!Number.isFinite(coarse)) {
       throw new Error(
-        'ClockLost: the clock that counts a suspended machine (/proc/uptime) gives no time any more',
+        'ClockLost: /proc/uptime, the clock that counts suspended time, can no longer be read',
       );
     }
     lastMs = Math.max(lastMs, coarse - fine > suspendThresholdMs ? coarse : fine);
@@ -69,15 +69,15 @@ export interface ClockSample {
 export const findClockFault = (samples: readonly ClockSample[]): string | null => {
   const first = samples[0];
   const last = samples.at(-1);
-  if (!first || !last) return 'not there';
+  if (!first || !last) return 'missing';
   if (samples.some(({ bootMs: coarse }) => coarse === null)) {
-    return 'without one that counts a suspended machine (/proc/uptime)';
+    return 'unable to count suspended time (/proc/uptime cannot be read)';
   }
   const pairs = samples.flatMap(({ fineMs: fine, bootMs: coarse }) =>
     coarse === null ? [] : [{ fine, coarse }],
   );
   if (pairs.some(({ fine, coarse }) => !Number.isFinite(fine) || !Number.isFinite(coarse))) {
-    return 'without a number';
+    return 'returning an invalid time';
   }
   const goesBack = pairs.some((sample, index) => {
     const previous = pairs[index - 1];
@@ -91,7 +91,7 @@ export const findClockFault = (samples: readonly ClockSample[]): string | null =
   if (fine <= 0) return 'standing still';
   // A coarse clock that is ahead shows a suspend. One that is behind would miss it.
   return fine - coarse > suspendThresholdMs
-    ? `slower where it counts a suspended machine (${Math.round(coarse)} ms in ${Math.round(fine)} ms)`
+    ? `too slow in /proc/uptime (${Math.round(coarse)} ms in ${Math.round(fine)} ms)`
     : null;
 };
 

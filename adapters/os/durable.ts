@@ -60,7 +60,7 @@ export const replaceDurably = (
 ): void => {
   withOpen(disk, { file: temporary, flags: 'w', mode: 0o600 }, (fd) => {
     if (disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
-      throw new Error(`the disk took only a part of ${description}`);
+      throw new Error(`only a part of ${description} was written to disk`);
     }
     disk.fsyncSync(fd);
   });

@@ -50,7 +50,7 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   [/^(ENOTFOUND|EAI_AGAIN)$/, 'its name does not resolve'],
   [/^ECONNREFUSED$/, 'nothing listens on its port'],
   [/CERT|^UNABLE_TO_VERIFY/, 'its certificate is not trusted'],
-  [/^(ERR_SSL|EPROTO$)/, 'its port does not speak this TLS'],
+  [/^(ERR_SSL|EPROTO$)/, 'the TLS handshake failed'],
   [/^ERR_PROXY_UNSUPPORTED$/, proxyUnsupported.reason],
   [/^ERR_PROXY/, 'the proxy did not connect to it'],
   [/^ERR_INVALID_CHAR$/, 'a header contains an invalid character'],
@@ -73,7 +73,7 @@ export const readLimited = (body: Readable, maxBytes: number): Promise<string> =
     body.on('data', (chunk: Buffer) => {
       size += chunk.length;
       if (size <= maxBytes) chunks.push(chunk);
-      else body.destroy(new Error(`the answer is larger than ${maxBytes} bytes`));
+      else body.destroy(new Error(`the response is larger than ${maxBytes} bytes`));
     });
     body.on('error', reject);
     body.once('end', () => {

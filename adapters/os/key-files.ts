@@ -59,7 +59,7 @@ export const writeNew = (file: string, content: Buffer | string): void => {
   const fd = openSync(file, 'wx', 0o400);
   try {
     if (writeSync(fd, bytes) !== bytes.length) {
-      throw new Error(`${file} was not written as a whole`);
+      throw new Error(`${file} was not written completely`);
     }
   } finally {
     // Wipe this copy. The caller wipes its own.

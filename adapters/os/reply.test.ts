@@ -4,7 +4,7 @@ import { readBodyText } from './reply.ts';
 test('a body is read completely, up to its limit in bytes', async () => {
   expect(await readBodyText(new Response('é😀'), 6)).toBe('é😀');
   await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(
-    'the answer is larger than 6 bytes',
+    'the response is larger than 6 bytes',
   );
   expect(await readBodyText(new Response(null), 0)).toBe('');
 });

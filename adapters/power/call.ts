@@ -75,7 +75,7 @@ export const isAllowedAddress = (address: string, scope: AddressScope): boolean 
 const maxHeaderBytes = 16_384;
 const getHost = (url: URL): string => url.hostname.replace(/^\[(.*)\]$/, '$1');
 const certificateMismatchError = (): NoResponseError =>
-  new NoResponseError('it shows another certificate than the configured one');
+  new NoResponseError('its certificate does not match the configured fingerprint');
 
 const getFingerprint = (socket: TLSSocket): string | undefined => {
   const { fingerprint256 } = socket.getPeerX509Certificate() ?? {};
@@ -89,7 +89,7 @@ const connectVerified = (
 ): Promise<TLSSocket> => {
   const host = getHost(url);
   if (isIP(host) !== 0 && !isAllowedAddress(host, scope)) {
-    throw new NoResponseError('it leads to an address that may not be called');
+    throw new NoResponseError('its address is in a range that Baton may not call');
   }
   return new Promise((resolve, reject) => {
     const socket = connect({
@@ -148,11 +148,11 @@ const sendRequest = (
         response.on('data', (chunk: Buffer) => {
           size += chunk.length;
           if (size <= maxBytes) chunks.push(chunk);
-          else socket.destroy(new NoResponseError('its answer is too long'));
+          else socket.destroy(new NoResponseError('its response is too long'));
         });
         response.once('end', () => {
           if (size > maxBytes) {
-            reject(new NoResponseError('its answer is too long'));
+            reject(new NoResponseError('its response is too long'));
           } else {
             resolve({
               status: response.statusCode ?? 0,
@@ -165,7 +165,7 @@ const sendRequest = (
         response.once('aborted', () => {
           reject(
             new NoResponseError(
-              size > maxBytes ? 'its answer is too long' : 'the connection failed',
+              size > maxBytes ? 'its response is too long' : 'the connection failed',
             ),
           );
         });
@@ -183,7 +183,7 @@ export const call = async (request: PowerCall, options: CallOptions): Promise<Re
   let socket: TLSSocket | undefined;
   try {
     const url = new URL(request.url);
-    if (url.protocol !== 'https:') throw new NoResponseError('it is not spoken to over TLS');
+    if (url.protocol !== 'https:') throw new NoResponseError('its URL does not use TLS');
     socket = await connectVerified(url, options);
     return await sendRequest(socket, url, request, options.maxBytes);
   } catch (error) {

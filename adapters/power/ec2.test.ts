@@ -83,7 +83,7 @@ describe('the stop order', () => {
     });
     await expect(ec2Switch(power, clock).off(request, signal)).rejects.toMatchObject({
       code: 'PowerFailed',
-      message: `${amber} was not told to stop: it is set up to hibernate, so stopped would prove nothing`,
+      message: `Baton did not stop ${amber}: it is set up to hibernate, so a stop would not prove that its key is gone`,
       fix: 'baton fence-test hub-1',
     });
     expect(orders()).toBe(0);

@@ -37,7 +37,7 @@ const foundRunning = (describedState: string, response: Order['response']): bool
 const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
   new BatonError(
     'PowerFailed',
-    `${node} was not told to stop: it is set up to hibernate, so stopped would prove nothing`,
+    `Baton did not stop ${node}: it is set up to hibernate, so a stop would not prove that its key is gone`,
     {
       fix: `baton fence-test ${validator}`,
     },

@@ -18,10 +18,10 @@ export class PowerError extends Error {
 export const toPowerError = (error: unknown, subject: string): PowerError => {
   if (error instanceof PowerError) return error;
   if (error instanceof NoResponseError) {
-    return new PowerError('PowerUnreachable', `${subject} gives no answer: ${error.message}`);
+    return new PowerError('PowerUnreachable', `${subject} did not respond: ${error.message}`);
   }
   if (error instanceof BatonError) return new PowerError('PowerSecretMissing', error.message);
-  return new PowerError('PowerUnreachable', `${subject} gives no answer`);
+  return new PowerError('PowerUnreachable', `${subject} did not respond`);
 };
 
 /** @throws PowerError. */

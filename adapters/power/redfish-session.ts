@@ -52,17 +52,17 @@ export interface RedfishOptions {
 
 export const toStatusError = (status: number, action: string): PowerError => {
   if (status === 401 || status === 403) {
-    return new PowerError('PowerNotAllowed', `the controller refuses ${action} (status ${status})`);
+    return new PowerError('PowerNotAllowed', `the controller refused ${action} (status ${status})`);
   }
   if (status >= 300 && status < 400) {
     return new PowerError(
       'PowerUnusable',
-      `the controller answers ${action} with a redirect, which is not followed`,
+      `the controller responded to ${action} with a redirect, which Baton does not follow`,
     );
   }
   return new PowerError(
     status >= 500 || status === 429 ? 'PowerUnreachable' : 'PowerUnusable',
-    `the controller answers ${action} with status ${status}`,
+    `the controller responded to ${action} with status ${status}`,
   );
 };
 
@@ -208,7 +208,7 @@ export class RedfishSessions {
       throw toStatusError(reply.status, 'the login');
     const token = reply.headers['x-auth-token'];
     if (typeof token !== 'string' || token === '') {
-      throw new PowerError('PowerUnusable', 'the login gives no token');
+      throw new PowerError('PowerUnusable', 'the login returned no token');
     }
     const path = findSessionPath(reply);
     const logOut = async (): Promise<void> => {

@@ -147,7 +147,7 @@ describe('a fence', () => {
       [bmc.states, bmc.resetStatus] = [['Off'], 400];
       if (text !== undefined) bmc.instead.set(order, { status: 400, text });
       await expect(pass(client())).rejects.toThrow(
-        'the controller answers the order with status 400',
+        'the controller responded to the reset request with status 400',
       );
     }
   });
@@ -277,7 +277,9 @@ describe('the state is unknown', () => {
   ])('%s', async (_, change) => {
     [bmc.system, bmc.states] = [change, ['Off']];
     expect(await state()).toEqual(
-      unknownState(`Redfish: the system there is another one than 437XR1138R2 with UUID ${uuid}`),
+      unknownState(
+        `Redfish: the controller manages a system other than 437XR1138R2 with UUID ${uuid}`,
+      ),
     );
     await expect(client().off(powerRequest(), never)).rejects.toThrow('another one');
     expect(bmc.heard).not.toContain(order);
@@ -287,32 +289,32 @@ describe('the state is unknown', () => {
     [
       'no state',
       { status: 200, body: { Id: '437XR1138R2', UUID: uuid } },
-      'the system is not as Redfish has it',
+      'the system is not a valid Redfish resource',
     ],
     [
       'a state that is null',
       { status: 200, body: { Id: '437XR1138R2', UUID: uuid, PowerState: null, Actions: {} } },
-      'the system is not as Redfish has it',
+      'the system is not a valid Redfish resource',
     ],
     [
       'too long',
       { status: 200, text: ' '.repeat(300_000) },
-      'the controller gives no answer: its answer is too long',
+      'the controller did not respond: its response is too long',
     ],
     [
       'not found',
       { status: 404 },
-      'the controller answers the question for the system with status 404',
+      'the controller responded to the request for the system with status 404',
     ],
     [
       'a server error',
       { status: 500, body: { PowerState: 'Off' } },
-      'the controller answers the question for the system with status 500',
+      'the controller responded to the request for the system with status 500',
     ],
     [
       'a redirect',
       { status: 302, headers: { location: '/redfish/v1/Systems/1' } },
-      'redirect, which is not followed',
+      'redirect, which Baton does not follow',
     ],
   ])('%s', async (_, reply, reason) => {
     bmc.states = ['Off'];
@@ -323,33 +325,33 @@ describe('the state is unknown', () => {
   });
   test('after a timeout, at login or at the read', async () => {
     expect(await state(powerRequest(), silent(getSystem))).toEqual(
-      unknownState('Redfish: the controller gives no answer: no answer in time'),
+      unknownState('Redfish: the controller did not respond: no answer in time'),
     );
     bmc.instead.clear();
     const reported = await state(powerRequest(), silent(`POST ${sessions}`));
     expect(reported).toEqual(
-      unknownState('Redfish: the controller gives no answer: no answer in time'),
+      unknownState('Redfish: the controller did not respond: no answer in time'),
     );
   });
   test('after a broken connection', async () => {
     bmc.instead.set(getSystem, 'hang up');
     expect(await state()).toEqual(
-      unknownState(expect.stringContaining('Redfish: the controller gives no answer: ') as string),
+      unknownState(expect.stringContaining('Redfish: the controller did not respond: ') as string),
     );
   });
   test('after a refused login, or when the controller has no free session', async () => {
     secret = { password: 'wrong password' };
     expect(await state()).toEqual(
-      unknownState('Redfish: the controller refuses the login (status 401)'),
+      unknownState('Redfish: the controller refused the login (status 401)'),
     );
     [secret, bmc.maxSessions] = [{}, 0];
     expect(await state()).toEqual(
-      unknownState('Redfish: the controller answers the login with status 503'),
+      unknownState('Redfish: the controller responded to the login with status 503'),
     );
   });
   test('after a login without a token', async () => {
     bmc.instead.set(`POST ${sessions}`, { status: 201, body: {} });
-    expect(await state()).toEqual(unknownState('Redfish: the login gives no token'));
+    expect(await state()).toEqual(unknownState('Redfish: the login returned no token'));
   });
   test('if the parameter is missing', async () => {
     secret = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
@@ -425,7 +427,7 @@ describe('a redirect', () => {
     const reported = await client().state(powerRequest(), never);
     expect(reported).toEqual(
       unknownState(
-        'Redfish: the controller answers the login with a redirect, which is not followed',
+        'Redfish: the controller responded to the login with a redirect, which Baton does not follow',
       ),
     );
     expect(bmc.heard).toEqual([`POST ${sessions}`]);
@@ -440,7 +442,7 @@ describe('the server', () => {
     );
     expect(reported).toEqual(
       unknownState(
-        'Redfish: the controller gives no answer: it shows another certificate than the configured one',
+        'Redfish: the controller did not respond: its certificate does not match the configured fingerprint',
       ),
     );
     expect(bmc.heard).toEqual([]);
@@ -448,7 +450,7 @@ describe('the server', () => {
   test('without a fingerprint needs a certificate from a trusted CA', async () => {
     const reported = await client().state(powerRequest({ fingerprint: undefined }), never);
     expect(reported).toEqual(
-      unknownState('Redfish: the controller gives no answer: DEPTH_ZERO_SELF_SIGNED_CERT'),
+      unknownState('Redfish: the controller did not respond: DEPTH_ZERO_SELF_SIGNED_CERT'),
     );
     expect(bmc.heard).toEqual([]);
   });
@@ -457,7 +459,7 @@ describe('the server', () => {
     for (const power of [{}, { allowPrivate: true }]) {
       expect(await client().state(powerRequest(power), never)).toEqual(
         unknownState(
-          'Redfish: the controller gives no answer: it leads to an address that may not be called',
+          'Redfish: the controller did not respond: its address is in a range that Baton may not call',
         ),
       );
     }
@@ -495,23 +497,25 @@ describe('the fence test', () => {
     bmc.instead.set(`GET ${info}`, listing(['On', 'ForceOff']));
     expect((await runTest()).code).toBe('works');
     bmc.instead.set(`GET ${info}`, listing(['On']));
-    expect(await runTest()).toEqual(unusable('Redfish: it offers no ForceOff.'));
+    expect(await runTest()).toEqual(
+      unusable('Redfish: the controller does not offer the reset type ForceOff.'),
+    );
   });
   test.each([
     [
       'no ForceOff',
       { 'ResetType@Redfish.AllowableValues': ['On', 'GracefulShutdown'] },
-      'it offers no ForceOff',
+      'the controller does not offer the reset type ForceOff',
     ],
     [
       'a reset elsewhere',
       { target: '/redfish/v1/Systems/2/Actions/ComputerSystem.Reset' },
-      'the reset it offers is of another system',
+      'the reset action belongs to another system',
     ],
     [
       'a list elsewhere',
       { '@Redfish.ActionInfo': 'https://evil.example/' },
-      'it describes its reset elsewhere',
+      'the link to the reset types leads outside this controller',
     ],
   ])('fails for %s', async (_, reset, message) => {
     bmc.reset = reset;
@@ -528,13 +532,17 @@ describe('the fence test', () => {
     bmc.reset = reset;
     expect(await runTest()).toMatchObject({
       works: true,
-      how: expect.stringContaining('only a drill shows whether it takes ForceOff') as string,
+      how: expect.stringContaining(
+        'only a real power cut shows whether it accepts ForceOff',
+      ) as string,
     });
     expect(await client().off(powerRequest(), never)).toBe(true);
   });
   test('fails for an unknown power state', async () => {
     bmc.states = ['Hibernate'];
-    expect(await runTest()).toEqual(unusable('Redfish: it knows no state of its power.'));
+    expect(await runTest()).toEqual(
+      unusable('Redfish: the controller reports no known power state.'),
+    );
   });
   test('reports each error with its code', async () => {
     bmc.system = { UUID: '00000000-7742-3448-3784-823347823834' };

@@ -74,7 +74,7 @@ export const parseRedfish = <S extends z.ZodType>(
   body: string,
   schema: S,
   subject: string,
-): z.output<S> => parseJson(body, schema, { subject, expected: 'as Redfish has it' });
+): z.output<S> => parseJson(body, schema, { subject, expected: 'a valid Redfish resource' });
 
 const systemPath = ({ system }: RedfishPower): string => `/redfish/v1/Systems/${system}`;
 
@@ -86,12 +86,12 @@ interface Connection {
 /** Fetches the system, and verifies that it is the configured one. @throws PowerError. */
 const fetchSystem = async ({ power, request }: Connection): Promise<ComputerSystem> => {
   const reply = await request('GET', systemPath(power));
-  if (reply.status !== 200) throw toStatusError(reply.status, 'the question for the system');
+  if (reply.status !== 200) throw toStatusError(reply.status, 'the request for the system');
   const system = parseRedfish(reply.body, computerSystem, 'the system');
   if (system.Id !== power.system || system.UUID !== power.uuid) {
     throw new PowerError(
       'PowerOtherMachine',
-      `the system there is another one than ${power.system} with UUID ${power.uuid}`,
+      `the controller manages a system other than ${power.system} with UUID ${power.uuid}`,
     );
   }
   return system;
@@ -107,11 +107,15 @@ const fetchResetTypes = async (
 ): Promise<readonly string[] | null | undefined> => {
   if (info === undefined) return undefined;
   const path = toSafePath(info);
-  if (path === null) throw new PowerError('PowerUnusable', 'it describes its reset elsewhere');
+  if (path === null)
+    throw new PowerError(
+      'PowerUnusable',
+      'the link to the reset types leads outside this controller',
+    );
   const reply = await request('GET', path);
   if (reply.status === 404) return undefined;
-  if (reply.status !== 200) throw toStatusError(reply.status, 'the question for its resets');
-  return parseRedfish(reply.body, actionInfo, 'the list of its resets').Parameters.find(
+  if (reply.status !== 200) throw toStatusError(reply.status, 'the request for the reset types');
+  return parseRedfish(reply.body, actionInfo, 'the list of reset types').Parameters.find(
     ({ Name }) => Name === 'ResetType',
   )?.AllowableValues;
 };
@@ -129,14 +133,17 @@ const findResetTarget = async (
   const reset = system.Actions['#ComputerSystem.Reset'];
   const expectedTarget = `${systemPath(power)}/Actions/ComputerSystem.Reset`;
   if (reset.target !== expectedTarget && reset.target !== `${expectedTarget}/`) {
-    throw new PowerError('PowerUnusable', 'the reset it offers is of another system');
+    throw new PowerError('PowerUnusable', 'the reset action belongs to another system');
   }
   const allowed =
     reset['ResetType@Redfish.AllowableValues'] ??
     (await fetchResetTypes(request, reset['@Redfish.ActionInfo']));
   const listed = allowed !== null && allowed !== undefined && allowed.length > 0;
   if (listed && !allowed.includes(resetType)) {
-    throw new PowerError('PowerUnusable', `it offers no ${resetType}`);
+    throw new PowerError(
+      'PowerUnusable',
+      `the controller does not offer the reset type ${resetType}`,
+    );
   }
   return { target: reset.target, listed };
 };
@@ -225,7 +232,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
         const reply = await connection.request('POST', target, { ResetType: 'ForceOff' });
         const isAlreadyOff = system.PowerState === 'Off' && isAlreadyOffError(reply);
         if (!acceptedStatuses.includes(reply.status) && !isAlreadyOff) {
-          throw toStatusError(reply.status, 'the order');
+          throw toStatusError(reply.status, 'the reset request');
         }
         this.#orders.recordOrder(request);
         onOrder?.(system.PowerState !== 'Off');
@@ -234,7 +241,7 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     } catch (cause) {
       throw new BatonError(
         'PowerFailed',
-        `Redfish did not take the order to cut the power of ${request.node}: ${(cause as Error).message}`,
+        `Redfish did not accept the request to cut the power of ${request.node}: ${(cause as Error).message}`,
         {
           cause,
           fix: `baton fence-test ${request.validator}`,
@@ -255,12 +262,12 @@ export class Redfish implements PowerSwitch<RedfishPower> {
       const system = await fetchSystem(connection);
       if (system.PowerState === 'PoweringOff') return 'busy';
       if (!knownStates.includes(system.PowerState)) {
-        throw new PowerError('PowerUnusable', 'it knows no state of its power');
+        throw new PowerError('PowerUnusable', 'the controller reports no known power state');
       }
       if (system.PowerState !== 'Off') return 'running';
       const { target } = await findResetTarget(connection, system, 'On');
       const { status } = await connection.request('POST', target, { ResetType: 'On' });
-      if (!acceptedStatuses.includes(status)) throw toStatusError(status, 'the order');
+      if (!acceptedStatuses.includes(status)) throw toStatusError(status, 'the reset request');
       return 'started';
     };
     try {
@@ -322,16 +329,16 @@ export class Redfish implements PowerSwitch<RedfishPower> {
       const system = await fetchSystem(connection);
       const { listed } = await findResetTarget(connection, system);
       if (!knownStates.includes(system.PowerState)) {
-        throw new PowerError('PowerUnusable', 'it knows no state of its power');
+        throw new PowerError('PowerUnusable', 'the controller reports no known power state');
       }
       const restores =
         system.PowerRestorePolicy === 'AlwaysOn' || system.PowerRestorePolicy === 'LastState';
       const warning = restores
-        ? ` Its PowerRestorePolicy is ${system.PowerRestorePolicy}: it may start by itself when mains return; AlwaysOff does not.`
+        ? ` Its PowerRestorePolicy is ${system.PowerRestorePolicy}, so it may start by itself after a power failure. Set the policy to AlwaysOff.`
         : '';
       const offers = listed
         ? 'and offers ForceOff'
-        : 'and lists no resets: only a drill shows whether it takes ForceOff';
+        : 'and lists no reset types, so only a real power cut shows whether it accepts ForceOff';
       return {
         works: true,
         code: 'works',

@@ -27,7 +27,7 @@ const clock: Clock = {
 const never = new AbortController().signal;
 let sightings = new FakePowerOnLog();
 const unknownState = (reason: string) => ({ kind: 'unknown', reason });
-const unsigned = 'its answer is not signed with the secret';
+const unsigned = 'its response is not signed with the secret';
 
 beforeEach(async () => {
   sightings = new FakePowerOnLog();
@@ -129,7 +129,7 @@ describe('a fence', () => {
   });
   test('no order is sent until the receiver reports a state', async () => {
     hook.send = ({ type }) => (type === 'fence.state' ? { status: 500 } : {});
-    await expect(pass()).rejects.toThrow('it does not tell the state of the power');
+    await expect(pass()).rejects.toThrow('it did not report the power state');
     expect(hook.received.map(({ type }) => type)).toEqual(['fence.state']);
   });
   test('an order throws if the response is about another node', async () => {
@@ -171,15 +171,15 @@ describe('the state is unknown', () => {
     ['signed under the name of the question', { id: `msg_${'0'.repeat(31)}1` }, unsigned],
     ['without a signature', { headers: { 'webhook-signature': '' } }, unsigned],
     ['with a signature of another text', { headers: { 'webhook-timestamp': '1' } }, unsigned],
-    ['with status 202', { status: 202 }, 'it answers with status 202'],
-    ['with status 500', { status: 500 }, 'it answers with status 500'],
+    ['with status 202', { status: 202 }, 'it responded with status 202'],
+    ['with status 500', { status: 500 }, 'it responded with status 500'],
     [
       'with a redirect',
       { status: 307, headers: { location: '/other' } },
-      'it answers with status 307',
+      'it responded with status 307',
     ],
-    ['that is not JSON', { text: 'off' }, 'its answer is not JSON'],
-    ['without end', { text: ' '.repeat(5_000) }, 'it gives no answer: its answer is too long'],
+    ['that is not JSON', { text: 'off' }, 'its response is not JSON'],
+    ['without end', { text: ' '.repeat(5_000) }, 'it did not respond: its response is too long'],
   ])('for a response %s', async (_, sent, reason) => {
     expect(
       await offWith(
@@ -208,7 +208,7 @@ describe('the state is unknown', () => {
   test('for a refused request, and for a missing secret', async () => {
     secrets = [secretTwo];
     expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState('the webhook: it refuses the signature (status 401)'),
+      unknownState('the webhook: it rejected the signature (status 401)'),
     );
     broken = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
     expect(await client().state(powerRequest(), never)).toEqual(
@@ -218,7 +218,7 @@ describe('the state is unknown', () => {
   test('if nothing is listening', async () => {
     await hook.close();
     expect(await client().state(powerRequest(), never)).toEqual(
-      unknownState('the webhook: it gives no answer: ECONNREFUSED'),
+      unknownState('the webhook: it did not respond: ECONNREFUSED'),
     );
     await hook.start();
   });
@@ -257,7 +257,7 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: true,
       code: 'works',
-      how: 'The webhook says that the power is on and that it could cut it.',
+      how: 'The webhook reports that the power is on and that it can cut it.',
     });
     expect(hook.received.map(({ type }) => type)).toEqual(['fence.test']);
     expect(hook.state).toBe('on');
@@ -267,13 +267,13 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: 'The webhook: it says that it could not cut the power now.',
+      how: 'The webhook: it reports that it cannot cut the power.',
     });
     [hook.able, hook.state] = [true, 'unknown'];
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: 'The webhook: it does not know the state of the power.',
+      how: 'The webhook: it reports the power state as unknown.',
     });
     hook.change = ({ able: _, ...response }) => ({ ...response, state: 'on' });
     expect((await tested()).works).toBe(false);

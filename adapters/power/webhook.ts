@@ -95,18 +95,21 @@ export const parseResponse = (
   expected: { readonly secrets: readonly string[]; readonly id: string },
 ): FenceResponse => {
   if (reply.status === 401 || reply.status === 403) {
-    throw new PowerError('PowerNotAllowed', `it refuses the signature (status ${reply.status})`);
+    throw new PowerError('PowerNotAllowed', `it rejected the signature (status ${reply.status})`);
   }
   if (reply.status !== 200) {
     throw new PowerError(
       reply.status >= 500 ? 'PowerUnreachable' : 'PowerUnusable',
-      `it answers with status ${reply.status}`,
+      `it responded with status ${reply.status}`,
     );
   }
   if (!isSigned(reply, expected.secrets, toResponseId(expected.id))) {
-    throw new PowerError('PowerNotAllowed', 'its answer is not signed with the secret');
+    throw new PowerError('PowerNotAllowed', 'its response is not signed with the secret');
   }
-  return parseJson(reply.body, fenceResponse, { subject: 'its answer', expected: 'as it must be' });
+  return parseJson(reply.body, fenceResponse, {
+    subject: 'its response',
+    expected: 'a valid fence.answer',
+  });
 };
 
 export interface WebhookOptions {
@@ -190,11 +193,11 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       // along.
       const before = this.#orders.wasAccepted(target) ? null : await this.state(target, signal);
       if (before?.kind === 'unknown') {
-        throw new PowerError('PowerUnreachable', 'it does not tell the state of the power');
+        throw new PowerError('PowerUnreachable', 'it did not report the power state');
       }
       const { requested, response } = await this.#send('fence.off', target, signal);
       if (!isAbout(requested, response)) {
-        throw new PowerError('PowerOtherMachine', 'its answer is about something else');
+        throw new PowerError('PowerOtherMachine', 'its response does not match the request');
       }
       this.#orders.recordOrder(target);
       onOrder?.(
@@ -206,7 +209,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     } catch (cause) {
       throw new BatonError(
         'PowerFailed',
-        `the webhook did not take the order to cut the power of ${target.node}: ${(cause as Error).message}`,
+        `the webhook did not accept the request to cut the power of ${target.node}: ${(cause as Error).message}`,
         {
           cause,
           fix: `baton fence-test ${target.validator}`,
@@ -223,12 +226,12 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     const send = async (type: FenceRequestType): Promise<FenceResponse['state']> => {
       const { requested, response } = await this.#send(type, target, signal);
       if (isAbout(requested, response)) return response.state;
-      throw new PowerError('PowerOtherMachine', 'its answer is about something else');
+      throw new PowerError('PowerOtherMachine', 'its response does not match the request');
     };
     try {
       const state = await send('fence.state');
       if (state === 'unknown') {
-        throw new PowerError('PowerUnusable', 'it does not know the state of the power');
+        throw new PowerError('PowerUnusable', 'it reports the power state as unknown');
       }
       if (state === 'on') return 'running';
       await send('fence.on');
@@ -239,7 +242,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
         `the webhook did not power ${target.node} on: ${(cause as Error).message}`,
         {
           cause,
-          fix: 'Check that the webhook handles the request fence.on: docs/concepts/fences.md.',
+          fix: 'Check that the webhook handles the request fence.on: docs/reference/power-switches.md.',
         },
       );
     }
@@ -269,22 +272,22 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     try {
       const { requested, response } = await this.#send('fence.test', target, signal);
       if (!isAbout(requested, response)) {
-        throw new PowerError('PowerOtherMachine', 'its answer is about something else');
+        throw new PowerError('PowerOtherMachine', 'its response does not match the request');
       }
       if (response.able !== true) {
-        throw new PowerError('PowerUnusable', 'it says that it could not cut the power now');
+        throw new PowerError('PowerUnusable', 'it reports that it cannot cut the power');
       }
       if (response.state === 'unknown') {
-        throw new PowerError('PowerUnusable', 'it does not know the state of the power');
+        throw new PowerError('PowerUnusable', 'it reports the power state as unknown');
       }
       return {
         works: true,
         code: 'works',
-        how: `The webhook says that the power is ${response.state} and that it could cut it.`,
+        how: `The webhook reports that the power is ${response.state} and that it can cut it.`,
       };
     } catch (error) {
       const { code, message } = error as PowerError;
-      return { works: false, code, how: `The webhook: ${message}.` };
+      return { works: false, code, how: `The webhook test failed: ${message}.` };
     }
   }
 }

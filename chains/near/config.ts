@@ -5,7 +5,7 @@ import type { ChainConfig } from '../../core/config/config.ts';
 
 const account = z
   .string()
-  .regex(/^(?=.{2,64}$)[a-z0-9]+([._-][a-z0-9]+)*$/, 'expected an account of NEAR');
+  .regex(/^(?=.{2,64}$)[a-z0-9]+([._-][a-z0-9]+)*$/, 'expected a NEAR account id');
 const publicKey = z
   .string()
   .regex(/^ed25519:[1-9A-HJ-NP-Za-km-z]{32,44}$/, 'expected ed25519: and a public key in base58');
@@ -27,7 +27,9 @@ export const node = z.strictObject({
    * The folder of `config.json`. Its `validator_key_file` must point to `validator_key.json` in the
    * guard's key folder.
    */
-  home: z.string().regex(/^\/[\w./-]{1,299}$/, 'expected a path of plain letters'),
+  home: z
+    .string()
+    .regex(/^\/[\w./-]{1,299}$/, 'expected an absolute path of letters, digits and _ . / -'),
   /** The node's own RPC on loopback. */
   rpc: z.url({ protocol: /^http$/ }),
 });

@@ -103,11 +103,12 @@ export class NearDriver implements Driver {
       !(await this.#options.hangUp()) ||
       !(await this.#waitForRole(true, reloadTimeoutMs, signal))
     ) {
-      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+      if (this.#lifecycle.isClosing)
+        throw new Error('the gate closed before the activation finished');
       await ensureStopped(this.#options);
-      if (!(await this.#start())) throw new Error(`${unit} does not start`);
+      if (!(await this.#start())) throw new Error(`${unit} did not start`);
       if (!(await this.#waitForRole(true, maxStepMs, signal))) {
-        throw new Error('neard does not say that it is the validator');
+        throw new Error('neard does not report that it is the validator');
       }
     }
     this.#lifecycle.open();
@@ -147,15 +148,16 @@ export class NearDriver implements Driver {
       activation,
       async () => (await this.#status(signal)).sync_info.latest_block_height,
     );
-    let lastStatus = 'no answer';
+    let lastStatus = 'no response';
     const passed = await pollUntil(
       { clock: this.#options.clock, timeoutMs: maxStepMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+        if (this.#lifecycle.isClosing)
+          throw new Error('the gate closed before the activation finished');
         const sync = (await this.#tryStatus(signal))?.sync_info;
         lastStatus = sync
           ? `${sync.syncing ? 'syncing' : 'synced'} at ${sync.latest_block_height}`
-          : 'no answer';
+          : 'no response';
         return sync !== undefined && !sync.syncing && sync.latest_block_height > floor;
       },
     );
@@ -260,7 +262,7 @@ export class NearDriver implements Driver {
           stalled: true,
           distress: {
             code: 'ValidatorLost',
-            message: 'neard does not say any more that it is the validator.',
+            message: 'neard no longer reports that it is the validator.',
           },
         };
       }
@@ -277,7 +279,8 @@ export class NearDriver implements Driver {
         ...progress,
         distress: {
           code: 'ValidatorUnasked',
-          message: 'neard said that it is a validator, and nobody gave it the key.',
+          message:
+            'neard reported that it is a validator, although the guard had not given it the key.',
         },
       };
     } catch (error) {
@@ -306,22 +309,23 @@ export class NearDriver implements Driver {
     const length = best === null ? 0 : best.end - best.start;
     if (best === null || length < minRestartBlocks) {
       throw new Error(
-        `the longest window of this epoch has ${length} blocks, ${minRestartBlocks} are needed; switch over, and restart it as a standby`,
+        `the longest maintenance window of this epoch has ${length} blocks, but a restart needs ${minRestartBlocks}. Switch over, and restart the node as a standby`,
       );
     }
     await this.#expectShutdown(best.start);
-    return `neard ends itself at height ${best.start} (head ${head}), where nothing is due for ${length} blocks, and its guard starts it again.`;
+    return `neard will shut down at height ${best.start} (head ${head}), where it has no duty for ${length} blocks. The guard will start it again.`;
   }
 
   /** @throws Error if config.json is invalid, or neard could not be signalled. */
   async cancelRestart(): Promise<string> {
     await this.#expectShutdown(null);
-    return 'neard does not end itself.';
+    return 'The planned restart of neard is cancelled.';
   }
 
   async #expectShutdown(height: number | null): Promise<void> {
     this.#writeShutdown(height);
-    if (!(await this.#options.hangUp())) throw new Error('neard was not told of it');
+    if (!(await this.#options.hangUp()))
+      throw new Error('the guard could not send SIGHUP to neard');
   }
 
   #writeShutdown(height: number | null): void {

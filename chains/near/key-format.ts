@@ -24,7 +24,7 @@ export const nearKey: KeyFormat = {
   },
   findMismatch: async (publicKey, config, endpoints) => {
     const { accountId } = parseConfig(config.chain);
-    if (!publicKey.startsWith(`${accountId} `)) return `one of ${accountId}`;
+    if (!publicKey.startsWith(`${accountId} `)) return `a key of ${accountId}`;
     const responses = await queryVantages(config, endpoints, async (call, { url, signal }) =>
       validators.parse(await call(url, { method: 'validators', params: [null] }, signal)),
     );

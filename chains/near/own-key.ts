@@ -19,7 +19,7 @@ export const findKeyFault = (
   const secret = file.secret_key ?? file.private_key ?? '';
   const pair = fromBase58(/^ed25519:([1-9A-HJ-NP-Za-km-z]{64,88})$/.exec(secret)?.[1] ?? '');
   if (pair.length !== 64) {
-    return { field: 'secret_key', message: 'secret_key is no Ed25519 key of 64 bytes' };
+    return { field: 'secret_key', message: 'secret_key is not a 64-byte Ed25519 key' };
   }
   const derived = getRawPublicKey(toPrivateKey(pair.subarray(0, 32)));
   const matches =
@@ -45,10 +45,10 @@ export const readOwnKey = (sealed: Buffer, { accountId, publicKey }: NearNode): 
     throw new Error('KeyInvalid: the key is not JSON');
   }
   const file = keyFile.safeParse(value).data;
-  if (!file) throw new Error('KeyInvalid: the key is no validator_key.json');
+  if (!file) throw new Error('KeyInvalid: the key is not a validator_key.json');
   if (file.account_id !== accountId || file.public_key !== publicKey) {
     throw new Error(
-      `KeyInvalid: the key is of ${file.account_id}, ${file.public_key}, not of ${accountId}, ${publicKey}. Seal the right key, or correct the guard's file`,
+      `KeyInvalid: the key belongs to ${file.account_id} (${file.public_key}), not to ${accountId} (${publicKey}). Seal the right key, or correct the guard's file`,
     );
   }
   const fault = findKeyFault(file);

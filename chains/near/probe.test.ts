@@ -109,7 +109,7 @@ describe('a probe', () => {
       observation: 'unobservable',
       noDuty: 'not-due',
       lastSigned: top,
-      sentence: `Nothing was due up to ${top + 1}.`,
+      sentence: `No duty was due up to block ${top + 1}.`,
     });
     step(1);
     ownValidator().num_expected_blocks += 1;
@@ -168,7 +168,7 @@ describe('a probe', () => {
     expect((await probe()).result).toMatchObject({
       noDuty: 'inactive',
       head: top,
-      sentence: `${account} is no validator of this epoch.`,
+      sentence: `${account} is not a validator in this epoch.`,
     });
   });
   test('handles counters that reset with the epoch', async () => {
@@ -239,7 +239,7 @@ describe('a probe', () => {
     [
       'with more done than expected',
       () => (ownValidator().num_produced_blocks = 1_000),
-      'It says that 10354 of 9441 was done.',
+      'The vantage reports impossible counts: 10354 produced, 9441 expected.',
     ],
     [
       'with an invalid count',

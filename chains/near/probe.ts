@@ -84,10 +84,13 @@ const evaluate = (head: number, counts: Counts, previous: PreviousProbe | null):
   const missed = expected - produced;
   const last = previous?.memory.lastSigned ?? null;
   if (produced < 0 || missed < 0) {
-    return unobservable(`It says that ${produced} of ${expected} was done.`, null);
+    return unobservable(
+      `The vantage reports impossible counts: ${produced} produced, ${expected} expected.`,
+      null,
+    );
   }
   if (expected === 0) {
-    return withCounts(noDutyDue(head, last, `Nothing was due up to ${head}.`), counts);
+    return withCounts(noDutyDue(head, last, `No duty was due up to block ${head}.`), counts);
   }
   const message = `It produced ${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
   if (missed > produced && before === undefined) {
@@ -121,7 +124,7 @@ const withSlashing = (
 const observeInactive = (account: string, set: ValidatorSet, head: number): ProbeReading => {
   const reason = findKickout(set, account)?.reason;
   if (reason === undefined)
-    return notInSet(head, null, `${account} is no validator of this epoch.`);
+    return notInSet(head, null, `${account} is not a validator in this epoch.`);
   const reading = notInSet(head, null, `${account} was kicked out in the last epoch: ${reason}.`);
   // nearcore calls the reason `_UnusedSlashed` while slashing is off, and may keep that name once
   // it is on.

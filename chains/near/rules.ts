@@ -12,7 +12,7 @@ export const rules: ChainRules = {
   guardSigns: () => false,
   risk: {
     downtime:
-      'Less reward for every block, chunk and endorsement that is missed; with too few of them in an epoch (some 12 hours) the pool is kicked out.',
+      'Every missed block, chunk and endorsement lowers the reward. A pool that misses too many in an epoch (some 12 hours) is kicked out.',
     equivocation:
       'Not slashed today. Two producers at one height still harm the chain, and a later protocol may slash.',
     sources: [

@@ -125,7 +125,7 @@ export const fetchValidatorSet = ({
 /** @throws Error if the set names the account more than once. */
 export const findMember = ({ current }: ValidatorSet, account: string): Member | undefined => {
   const matches = current.filter((member) => member.account === account);
-  if (matches.length > 1) throw new Error(`${account} is named ${matches.length} times`);
+  if (matches.length > 1) throw new Error(`${account} is listed ${matches.length} times`);
   return matches[0];
 };
 

@@ -127,9 +127,10 @@ export class PolkadotDriver implements Driver {
   async #start(query: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     const { unit, units, clock } = this.#options;
     if (!(await units.isDown(unit))) return;
-    if (!(await units.start(unit))) throw new Error(`${unit} does not start`);
+    if (!(await units.start(unit))) throw new Error(`${unit} did not start`);
     await pollUntil({ clock, timeoutMs: maxStartMs, signal, intervalMs: tickMs }, async () => {
-      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+      if (this.#lifecycle.isClosing)
+        throw new Error('the gate closed before the activation finished');
       return query().then(
         () => true,
         () => false,
@@ -173,7 +174,9 @@ export class PolkadotDriver implements Driver {
   async #startAboveWatermark(activation: Activation, signal: AbortSignal): Promise<void> {
     const { chain, unit, units } = this.#options;
     if (activation.floor.kind !== 'slot')
-      throw new Error(`the floor is no height but ${activation.floor.kind}`);
+      throw new Error(
+        `the starting watermark is of kind ${activation.floor.kind}: expected a height`,
+      );
     const mayHaveLostVotes = activation.isResumed === true && this.#wasDown !== false;
     const isRunningStandby = !this.#keepDown && !(await units.isDown(unit));
     if (!isRunningStandby && (mayHaveLostVotes || this.#finalized < activation.floor.slot)) {
@@ -212,15 +215,15 @@ export class PolkadotDriver implements Driver {
     const { rpc, sessionKeys, stash } = this.#options.chain;
     if (!(await hasSessionKeys(this.#call, { url: rpc, keys: sessionKeys }, signal))) {
       throw new Error(
-        'SessionKeysMissing: the keystore of the node has not the keys of its configuration; run author_rotateKeysWithOwner and write them there',
+        'SessionKeysMissing: the keystore of the node lacks the keys in chain.sessionKeys. Run author_rotateKeysWithOwner, and write the new keys to the guard’s file',
       );
     }
     if (
       (await fetchStorage(this.#call, { url: rpc, key: nextKeys(stash) }, signal)) !== sessionKeys
     ) {
       throw new Error(
-        `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: as author_rotateKeysWithOwner gave it) on the Hub ` +
-          'with the stash or its staking proxy; it counts from the session after next',
+        `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: the one from author_rotateKeysWithOwner) on Asset Hub ` +
+          'with the stash or its staking proxy. The keys take effect in the session after next',
       );
     }
   }
@@ -229,7 +232,9 @@ export class PolkadotDriver implements Driver {
     const { chain, paths } = this.#options;
     const keys = parseSessionKeys(activation.key, chain.sessionKeys);
     if (await this.#hasKeys(signal)) {
-      throw new Error('the node has the keys already, and nobody gave it them');
+      throw new Error(
+        'the node already has the session keys, although the guard has not inserted them',
+      );
     }
     await this.#waitForFinality(
       { ...activation, isResumed: activation.isResumed === true && !this.#sawKeys },
@@ -239,7 +244,8 @@ export class PolkadotDriver implements Driver {
     await requireOwnSessionKeys(this.#call, chain, keys, signal);
     chownToUser(await findUnitUser(this.#options), paths.keyDir);
     for (const { type, suri, public: publicKey } of keys) {
-      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+      if (this.#lifecycle.isClosing)
+        throw new Error('the gate closed before the activation finished');
       await this.#call(
         chain.rpc,
         { method: 'author_insertKey', params: [type, suri, publicKey] },
@@ -247,9 +253,10 @@ export class PolkadotDriver implements Driver {
       );
     }
     if (readdirSync(paths.keyDir).length < keys.length) {
-      throw new Error(`the keys did not go to ${paths.keyDir}`);
+      throw new Error(`the node did not store the keys in ${paths.keyDir}`);
     }
-    if (!(await this.#hasKeys(signal))) throw new Error('the node does not show the session keys');
+    if (!(await this.#hasKeys(signal)))
+      throw new Error('the node does not report the session keys');
   }
 
   /**
@@ -265,7 +272,8 @@ export class PolkadotDriver implements Driver {
     const passed = await pollUntil(
       { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+        if (this.#lifecycle.isClosing)
+          throw new Error('the gate closed before the activation finished');
         head = (
           await fetchFinalizedHeader(this.#call, url, signal).catch(
             logAndReturn('Reading the finalized head', { number: head }),
@@ -434,7 +442,7 @@ export class PolkadotDriver implements Driver {
             ? obstacle
             : {
                 code: 'SessionKeysMissing',
-                message: 'the keystore has not the keys of this node.',
+                message: 'the keystore lacks the session keys of this node.',
               },
         };
       }
@@ -444,7 +452,7 @@ export class PolkadotDriver implements Driver {
           stalled: true,
           distress: {
             code: 'KeysLost',
-            message: 'the node shows no session keys; it has started anew.',
+            message: 'the node has lost its session keys, probably in a restart.',
           },
         };
       }
@@ -456,7 +464,7 @@ export class PolkadotDriver implements Driver {
         ...progress,
         distress: {
           code: 'KeysUnasked',
-          message: 'the node showed the session keys, and nobody gave it them.',
+          message: 'the node had the session keys, although the guard had not inserted them.',
         },
       };
     } catch (error) {
@@ -473,7 +481,7 @@ export class PolkadotDriver implements Driver {
     if (!this.#keepDown || chain.mode !== 'distinct-keys') return null;
     return {
       code: 'NodeKeptDown',
-      message: `the chain names the keys of this node, or nobody can tell, so it would sign. When the stash has set other keys: systemctl start ${unit}`,
+      message: `the keys of this node are or may be registered on the chain, so it could sign. When the stash has set other keys, run: systemctl start ${unit}`,
     };
   }
 }

@@ -45,7 +45,7 @@ export const polkadotKey: KeyFormat = {
     if (!keys) return null;
     const mismatched = keys.find((key) => !derivesTo(key.suri, key.public));
     if (mismatched)
-      throw invalidKey(`the suri of ${mismatched.type} does not give its public key`, 'keys');
+      throw invalidKey(`the suri of ${mismatched.type} does not match its public key`, 'keys');
     return { plaintext: Buffer.from(text), publicKey: keys.map((key) => key.public).join(' ') };
   },
   findMismatch: async (publicKey, config, endpoints) => {

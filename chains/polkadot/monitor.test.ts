@@ -114,7 +114,7 @@ describe('bitfields', () => {
   test('a validator that owes none downloads no block, and its points are not evaluated', async () => {
     relay.listParaIndices = () => [1, 2, 3];
     setPoints((stash) => (stash === own ? 20 : 4_000));
-    expect((await read()).summary).toBe('owes no bitfields; 20 points, average 3,993');
+    expect((await read()).summary).toBe('no bitfields due; 20 points, average 3,993');
     expect([open.size, count('chain_getBlock')]).toEqual([0, 0]);
   });
 });

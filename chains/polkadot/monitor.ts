@@ -61,7 +61,7 @@ const readBitfields = async (subject: Subject, { memory, open }: HealthQuery): P
       conditions,
       gauges: {},
       memory: { height: head.number },
-      summary: 'owes no bitfields',
+      summary: 'no bitfields due',
     };
   }
   const isRecent = head.number - seen <= maxSampleGap;

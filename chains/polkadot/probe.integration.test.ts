@@ -104,7 +104,7 @@ test.each<[string, () => void, string]>([
   [
     'with an invalid digest',
     () => (replies.chain_getHeader.digest.logs = ['0x0642414245fe']),
-    'no compact number',
+    'not a compact number',
   ],
   [
     'with an invalid height',

@@ -107,21 +107,26 @@ const evaluate = ({ head, lastSigned, fresh, since, missed, maxGap }: Evidence):
     return advancedHead(head, lastSigned, false, message);
   }
   if (signed) {
-    const duty = signed.authored ? 'Authored' : 'Its bitfield is in';
+    const duty = signed.authored ? 'It authored block' : 'Its bitfield is in block';
     return advancedHead(head, lastSigned, true, `${duty} ${signed.height}, final head ${head}.`);
   }
   const bitfield = fresh[0]?.bitfield;
   if (bitfield === 'missed') {
-    const message = `Missed bitfields in a row: ${missed}. It is failing at ${minMissesInARow}.`;
+    const message = `Missed bitfields in a row: ${missed}. It counts as failing at ${minMissesInARow}.`;
     return noDutyDue(head, lastSigned, message);
   }
   if (bitfield === 'excused') {
     return noDutyDue(head, lastSigned, `Block ${head} lacks the bitfields of many validators.`);
   }
-  const message = `It owes no bitfields, and has authored no block since ${since}`;
+  const message = `It has no bitfields to sign, and has authored no block since ${since}`;
   return head - since >= maxGap
-    ? advancedHead(head, lastSigned, false, `${message}; ${maxGap} are more than chance.`)
-    : noDutyDue(head, lastSigned, `${message}. It is failing at ${since + maxGap}.`);
+    ? advancedHead(
+        head,
+        lastSigned,
+        false,
+        `${message}. A gap of ${maxGap} blocks is too long to be chance.`,
+      )
+    : noDutyDue(head, lastSigned, `${message}. It counts as failing at block ${since + maxGap}.`);
 };
 
 /**
@@ -136,7 +141,7 @@ const readSlashing = async (
   const severity = await reader.readOffence(head, stash);
   if (severity === null || severity === 0) return {};
   return {
-    slashed: `Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity ${+(severity * 100).toFixed(6)} %.`,
+    slashed: `Disabled in this era for an offence (double signing, or a vote for an invalid candidate) of severity ${+(severity * 100).toFixed(6)} %.`,
     offences: [`${await reader.readEraName(head)} severity ${severity}`],
   };
 };
@@ -216,7 +221,9 @@ const withTip = async (reading: ProbeReading, reader: ChainReader): Promise<Prob
   if (result.observation !== 'failing' && result.observation !== 'halted') return reading;
   const tip = await reader.readTip();
   const note =
-    result.observation === 'halted' ? ` That is finality; the newest block is ${tip}.` : '';
+    result.observation === 'halted'
+      ? ` That is the finalized head; the newest block is ${tip}.`
+      : '';
   return { result: { ...result, tip, sentence: `${result.sentence}${note}` }, memory };
 };
 

@@ -15,7 +15,7 @@ export const rules: ChainRules = {
   standbyNeedsOperator: (chain) => parseConfig(chain).mode === 'distinct-keys',
   risk: {
     downtime:
-      'The era points of every block and backing statement that is missed; a few hours cost a few hours of reward. Hardly any slashing for one validator.',
+      'Every missed block and backing statement loses its era points. One validator is hardly ever slashed for downtime.',
     equivocation:
       'One equivocation slashes at least 0.01 % of the stake, nominators included, and up to all of it when many do it at once; the validator is chilled.',
     sources: [
@@ -33,15 +33,15 @@ export const rules: ChainRules = {
     if (weakEvidence !== undefined) {
       return {
         field: 'policy.evidence',
-        message: `${weakEvidence} cannot be accepted with chain.mode insert-key: one more vote with a key that moved is slashed, and only a stopped machine makes none`,
-        fix: `Take ${weakEvidence} out of policy.evidence, or use chain.mode distinct-keys.`,
+        message: `${weakEvidence} cannot be accepted with chain.mode insert-key: a single further vote by the old node would be slashed, and only a stopped machine rules that out`,
+        fix: `Remove ${weakEvidence} from policy.evidence, or use chain.mode distinct-keys.`,
       };
     }
     if (policy.mode === 'auto') {
       return {
         field: 'policy.mode',
         message: 'policy.mode is auto: expected approve or watch with chain.mode insert-key',
-        fix: 'Let a person approve, or use chain.mode distinct-keys.',
+        fix: 'Set policy.mode to approve, or use chain.mode distinct-keys.',
       };
     }
     return null;

@@ -24,7 +24,7 @@ export const findCompact = (bytes: Buffer, offset = 0): { value: number; at: num
 /** @throws Error where `findCompact` returns null. */
 export const readCompact = (bytes: Buffer, offset = 0): { value: number; at: number } => {
   const compact = findCompact(bytes, offset);
-  if (compact === null) throw new Error('no compact number');
+  if (compact === null) throw new Error('not a compact number');
   return compact;
 };
 

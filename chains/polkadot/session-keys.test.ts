@@ -50,7 +50,7 @@ test('keys that no stash has set yet are accepted', async () => {
 });
 
 test('a node that shows no validators confirms nothing', async () => {
-  await expect(validate({ [babeAuthorities]: null })).rejects.toThrow('does not show');
+  await expect(validate({ [babeAuthorities]: null })).rejects.toThrow('does not report');
 });
 
 test('the storage key of an owner ends in the key type, the length and the key', () => {

@@ -29,7 +29,8 @@ export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKe
     throw new Error('KeyInvalid: the key is not JSON');
   }
   const keys = keyList.safeParse(value).data?.keys;
-  if (!keys) throw new Error('KeyInvalid: the key is no list of type, suri and public');
+  if (!keys)
+    throw new Error('KeyInvalid: the key is not a list of entries with type, suri and public');
   // The session keys are the concatenated public keys, in the order of the runtime.
   const publicKeys = keys.map((key) => key.public.slice(2));
   const unmatched = publicKeys.reduce((rest, key) => rest.replace(key, ''), sessionKeys);
@@ -62,7 +63,7 @@ export const requireOwnSessionKeys = async (
     read(sessionValidators),
   ]);
   if (queued === null || authorities === null || validators === null) {
-    throw new Error('the node does not show the validators of the chain');
+    throw new Error('the node does not report the validators of the chain');
   }
   const index = findAuthorityIndex(authorities, babeKey);
   const active = index === null ? null : decodeAccounts(validators)[index];

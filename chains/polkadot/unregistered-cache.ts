@@ -58,7 +58,7 @@ export class UnregisteredCache {
           file: this.#file,
           temporary: `${this.#file}.tmp`,
           text: String(this.#seenMs),
-          description: 'what the chain names',
+          description: 'the registration cache',
         });
       }
     } catch (error) {

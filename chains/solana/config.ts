@@ -4,7 +4,9 @@ import type { ChainConfig } from '../../core/config/config.ts';
 /** Solana's part of `validators.yaml` and of the guard's configuration. */
 
 const pubkey = z.string().regex(/^[1-9A-HJ-NP-Za-km-z]{32,44}$/, 'expected a public key in base58');
-const absolute = z.string().regex(/^\/[\w./-]{1,299}$/, 'expected a path of plain letters');
+const absolute = z
+  .string()
+  .regex(/^\/[\w./-]{1,299}$/, 'expected an absolute path of letters, digits and _ . / -');
 
 export const config = z.strictObject({
   kind: z.literal('solana'),
@@ -42,7 +44,7 @@ export const node = z
   })
   .refine((settings) => settings.client !== 'firedancer' || settings.configFile !== undefined, {
     path: ['configFile'],
-    message: 'is needed with client firedancer',
+    message: 'is required with client firedancer',
   })
   .refine((settings) => settings.identity !== settings.spareIdentity, {
     path: ['spareIdentity'],

@@ -103,7 +103,7 @@ export class SolanaDriver implements Driver {
     const { chain } = this.#options;
     const { term } = activation;
     if (term === undefined) {
-      throw new Error('GuardRefused: votes are recorded by term, and none is told');
+      throw new Error('GuardRefused: the activation names no term, but votes are recorded by term');
     }
     // An earlier release sealed the file without parsing it, in whatever encoding it had.
     const text = Buffer.from(decodeText(activation.key));
@@ -112,11 +112,11 @@ export class SolanaDriver implements Driver {
     try {
       if (keys.identity !== chain.identity) {
         throw new Error(
-          `KeyInvalid: the key is of ${keys.identity}, not of ${chain.identity}. Seal the right key, or correct chain.identity in the guard's file`,
+          `KeyInvalid: the key belongs to ${keys.identity}, not to ${chain.identity}. Seal the right key, or correct chain.identity in the guard's file`,
         );
       }
       if ((await this.#readIdentity(signal)) !== chain.spareIdentity) {
-        throw new Error('the validator does not show its spare identity');
+        throw new Error('the validator is not running with its spare identity');
       }
       await requireHealthy(this.#call, chain.rpc, signal);
       const consensus = await fetchConsensus(this.#call, chain.rpc, signal);
@@ -124,7 +124,8 @@ export class SolanaDriver implements Driver {
         consensus,
         isSaved: await this.#restoreVotes(activation, consensus, signal),
       };
-      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+      if (this.#lifecycle.isClosing)
+        throw new Error('the gate closed before the activation finished');
       this.#record.save({ term, exact: true });
       this.#isTowerCurrent = true;
       await this.#toStaked({ keys, earlierVotes, term }, signal);
@@ -194,7 +195,8 @@ export class SolanaDriver implements Driver {
     const passed = await pollUntil(
       { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+        if (this.#lifecycle.isClosing)
+          throw new Error('the gate closed before the activation finished');
         head = await fetchSlot(this.#call, chain.rpc, signal, commitment).catch(
           logAndReturn('Reading the slot', head),
         );
@@ -203,7 +205,7 @@ export class SolanaDriver implements Driver {
     );
     if (!passed) {
       throw new Error(
-        `TowerMissing: without a ${formats[consensus].name} that is surely the last one it votes only after slot ${floor}; the node is at ${head}`,
+        `TowerMissing: this node may lack the latest ${formats[consensus].name}, so it votes only after slot ${floor}; the node is at ${head}`,
       );
     }
   }
@@ -214,7 +216,7 @@ export class SolanaDriver implements Driver {
   ): Promise<void> {
     const { chain, clock } = this.#options;
     if (!(await this.#client.addVoter(keys.voterText, commandTimeoutMs))) {
-      throw new Error('the validator takes no authorized voter');
+      throw new Error('authorized-voter add failed');
     }
     if (
       !(await this.#client.toStaked(keys.identityText, {
@@ -230,11 +232,12 @@ export class SolanaDriver implements Driver {
     const isStaked = await pollUntil(
       { clock, timeoutMs: commandTimeoutMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#lifecycle.isClosing) throw new Error('closed while it was started');
+        if (this.#lifecycle.isClosing)
+          throw new Error('the gate closed before the activation finished');
         return (await this.#tryIdentity(signal)) === chain.identity;
       },
     );
-    if (!isStaked) throw new Error('the validator does not show the staked identity');
+    if (!isStaked) throw new Error('the validator did not switch to the staked identity');
   }
 
   #tryIdentity(signal: AbortSignal): Promise<string | null> {
@@ -352,7 +355,7 @@ export class SolanaDriver implements Driver {
           stalled: true,
           distress: {
             code: 'IdentityLost',
-            message: `the validator shows ${identity}; it has started anew.`,
+            message: `the validator runs as ${identity} instead of the staked identity, probably after a restart.`,
           },
         };
       }
@@ -372,7 +375,7 @@ export class SolanaDriver implements Driver {
         height,
         distress: {
           code: 'IdentityUnasked',
-          message: 'the validator showed the staked identity, and nobody gave it that.',
+          message: 'the validator had the staked identity, although the guard had not set it.',
         },
       };
     } catch (error) {

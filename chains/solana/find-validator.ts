@@ -49,7 +49,7 @@ const findAccount = async (endpoint: Endpoint, wanted: string): Promise<VoteAcco
     accounts.flatMap(({ address, node }) => [address, node]),
   );
   const hint = closest.length === 0 ? '' : `; the closest are ${toOneLine(formatList(closest))}`;
-  const message = `${quoted} is no vote account or identity of this Solana cluster${hint}`;
+  const message = `${quoted} is not a vote account or identity on this Solana cluster${hint}`;
   throw new BatonError('InputInvalid', message, { fix });
 };
 

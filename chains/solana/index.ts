@@ -37,7 +37,7 @@ export const solana: Chain = {
   },
   standbyRuns: true,
   noOlderClient:
-    'The holder hands over its tower in its own client’s format, which an older one may not read.',
+    'The holder hands over its tower in its own client’s format, which an older client may not be able to read.',
   getCommands: (chain) => ({ command: parseNode(chain).command }),
   // The driver writes the tower there.
   getWritablePaths: (chain) => [parseNode(chain).ledger],

@@ -41,7 +41,7 @@ const derivePublicKey = (bytes: readonly number[]): string => {
   try {
     const derived = getRawPublicKey(toPrivateKey(seed));
     if (!derived.equals(Buffer.from(bytes.slice(32)))) {
-      throw new KeypairError('the public half of the keypair is of another key');
+      throw new KeypairError('the public half of the keypair does not match its secret half');
     }
     return base58(derived);
   } finally {
@@ -62,7 +62,7 @@ export const parseKeys = (key: Buffer): SolanaKeys => {
     throw new KeypairError('the key is not JSON');
   }
   const parsed = keyFile.safeParse(value);
-  if (!parsed.success) throw new KeypairError('the key is no keypair of 64 numbers');
+  if (!parsed.success) throw new KeypairError('the key is not a keypair of 64 numbers');
   const { identity, voter } = parsed.data;
   const publicKeys = { identity: derivePublicKey(identity), voter: derivePublicKey(voter) };
   const texts = [identity, voter].map((bytes) => Buffer.from(JSON.stringify(bytes)));

@@ -255,7 +255,7 @@ describe('finding a validator', () => {
 
   test.each([
     [`${vote.slice(0, 20)}${vote.slice(21)}`, `the closest are ${vote}`],
-    ['Amber Staking', 'is no vote account or identity'],
+    ['Amber Staking', 'is not a vote account or identity'],
   ])('refuses %j', async (query, message) => {
     await expect(find(query)).rejects.toMatchObject({
       code: 'InputInvalid',

@@ -92,7 +92,7 @@ describe('a probe', () => {
     expect(second.result).toMatchObject({
       observation: 'unobservable',
       noDuty: 'not-due',
-      sentence: 'Only 7 slots since 148.',
+      sentence: 'Too few slots have passed since slot 148 to expect a new vote.',
     });
     replies.getSlot = 156;
     const third = await probe(after(second));
@@ -129,7 +129,7 @@ describe('a probe', () => {
     expect((await probe()).result).toMatchObject({
       observation: 'unobservable',
       noDuty: 'inactive',
-      sentence: `LowBalance: ${identity} has 4999 lamports left to pay for votes; send it some, a failover cures nothing.`,
+      sentence: `LowBalance: ${identity} has 4999 lamports left to pay for votes. Send SOL to it; a failover would not help.`,
     });
     expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
     replies.getBalance.value = 20_000_000;
@@ -161,7 +161,7 @@ describe('a probe', () => {
     [
       'without the account',
       () => (replies.getVoteAccounts.current = []),
-      'is no vote account of this cluster',
+      'is not a vote account on this cluster',
     ],
     [
       'with an account of another node',

@@ -82,7 +82,7 @@ const withVoteDuty = ({ result, memory }: ProbeReading, head: number): ProbeRead
   return { result: { ...result, duties: [{ kind: 'vote', at, done, missed: 1 - done }] }, memory };
 };
 
-const admissionHint = 'It needs active stake, a BLS key and the money for its admission ticket.';
+const admissionHint = 'It needs active stake, a BLS key and enough SOL for its admission ticket.';
 
 const evaluate = async (
   config: ProbeConfig,
@@ -98,11 +98,11 @@ const evaluate = async (
     memory: { ...reading.memory, counts },
   });
   if (isVoting(account, head, previous)) {
-    const message = `Voted on ${account.lastVote}, head ${head}, ${account.credits} credits.`;
+    const message = `Voted on slot ${account.lastVote}, head ${head}, ${account.credits} credits.`;
     return withCounts(withVoteDuty(advancedHead(head, account.lastVote, true, message), head));
   }
   if (!account.admitted) {
-    const message = `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admissionHint}`;
+    const message = `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover would not help. ${admissionHint}`;
     return withCounts(notInSet(head, account.lastVote, message));
   }
   const since = previous?.memory.counts?.['since'] ?? previous?.memory.head ?? null;
@@ -113,7 +113,7 @@ const evaluate = async (
     const { result, memory } = report(
       head,
       lastSigned,
-      `Only ${head - since} slots since ${since}.`,
+      `Too few slots have passed since slot ${since} to expect a new vote.`,
     );
     return { result, memory: { ...memory, counts: { ...counts, since } } };
   }
@@ -129,11 +129,11 @@ const evaluate = async (
       logAndReturn('Reading the consensus kind', 'tower'),
     )) === 'tower'
   ) {
-    const message = `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes; send it some, a failover cures nothing.`;
+    const message = `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes. Send SOL to it; a failover would not help.`;
     return withCounts(notInSet(head, account.lastVote, message));
   }
   const state = account.delinquent ? 'delinquent' : 'current';
-  const message = `No vote since ${account.lastVote}, head ${head} (${state}).`;
+  const message = `No vote since slot ${account.lastVote}, head ${head} (${state}).`;
   return withCounts(withVoteDuty(advancedHead(head, account.lastVote, false, message), head));
 };
 
@@ -156,11 +156,15 @@ const probe = {
       }
       const account = await loadAccount();
       if (account === null) {
-        return notInSet(head, null, `${voteAccount} is no vote account of this cluster.`);
+        return notInSet(head, null, `${voteAccount} is not a vote account on this cluster.`);
       }
       if (account.node !== identity) {
         const node = account.node.slice(0, 44);
-        return notInSet(head, null, `${voteAccount} votes by ${node}, not ${identity}.`);
+        return notInSet(
+          head,
+          null,
+          `${voteAccount} belongs to the identity ${node}, not ${identity}.`,
+        );
       }
       if (account.stake === 0) {
         return notInSet(head, null, `${voteAccount} has no stake in this epoch.`);

@@ -19,9 +19,9 @@ export const rules: ChainRules = {
   guardSigns: () => false,
   risk: {
     downtime:
-      'The vote credits of every slot and the blocks of every leader slot that is missed. No slashing for downtime.',
+      'Every missed slot loses its vote credits, and every missed leader slot its block rewards. Downtime is not slashed.',
     equivocation:
-      'Duplicate blocks stay recorded on chain (SIMD-0204), penalties are proposed (SIMD-0212), and delegation programmes expel.',
+      'Duplicate blocks stay recorded on chain (SIMD-0204), penalties are proposed (SIMD-0212), and delegation programmes expel the validator.',
     sources: [
       'https://docs.anza.xyz/operations/guides/validator-failover',
       'https://github.com/solana-foundation/solana-improvement-documents/blob/main/proposals/0204-slashable-event-verification.md',
@@ -42,6 +42,6 @@ export const rules: ChainRules = {
       : {
           field: 'policy.watermarkMargin',
           message: `policy.watermarkMargin is ${policy.watermarkMargin}: expected ${slotsWithoutTower} or more slots on solana, where the tower may be lost`,
-          fix: 'Take policy.watermarkMargin out, or make it larger.',
+          fix: 'Remove policy.watermarkMargin, or raise it.',
         },
 };

@@ -69,7 +69,7 @@ const fetchList = async (
 
 const findAccount = (accounts: readonly VoteAccount[], vote: string): VoteAccount | null => {
   const matches = accounts.filter(({ address }) => address === vote);
-  if (matches.length > 1) throw new Error(`${vote} is named ${matches.length} times`);
+  if (matches.length > 1) throw new Error(`${vote} is listed ${matches.length} times`);
   return matches[0] ?? null;
 };
 

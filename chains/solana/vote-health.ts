@@ -30,7 +30,7 @@ export const describeAbsence = (
     return {
       severity: 'critical',
       summary: 'no such vote account',
-      message: `${voteAccount} is no vote account of this cluster.`,
+      message: `${voteAccount} is not a vote account on this cluster.`,
       action: 'Check voteAccount, and whether the account was closed.',
     };
   }
@@ -38,7 +38,7 @@ export const describeAbsence = (
     return {
       severity: 'critical',
       summary: 'has another identity',
-      message: `${voteAccount} votes by ${toOneLine(account.node).slice(0, 44)}, not ${identity}.`,
+      message: `${voteAccount} belongs to the identity ${toOneLine(account.node).slice(0, 44)}, not ${identity}.`,
       action:
         'If you changed the identity, update validators.yaml. If not, secure the withdrawer key now.',
     };
@@ -57,7 +57,7 @@ export const describeAbsence = (
     summary: 'not admitted',
     message: `${voteAccount} has stake, but this epoch has not admitted it.`,
     action:
-      'New stake counts one epoch later. Otherwise check its BLS key and the money for its admission ticket.',
+      'New stake counts one epoch later. Otherwise check its BLS key and the SOL for its admission ticket.',
   };
 };
 
@@ -79,7 +79,7 @@ const checkDelinquent = (input: CheckInput, cluster?: ClusterVotes): Condition |
     severity: 'critical',
     message: `It is delinquent and earns no credits: ${behind}.${others}`,
     action:
-      "Check the node and the identity's balance now. Start no second node while this one may still vote.",
+      "Check the node and the identity's balance now. Do not start a second node while this one may still vote.",
   };
 };
 
@@ -117,7 +117,7 @@ export const checkCluster = (
   const level = open.has('ChainDegraded') ? 'clear' : 'raise';
   const findings = [
     delinquentShare >= delinquentShares[level] &&
-      `${formatPercent(delinquentShare, 0)} of the cluster's stake is delinquent, and it halts at a third.`,
+      `${formatPercent(delinquentShare, 0)} of the cluster's stake is delinquent. The cluster halts at one third.`,
     skipRate !== undefined &&
       skipRate >= networkSkipRates[level] &&
       `The cluster has recently skipped ${formatPercent(skipRate, 0)} of its slots.`,

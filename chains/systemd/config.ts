@@ -9,10 +9,12 @@ const path = z.string().startsWith('/').max(300);
  */
 export const config = z.strictObject({
   kind: z.literal('systemd'),
-  progressPath: path.describe('Path on each vantage of the document that shows its own last duty'),
+  progressPath: path.describe(
+    'URL path, on each vantage, of the JSON document with the last duty of the daemon',
+  ),
   progressPointer: path.describe('JSON pointer to that number'),
   // If the head stalls too, the failure is not this validator's.
-  headPath: path.describe('Path of the document that shows the head of the whole chain'),
+  headPath: path.describe('URL path of the JSON document with the head of the chain'),
   headPointer: path.describe('JSON pointer to that number'),
 });
 export type SystemdConfig = z.infer<typeof config>;

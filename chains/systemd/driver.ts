@@ -108,8 +108,8 @@ export class SystemdDriver implements Driver {
       JSON.stringify(isResumed === true ? await this.#getResumeWatermark(floor) : floor),
     );
     writeNew(join(paths.keyDir, 'key'), key);
-    if (this.#isClosing()) throw new Error('closed before it was started');
-    if (!(await systemctl.start(unit))) throw new Error(`${unit} does not start`);
+    if (this.#isClosing()) throw new Error('the gate closed before the activation finished');
+    if (!(await systemctl.start(unit))) throw new Error(`${unit} did not start`);
     for (let poll = 0; poll < maxPolls && !this.#isClosing(); poll += 1) {
       if (
         (await this.#run(chain.readinessCommand, { timeoutMs: config.timing.stopMs })).exitCode ===
@@ -123,7 +123,7 @@ export class SystemdDriver implements Driver {
       }
       await clock.sleep(pollMs, signal);
     }
-    throw new Error(`${unit} did not get ready`);
+    throw new Error(`${unit} did not become ready`);
   }
 
   /**
@@ -204,7 +204,7 @@ export class SystemdDriver implements Driver {
       : { distress: await this.#monitor.findStandbyDistress({ mustRun: false }) };
     const healthFault =
       health === null
-        ? { code: 'HealthUnknown', message: 'the health command gave no answer.' }
+        ? { code: 'HealthUnknown', message: 'the health command returned no valid result.' }
         : null;
     return {
       ...unitHealth,

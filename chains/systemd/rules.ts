@@ -8,8 +8,9 @@ export const rules: ChainRules = {
   duty: () => ({ kind: 'slot' }),
   guardSigns: () => false,
   risk: {
-    downtime: 'Not known: it depends on what the daemon does.',
-    equivocation: 'Not known, so the worst is assumed: the whole stake, or all funds of a channel.',
+    downtime: 'Unknown: it depends on what the daemon does.',
+    equivocation:
+      'Unknown, so Baton assumes the worst: losing the whole stake, or all funds of a channel.',
     sources: [],
     policy: { mode: 'approve', evidence: ['relinquished', 'stopped', 'powered-off'] },
     timing: { coolDownMs: 600_000 },

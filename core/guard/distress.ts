@@ -44,7 +44,10 @@ export const signerStopped: Distress = {
   message: 'the watermark could not be written, so nothing more is signed.',
 };
 
-export const healthUnknown: Distress = { code: 'HealthUnknown', message: 'no answer.' };
+export const healthUnknown: Distress = {
+  code: 'HealthUnknown',
+  message: 'the health check did not finish.',
+};
 
 const maxLength = 500;
 

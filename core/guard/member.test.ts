@@ -22,7 +22,7 @@ test("a member's key must be sealed for its own node and for term 1, or absent",
   expect(problem({})).toBe(null);
   expect(problem({ sealed: null })).toBe(null);
   expect(problem({ sealed: null, kmsKey })).toBe(null);
-  expect(problem({ kmsKey })).toBe('a sealed key, and one in KMS');
+  expect(problem({ kmsKey })).toBe('a member cannot have both a sealed key and a key in KMS');
   expect(problem({ sealed: null, kmsKey: 'alias/x' })).toBe(
     'expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
   );

@@ -33,11 +33,11 @@ export const member = z
   .refine(
     (item) =>
       item.sealed === null || (item.sealed.node === item.node && item.sealed.term === memberTerm),
-    'sealed for another node or term',
+    'the key is sealed for another node or term',
   )
   .refine(
     (item) => item.sealed === null || item.kmsKey === undefined,
-    'a sealed key, and one in KMS',
+    'a member cannot have both a sealed key and a key in KMS',
   );
 export type Member = z.infer<typeof member>;
 

@@ -35,7 +35,7 @@ describe('the schedule', () => {
         kind: 'test',
         subject: 'Baton: alert test',
         message:
-          'This is a test of the way that alerts take to you; nothing is wrong. Type what shows that it came: baton alert-test --ack 00000002',
+          'This is a test of alert delivery. Nothing is wrong.\nTo confirm that it arrived, run: baton alert-test --ack 00000002',
         test: '0000000000000001',
       },
     ]);

@@ -33,9 +33,13 @@ const attestation = {
   sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
 } as const;
 const lost = new BatonError('WorkflowFailed', 'no answer', { fix: 'Answer again.' });
-const expired = new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
-  fix: 'baton status',
-});
+const expired = new BatonError(
+  'ApprovalExpired',
+  'the execution no longer waits for this decision',
+  {
+    fix: 'baton status',
+  },
+);
 
 describe('a decision', () => {
   test('that completes the quorum closes the record and then resumes the execution', async () => {

@@ -200,7 +200,7 @@ describe('an accepted click', () => {
     const world = withOpenRequest();
     await click(world);
     world.sendErrors = [
-      new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
+      new BatonError('ApprovalExpired', 'the execution no longer waits for this decision', {
         fix: 'baton status',
       }),
     ];

@@ -94,6 +94,6 @@ export class CompanionUnits {
    */
   async request(verb: 'start' | 'stop', unit: string): Promise<void> {
     const { exitCode } = await this.#systemctl([verb, '--no-block', unit]);
-    if (exitCode !== 0) throw new Error(`systemctl ${verb} ${unit} ended with ${exitCode}`);
+    if (exitCode !== 0) throw new Error(`systemctl ${verb} ${unit} exited with code ${exitCode}`);
   }
 }

@@ -198,7 +198,10 @@ const planCometbft = async (
     );
   }
   if (!lease && options.keyFiles.length > 0) {
-    throw refuse('only the key that was kept here can come back', 'Leave out --key-file.');
+    throw refuse(
+      'only the key that the hand-over kept on this node can be restored',
+      'Leave out --key-file.',
+    );
   }
   const key = findKey(machine, home, options);
   if (key !== null) await cometbft.requireOwnFolders(machine, home);

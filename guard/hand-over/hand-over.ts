@@ -94,7 +94,7 @@ const printResult = ({ config, print }: NodeMachine): void => {
   if (listKeptFiles(readRecord(stateDir)).length === 0) return;
   print(`The key file is kept in ${getKeptFolder(stateDir)}, where no validator loads it.`);
   print('Next: baton apply validators.yaml --wait enrols the validator, or is already doing so.');
-  print(`The way back: ${formatInstallerCommand(config, '--hand-back')}`);
+  print(`To undo the hand-over: ${formatInstallerCommand(config, '--hand-back')}`);
 };
 
 /** A wrong home or a wrong `chain.publicKey` must not take a validator's signer away. */

@@ -15,7 +15,7 @@ import { getKeptFolder, readRecord, type HandOverRecord } from './record.ts';
 
 const mayHaveKey = (reason: string): BatonError =>
   new BatonError('GuardRefused', `the unit does not get its own settings back, because ${reason}`, {
-    fix: 'Nothing: the installer stops and masks it instead.',
+    fix: 'No action is needed. The installer stops and masks the unit instead.',
   });
 
 /** A guard records each term on its disk before it uses the key. */

@@ -41,7 +41,7 @@ export const requestPromise = async (
     socket.write(encodeSignedLine('question', challenge, request, privateKey));
     const line = await lines.read(signedLineSchema(promiseResponse), signal);
     if (!hasValidSignature('answer', challenge, line, peer.publicKey)) {
-      throw new Error('the answer is not signed by the guard that was asked');
+      throw new Error('the response is not signed by the expected peer');
     }
     return line.said;
   } finally {

@@ -74,7 +74,7 @@ export const checkPeers = ({
       refuse(
         'peers',
         'peers are used only with onControlPlaneLoss ask',
-        'Take peers out, or set onControlPlaneLoss to ask.',
+        'Remove peers, or set onControlPlaneLoss to ask.',
       );
     }
     return;
@@ -82,14 +82,14 @@ export const checkPeers = ({
   if (registry[chain.kind]?.guardSigns(chain) !== true) {
     refuse(
       'onControlPlaneLoss',
-      'ask is for chains where the guard signs; a lapse proves nothing for a daemon that signs by itself',
-      'Set it to stop or hold.',
+      'the policy ask works only where the guard is the signer, because a lapse proves nothing for a daemon that signs by itself',
+      'Set onControlPlaneLoss to stop or hold.',
     );
   }
   if (!settings) {
     return refuse(
       'peers',
-      'missing: ask needs every other node of the validator',
+      'missing: the policy ask needs a list of all other nodes of the validator',
       'Add peers: {listen, keyFile, nodes}.',
     );
   }
@@ -97,7 +97,7 @@ export const checkPeers = ({
     (entry) => parseAddress(entry).port,
   );
   if (ports.some((port) => port < 1 || port > 65_535)) {
-    refuse('peers', 'a port is not between 1 and 65535', 'Correct the address.');
+    refuse('peers', 'a port is not between 1 and 65535', 'Write the address as HOST:PORT.');
   }
   if (settings.nodes.some((entry) => entry.node === node)) {
     refuse(
@@ -116,7 +116,7 @@ export const checkPeers = ({
       refuse(
         'peers.nodes',
         `the ${field} ${duplicate} is listed twice`,
-        'Give every node its own.',
+        'Give every node its own id, address and public key.',
       );
     }
   }

@@ -235,7 +235,7 @@ describe('a response', () => {
     const port = await fake(respond);
     await expect(
       requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
-    ).rejects.toThrow('the answer is not signed by the guard that was asked');
+    ).rejects.toThrow('the response is not signed by the expected peer');
   });
   test('that never arrives or never ends is abandoned', async () => {
     const short = (): AbortSignal => systemClock.timeout(durationMs(100));
@@ -254,7 +254,7 @@ describe('a response', () => {
         amberKey.privateKey,
         soon(),
       ),
-    ).rejects.toThrow('the line is too long');
+    ).rejects.toThrow('the message is too long');
     await expect(
       requestPromise(peerAt(1), makePromiseRequest(), amberKey.privateKey, soon()),
     ).rejects.toThrow('the connection ended');
@@ -340,7 +340,9 @@ describe('two guards', () => {
   test('a guard that is not idle promises nothing', async () => {
     const { rounds, logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
-    expect(logs).toContain(`Not all others promise: ${birch} refuses: this guard is not idle.`);
+    expect(logs).toContain(
+      `Not every peer has promised to wait: ${birch} refuses: this guard is not idle.`,
+    );
   });
   test('a guard whose last report names a later term than it has read promises nothing', async () => {
     const { rounds, logs } = await pair({ reportedTerm: 2 });
@@ -350,7 +352,9 @@ describe('two guards', () => {
   test('a declared peer that cannot be reached fails the round', async () => {
     const { rounds, logs } = await pair({ asks: [birch, cedar] });
     expect(rounds).toEqual([]);
-    expect(logs).toContain(`Not all others promise: ${cedar} gives no answer that counts.`);
+    expect(logs).toContain(
+      `Not every peer has promised to wait: ${cedar} gives no answer that counts.`,
+    );
   });
 });
 

@@ -143,8 +143,8 @@ export class Peers {
     if (reason === null) view.extend(round);
     this.#logOnce(
       reason === null
-        ? `The lease cannot be read; all others promise: term ${term} goes on.`
-        : `Not all others promise: ${reason}.`,
+        ? `The lease cannot be read, but every peer has promised not to take over, so term ${term} continues.`
+        : `Not every peer has promised to wait: ${reason}.`,
     );
   }
 

@@ -23,7 +23,7 @@ export const maxLineBytes = 4_096;
 
 const signature = z.base64().length(88);
 export const challengeLine = z.strictObject({ challenge: z.string().regex(/^[0-9a-f]{64}$/) });
-const parseOptions = { what: 'a line of another guard', code: 'InputInvalid' } as const;
+const parseOptions = { what: 'a message from a peer', code: 'InputInvalid' } as const;
 /**
  * Keeps the message as it was received next to the parsed one, because the signature covers the
  * former.
@@ -59,7 +59,7 @@ export const hasValidSignature = (
   );
 
 /**
- * Reads one line at a time. A read rejects if the line is too long, the connection ends first, or
+ * Reads one line at a time. A read rejects if the message is too long, the connection ends first, or
  * the signal aborts.
  */
 export class LineReader {
@@ -84,7 +84,7 @@ export class LineReader {
         const size = end === -1 ? this.#buffer.length : end;
         if (size > maxLineBytes) {
           done(() => {
-            reject(new Error('the line is too long'));
+            reject(new Error('the message is too long'));
           });
           return;
         }

@@ -123,7 +123,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toEqual({
       works: true,
       code: 'works',
-      how: 'EC2 would take the order to stop it, and shows it as running.',
+      how: 'EC2 allows Baton to stop the instance, which is running.',
     });
     expect(await power.test(birch)).toMatchObject({ works: false, code: 'PowerUnreachable' });
     expect(log).toEqual([]);
@@ -176,7 +176,7 @@ describe('the fence test', () => {
     expect(await power.test(amber)).toMatchObject({
       works: false,
       code: 'PowerUnusable',
-      how: expect.stringContaining('soon forgets it') as string,
+      how: expect.stringContaining('Enter the id of its replacement') as string,
     });
   });
   test('accepts a stoppable Spot instance, and warns about an Auto Scaling group', async () => {

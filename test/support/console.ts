@@ -184,7 +184,7 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
       validator,
       lease: undefined,
       readErrors: {
-        malformed: `lease#${validator}: it holds a value that cannot be read`,
+        malformed: `lease#${validator}: the item contains a value that cannot be read`,
         unreachable: false,
       },
     }),

@@ -133,7 +133,7 @@ export class FakeWorld {
   sentDecisions: { token: string; answer: Record<string, unknown> }[] = [];
   /** Errors that the next attempts to send a decision throw, one each. */
   sendErrors: Error[] = [];
-  table: TableSafety = { state: 'safe', sentence: 'The table lies in one Region.' };
+  table: TableSafety = { state: 'safe', sentence: 'The table is in one Region.' };
   /** The table's identity; null if DynamoDB does not report it. */
   identity: TableFacts | null = { id: 'table-1', restored: null };
   adoption: Adoption | undefined;

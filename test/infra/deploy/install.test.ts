@@ -136,7 +136,7 @@ test.each<[string, () => void, readonly string[], string, number]>([
     'a changed file',
     () => writeFileSync(join(dir, 'dist', 'guard.mjs'), ''),
     [],
-    'a file beside this script is not as it was built',
+    'a file beside this script does not match SHA256SUMS',
     2,
   ],
   [
@@ -150,7 +150,7 @@ test.each<[string, () => void, readonly string[], string, number]>([
     'sums that leave a file out',
     () => writeFileSync(join(dir, 'dist', 'SHA256SUMS'), ''),
     [],
-    'is not as it was built',
+    'does not match SHA256SUMS',
     2,
   ],
   [
@@ -194,14 +194,14 @@ test.each<[string, () => void, readonly string[], string, number]>([
     'a systemd that reports no version',
     () => systemctl('loaded', 'x'),
     [],
-    'systemd is of no version that systemctl tells: expected 239',
+    'systemd is of an unknown version: expected 239',
     2,
   ],
   [
     'a unit that systemd does not know',
     () => systemctl('not-found'),
     [],
-    'systemd does not know gaiad.service',
+    'systemd cannot load gaiad.service',
     2,
   ],
 ])('%s is rejected', (_, change, more, reason, expected) => {

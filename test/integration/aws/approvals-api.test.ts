@@ -178,7 +178,7 @@ describe('a request without a valid signature never reaches the function', () =>
   ])('%s', async (_, keys) => {
     await expect(createClient(keys).submit(request)).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
-      message: 'the approvals endpoint answers 403 "Forbidden"',
+      message: 'the approvals endpoint returned HTTP 403 "Forbidden"',
     });
     expect(events).toEqual([]);
   });
@@ -305,7 +305,7 @@ test('a client that gets no response times out on each try, and reports that the
   await expect(createClient(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
     message: expect.stringMatching(
-      /^the approvals endpoint gives no answer: TimeoutError: /,
+      /^the approvals endpoint did not respond: TimeoutError: /,
     ) as string,
   });
   expect(attempts).toBe(3);

@@ -170,7 +170,7 @@ describe("the guard accepts a membership's key", () => {
     });
     await expect(open(publicKey, arn, nodeArn('other'))).rejects.toMatchObject({
       code: 'KeyServiceFailed',
-      message: 'KMS did not tell the public key: AccessDeniedException',
+      message: 'KMS did not return the public key: AccessDeniedException',
     });
     await expect(open(null, arn)).rejects.toMatchObject({ code: 'KeyMissing' });
   });

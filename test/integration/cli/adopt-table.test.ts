@@ -46,7 +46,7 @@ describe('a restored table', () => {
     const path = await restoreTable();
     await batonText('status');
     expect(text).toMatch(
-      /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\.\n.*\n.*Who may sign now: not known/,
+      /^The table was restored from baton as it was at .* UTC\. Baton releases no key until an operator adopts the table\.\n.*\n.*Who may sign now: not known/,
     );
     expect(text.split('\n')[1]).toBe('  next: baton adopt-table validators.yaml');
     await batonText('doctor');

@@ -82,7 +82,7 @@ describe('an operator stops all failovers', () => {
       halfway: [],
     });
     expect(notices).toMatchObject([
-      { kind: 'trouble', subject: 'Baton: a person stopped all failovers' },
+      { kind: 'trouble', subject: 'Baton: an operator stopped all failovers' },
     ]);
     expect(await baton('breaker', '--trip', '--reason', reason)).toBe(0);
     expect(printedJson).toMatchObject({ stopped: false, last: 1, told: false });

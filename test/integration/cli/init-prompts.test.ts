@@ -174,9 +174,9 @@ describe('offline', () => {
     [
       'systemd',
       {
-        'Path on each': '/duties',
+        'URL path, on each': '/duties',
         'JSON pointer': ['/slot', '/slot'],
-        'Path of the document': '/head',
+        'URL path of the JSON': '/head',
         Command: ['/bin/ctl health', '/bin/ctl ready'],
       },
       { kind: 'systemd', progressPath: '/duties', headPath: '/head' },

@@ -101,7 +101,7 @@ describe('apply', () => {
   });
   test('opens nothing if KMS does not respond', async () => {
     expect(await apply()).toBe(5);
-    expectError({ code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' });
+    expectError({ code: 'KeyServiceFailed', message: 'KMS did not return the public key: Error' });
     expect(await arbiter().read(hub)).toBe(undefined);
   });
   test('is refused with custody release, and for a key alias', async () => {

@@ -122,7 +122,7 @@ test.each([
 test('with unreachable vantages seal warns, and apply refuses', async () => {
   const args = ['--key-file', file('key', nearKey), '--file', fleet(chains.near)];
   expect(await batonText('seal', 'hub-1', ...args), text).toBe(0);
-  expect(text).toContain('no vantage tells');
+  expect(text).toContain('no vantage reported');
   expect(await sealed()).toBeDefined();
   expect(await apply(chains.near)).not.toBe(0);
   expect(await records().readConfig(hub)).toBeUndefined();

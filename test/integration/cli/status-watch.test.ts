@@ -94,7 +94,7 @@ describe('status --watch', () => {
     expect(await batonText('status', 'hub-1', '--watch')).toBe(5);
     expect(dynamo.endpoint).not.toBe(endpoint);
     expect(text).toContain(
-      'LeaseUnreachable: no answer from the table to: read config#hub-1\nLooked 3 times.\n',
+      'LeaseUnreachable: the table did not respond (read config#hub-1)\nLooked 3 times.\n',
     );
   });
   test('ends immediately for a validator that is not configured', async () => {

@@ -325,7 +325,7 @@ const invalidTests = (): void => {
     await putLease(validator, fencing({ validator, term: t(5), claim: run('other') }));
     await expect(store.mustWrite(makeSettle(validator))).rejects.toMatchObject({
       code: 'StaleTerm',
-      message: `Settle of ${validator} was refused: term 5 is FENCING, driven by other; ${amber} is the recorded active`,
+      message: `Settle of ${validator} was refused: term 5 is FENCING, driven by other; ${amber} is the holder`,
     });
     await expect(store.mustWrite(makeSettle(newValidatorId()))).rejects.toThrow(
       'there is no lease',

@@ -99,6 +99,6 @@ test('starts nothing if the gate closes during the wait', async () => {
   starting.catch(() => undefined);
   await systemClock.sleep(durationMs(100));
   driver.closeGate();
-  await expect(starting).rejects.toThrow('closed before it was started');
+  await expect(starting).rejects.toThrow('the gate closed before the activation finished');
   expect(units.starts).toBe(0);
 });

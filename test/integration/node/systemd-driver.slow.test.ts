@@ -103,7 +103,7 @@ describe('activation', () => {
     await node.systemctl('mask', 'v.service');
     const driver = createDriver();
     await expect(driver.activate({ key: key(), floor: startingWatermark }, never)).rejects.toThrow(
-      'v.service does not start',
+      'v.service did not start',
     );
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
@@ -116,7 +116,7 @@ describe('activation', () => {
     activating.catch(() => undefined);
     await systemClock.sleep(100 as never);
     driver.closeGate();
-    await expect(activating).rejects.toThrow('did not get ready');
+    await expect(activating).rejects.toThrow('did not become ready');
     await driver.demote();
     expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(true);
   });

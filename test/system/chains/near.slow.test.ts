@@ -66,12 +66,12 @@ describe('activation', () => {
     [
       'of another account',
       () => key({ account_id: 'birch.poolv1.near' }),
-      'KeyInvalid: the key is of birch.poolv1.near',
+      'KeyInvalid: the key belongs to birch.poolv1.near',
     ],
     [
       'of another key',
       () => key({ public_key: 'ed25519:9BQxKLV1Yrd6gSwwPzGZ2oSmwJmPRcTvTKMMB9XVLDhs' }),
-      'KeyInvalid: the key is of amber',
+      'KeyInvalid: the key belongs to amber',
     ],
     [
       'with the secret of another validator',
@@ -112,7 +112,7 @@ describe('activation', () => {
     stand.syncing = true;
     const activating = harness.activate(driver);
     setTimeout(() => driver.closeGate(), 300);
-    await expect(activating).rejects.toThrow('closed before it was started');
+    await expect(activating).rejects.toThrow('the gate closed before the activation finished');
     expect(existsSync(join(keyDir, 'validator_key.json'))).toBe(false);
   });
   test('a neard configured with another key file is refused', async () => {
@@ -163,7 +163,7 @@ describe('demotion', () => {
     await harness.activate(driver);
     Object.assign(stand, { deaf: true });
     units.silent = true;
-    await expect(driver.demote(harness.never)).rejects.toThrow('neard.service does not stop');
+    await expect(driver.demote(harness.never)).rejects.toThrow('neard.service did not stop');
   });
   test('a unit that is down is not a validator, and one that lost its key is reported', async () => {
     const { driver, stand } = await harness.side('amber');
@@ -213,7 +213,7 @@ describe('planned work', () => {
       [height + 60, height + 300],
     ];
     expect(await driver.restartQuietly(harness.never)).toContain(
-      `neard ends itself at height ${height + 60} (head `,
+      `neard will shut down at height ${height + 60} (head `,
     );
     expect(stand.config).toMatchObject({
       expected_shutdown: height + 60,
@@ -232,15 +232,17 @@ describe('planned work', () => {
     const { driver, stand } = await harness.side('amber');
     harness.chain.windows = [[harness.chain.height + 500, harness.chain.height + 505]];
     await expect(driver.restartQuietly(harness.never)).rejects.toThrow(
-      'the longest window of this epoch has 5 blocks, 200 are needed',
+      'the longest maintenance window of this epoch has 5 blocks, but a restart needs 200',
     );
     expect(stand.config.expected_shutdown).toBe(null);
     harness.chain.windows = [[harness.chain.height + 5_000, harness.chain.height + 5_500]];
     await driver.restartQuietly(harness.never);
     expect(stand.config.expected_shutdown).toBeGreaterThan(5_000);
-    expect(await driver.cancelRestart()).toBe('neard does not end itself.');
+    expect(await driver.cancelRestart()).toBe('The planned restart of neard is cancelled.');
     expect(stand.config.expected_shutdown).toBe(null);
     await stand.stop();
-    await expect(driver.cancelRestart()).rejects.toThrow('neard was not told of it');
+    await expect(driver.cancelRestart()).rejects.toThrow(
+      'the guard could not send SIGHUP to neard',
+    );
   });
 });

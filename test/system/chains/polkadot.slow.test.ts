@@ -37,7 +37,7 @@ describe('distinct keys', () => {
   test('a node with unregistered keys reports the call that an operator must sign, and signs nothing', async () => {
     const { driver, keys } = await harness.side('birch');
     await expect(harness.activate(driver, { key: nothing })).rejects.toThrow(
-      `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${keys.all}, proof: as author_rotateKeysWithOwner gave it) on the Hub with the stash`,
+      `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${keys.all}, proof: the one from author_rotateKeysWithOwner) on Asset Hub with the stash`,
     );
     harness.chain.setKeys(keys);
     await harness.activate(driver, { key: nothing });
@@ -119,7 +119,7 @@ describe('distinct keys', () => {
     expect(stand.up).toBe(false);
     await stand.start();
     units.silent = true;
-    await expect(driver.demote(harness.never)).rejects.toThrow('polkadot.service does not stop');
+    await expect(driver.demote(harness.never)).rejects.toThrow('polkadot.service did not stop');
   });
 });
 
@@ -176,7 +176,7 @@ describe('insert-key', () => {
   };
   test.each<[string, () => Buffer, string]>([
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
-    ['that is no list', () => nothing, 'no list of type, suri and public'],
+    ['that is no list', () => nothing, 'not a list of entries with type, suri and public'],
     [
       'with a key too few',
       () => key((keys) => keys.slice(1)),
@@ -217,23 +217,25 @@ describe('insert-key', () => {
       'GuardRefused: polkadot.service must start the node with',
     );
     const birch = await harness.side('birch', { mode, keystore: join(harness.root, 'elsewhere') });
-    await expect(harness.activate(birch.driver)).rejects.toThrow('the keys did not go to');
+    await expect(harness.activate(birch.driver)).rejects.toThrow(
+      'the node did not store the keys in',
+    );
     await birch.driver.demote(harness.never);
     expect([birch.stand.up, birch.units.starts]).toEqual([false, 0]);
   });
   test('activation fails if the node stores nothing, or is closed while it waits', async () => {
     const { driver, stand } = await harness.side('amber', { mode });
     stand.deaf = true;
-    await expect(harness.activate(driver)).rejects.toThrow('the keys did not go to');
+    await expect(harness.activate(driver)).rejects.toThrow('the node did not store the keys in');
     const activating = harness.activate(driver, { floor: harness.floor(1_000_000) });
     setTimeout(() => driver.closeGate(), 300);
-    await expect(activating).rejects.toThrow('closed before it was started');
+    await expect(activating).rejects.toThrow('the gate closed before the activation finished');
   });
   test('unexpected keys are removed with the process and reported, and so are lost keys', async () => {
     const { driver, stand } = await harness.side('amber', { mode });
     stand.keep('gran', harness.keys.grandpa);
     stand.keep('babe', harness.keys.babe);
-    await expect(harness.activate(driver)).rejects.toThrow('nobody gave it them');
+    await expect(harness.activate(driver)).rejects.toThrow('the guard has not inserted them');
     await driver.demote(harness.never);
     stand.keep('gran', harness.keys.grandpa);
     stand.keep('babe', harness.keys.babe);

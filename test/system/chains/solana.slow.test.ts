@@ -131,7 +131,7 @@ describe('activation', () => {
     [
       'a key of another identity',
       () => Buffer.from(randomPair().text),
-      'KeyInvalid: the key is of',
+      'KeyInvalid: the key belongs to',
     ],
     [
       'a keypair of two keys',
@@ -142,9 +142,9 @@ describe('activation', () => {
             ...(JSON.parse(randomPair().text) as number[]).slice(32),
           ]),
         ),
-      'of another key',
+      'does not match its secret half',
     ],
-    ['no keypair', () => Buffer.from('[1,2]'), 'no keypair of 64 numbers'],
+    ['no keypair', () => Buffer.from('[1,2]'), 'not a keypair of 64 numbers'],
     ['no JSON', () => Buffer.from('-'), 'not JSON'],
     [
       'a node that is behind',
@@ -154,12 +154,12 @@ describe('activation', () => {
     [
       'a node that shows another identity',
       ({ stand }) => (Object.assign(stand, { identity: randomPair() }), harness.key()),
-      'does not show its spare identity',
+      'is not running with its spare identity',
     ],
     [
       'a node that changes nothing',
       ({ stand }) => (Object.assign(stand, { deaf: true }), harness.key()),
-      'closed while it was started',
+      'the gate closed before the activation finished',
     ],
   ])('%s does not vote', async (name, change, message) => {
     const side = await harness.side('amber');
@@ -173,7 +173,7 @@ describe('activation', () => {
     const { driver } = await harness.side('amber');
     const activating = harness.activate(driver, { floor: harness.floor(1_000_000), term: t(1) });
     setTimeout(() => driver.closeGate(), 300);
-    await expect(activating).rejects.toThrow('closed before it was started');
+    await expect(activating).rejects.toThrow('the gate closed before the activation finished');
   });
 });
 
@@ -209,7 +209,7 @@ describe('demotion', () => {
     expect([stand.up, units.kills]).toEqual([false, 1]);
     await stand.start();
     Object.assign(units, { silent: true });
-    await expect(driver.demote(harness.never)).rejects.toThrow('sol.service does not stop');
+    await expect(driver.demote(harness.never)).rejects.toThrow('sol.service did not stop');
     expect(await driver.handover()).toBe(null);
   });
   test('a unit that is down cannot vote', async () => {

@@ -249,7 +249,7 @@ test("a unit gets no second guard, and a guard cannot be removed under another's
 test('installing again changes nothing', async () => {
   expect(await installRelease('one')).toMatchObject({
     code: 0,
-    said: expect.stringContaining('is installed and runs') as string,
+    said: expect.stringContaining('is already installed and running') as string,
   });
 });
 
@@ -316,12 +316,12 @@ test('an upgrade that does not start rolls back to the previous release', async 
 });
 
 test.each<[string, string, string, string]>([
-  ['a file that is not as it was built', 'true', 'changed', 'is not as it was built'],
+  ['a file that is not as it was built', 'true', 'changed', 'does not match SHA256SUMS'],
   [
     'a drop-in that would undo the binding',
     `printf '[Unit]\\nBindsTo=\\n' >/etc/systemd/system/${unit}.d/zz.conf`,
     'one',
-    "zz.conf comes after baton.conf and says '2:BindsTo='",
+    "zz.conf is read after baton.conf and sets '2:BindsTo='",
   ],
   [
     'a drop-in that starts it again',
@@ -380,7 +380,7 @@ test('uninstalling on a possible holder stops and masks the validator, and a lat
   const { code, said } = await install('two', '--uninstall');
   expect(code).toBe(0);
   expect(said).toContain('hub-1.service is stopped and masked.');
-  expect(said).toContain('Whether the lease names this node is not known');
+  expect(said).toContain('The lease could not be read. If it names this node');
   await sh('touch /looked; sleep 0.2; rm -f /looked');
   expect((await machine.run(`systemctl start ${unit}`, {}, limitMs)).exitCode).not.toBe(0);
   expect(await readActiveStates(unit, guard)).toBe('inactive inactive');

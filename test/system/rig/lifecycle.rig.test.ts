@@ -144,7 +144,7 @@ test('init asks for no role, and node add needs credentials and a confirmation',
     'Network or kind': 'systemd',
     'Path on each vantage': String(config['progressPath']),
     'JSON pointer': String(config['progressPointer']),
-    'Path of the document': String(config['headPath']),
+    'URL path of the JSON': String(config['headPath']),
     'Id of the validator': 'hub-1',
     'First RPC endpoint': vantages[0]?.url ?? '',
     'Second RPC endpoint': vantages[1]?.url ?? '',
@@ -158,7 +158,7 @@ test('init asks for no role, and node add needs credentials and a confirmation',
   };
   const answer = (line: string) => {
     // Both pointers have the same prompt.
-    if (line.startsWith('Path of the document')) answers['JSON pointer'] = '/height';
+    if (line.startsWith('URL path of the JSON')) answers['JSON pointer'] = '/height';
     return answerPrompt(line, answers);
   };
   expect(await must('baton init', { answer })).toContain('baton node add amber birch');

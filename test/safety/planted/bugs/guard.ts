@@ -373,7 +373,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/peers/client.ts',
-        "if (!hasValidSignature('answer', challenge, line, peer.publicKey)) {\n      throw new Error('the answer is not signed by the guard that was asked');\n    }",
+        "if (!hasValidSignature('answer', challenge, line, peer.publicKey)) {\n      throw new Error('the response is not signed by the expected peer');\n    }",
         'void hasValidSignature;',
       ),
     ],
