@@ -80,8 +80,8 @@ describe('its value', () => {
   test.each<[string, unknown, string]>([
     ['no JSON', `xoxb-${'s'.repeat(30)}`, 'parameter /baton/slack is not JSON'],
     ['nothing', '', 'parameter /baton/slack is not JSON'],
-    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), invalid('the whole')],
-    ['one field more', { ...settings, xoxb: 1 }, invalid('the whole')],
+    ['a text', JSON.stringify(`xoxb-${'s'.repeat(30)}`), invalid('the value')],
+    ['one field more', { ...settings, xoxb: 1 }, invalid('the value')],
     ['no secret', { ...settings, signingSecrets: [] }, invalid('signingSecrets')],
     [
       'three secrets',

@@ -32,7 +32,7 @@ describe('the end of a command', () => {
     const StandardOutputContent = '{"ok":true}';
     expect(await getResult({ Status, StatusDetails, StandardOutputContent })).toEqual({
       outcome: 'unknown',
-      reason: `SSM says ${StatusDetails}`,
+      reason: `SSM reports ${StatusDetails}`,
     });
   });
   test('a command that is being cancelled may still succeed', async () => {

@@ -204,17 +204,17 @@ describe('the result', () => {
     [
       'SSM’s time-out',
       invocation('TimedOut', { StandardOutputContent: '{"ok":true}' }),
-      'SSM says TimedOut',
+      'SSM reports TimedOut',
     ],
     [
       'a command that was cancelled',
       invocation('Cancelled', { StandardOutputContent: '{"ok":true}' }),
-      'SSM says Cancelled',
+      'SSM reports Cancelled',
     ],
     [
       'an answer without a status',
       { ...ours, StandardOutputContent: '{"ok":true}' },
-      'SSM says unknown',
+      'SSM reports unknown',
     ],
     [
       'success in words',

@@ -31,7 +31,7 @@ test.each<[string, FakeResponse, string, string]>([
     'EC2 does not allow Baton to read whether',
   ],
   ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', 'InternalError'],
-  ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 does not tell whether'],
+  ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 did not report whether'],
 ])('%s leaves stop protection unknown', async (_, answer, code, message) => {
   expect(await check(running, { DescribeInstanceAttribute: answer })).toEqual({
     code,

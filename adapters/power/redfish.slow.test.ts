@@ -281,7 +281,7 @@ describe('the state is unknown', () => {
         `Redfish: the controller manages a system other than 437XR1138R2 with UUID ${uuid}`,
       ),
     );
-    await expect(client().off(powerRequest(), never)).rejects.toThrow('another one');
+    await expect(client().off(powerRequest(), never)).rejects.toThrow('a system other than');
     expect(bmc.heard).not.toContain(order);
   });
   test.each([

@@ -267,13 +267,13 @@ describe('the fence test', () => {
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: 'The webhook: it reports that it cannot cut the power.',
+      how: 'The webhook test failed: it reports that it cannot cut the power.',
     });
     [hook.able, hook.state] = [true, 'unknown'];
     expect(await tested()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: 'The webhook: it reports the power state as unknown.',
+      how: 'The webhook test failed: it reports the power state as unknown.',
     });
     hook.change = ({ able: _, ...response }) => ({ ...response, state: 'on' });
     expect((await tested()).works).toBe(false);

@@ -362,7 +362,7 @@ describe('a misbehaving client', () => {
     const driver = createDriver({ stopMs: 100 });
     client.faults.hangs = true;
     Object.assign(client.unit, { isDown: async () => false });
-    await expect(driver.demote()).rejects.toThrow('does not stop');
+    await expect(driver.demote()).rejects.toThrow('did not stop');
     expect(readdirSync(client.keystoreDir)).toHaveLength(2);
   });
 });

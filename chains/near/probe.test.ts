@@ -234,7 +234,7 @@ describe('a probe', () => {
     [
       'with the account twice',
       () => replies.validators.current_validators.push(ownValidator()),
-      'is named 2 times',
+      'is listed 2 times',
     ],
     [
       'with more done than expected',

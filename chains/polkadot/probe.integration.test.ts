@@ -65,7 +65,7 @@ test('finds the author of a recorded block', async () => {
   expect((await probe()).result).toMatchObject({
     observation: 'signing',
     lastSigned: head,
-    sentence: `Authored ${head}, final head ${head}.`,
+    sentence: `It authored block ${head}, final head ${head}.`,
   });
   expect(await polkadotProbe.getHead(validator, createEndpoint(endpoint.url, signal))).toBe(head);
 });

@@ -51,7 +51,7 @@ describe('a parachain validator among 600', () => {
       observation: 'signing',
       head,
       lastSigned: head - 1,
-      sentence: `Its bitfield is in ${head}, final head ${head}.`,
+      sentence: `Its bitfield is in block ${head}, final head ${head}.`,
       duties: [{ kind: 'bitfield', at: head, done: 1, missed: 0 }],
     });
     expect(countBlocksRead()).toBe(1);

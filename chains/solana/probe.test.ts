@@ -69,7 +69,7 @@ describe('a probe', () => {
       observation: 'signing',
       head: 148,
       lastSigned: 147,
-      sentence: 'Voted on 147, head 148, 192 credits.',
+      sentence: 'Voted on slot 147, head 148, 192 credits.',
       duties: [{ kind: 'vote', at: 144, done: 1, missed: 0 }],
     });
     expect(memory.counts).toEqual({ credits: 192 });
@@ -99,7 +99,7 @@ describe('a probe', () => {
     expect(third.result).toMatchObject({
       observation: 'failing',
       lastSigned: 147,
-      sentence: 'No vote since 147, head 156 (current).',
+      sentence: 'No vote since slot 147, head 156 (current).',
       duties: [{ kind: 'vote', at: 144, done: 0, missed: 1 }],
     });
     Object.assign(account(), { lastVote: 170 });
@@ -113,7 +113,7 @@ describe('a probe', () => {
     const first = await probe();
     expect(first.result).toMatchObject({
       observation: 'failing',
-      sentence: 'No vote since 147, head 400 (delinquent).',
+      sentence: 'No vote since slot 147, head 400 (delinquent).',
     });
     Object.assign(account(), { lastVote: 200 });
     replies.getSlot = 450;
@@ -166,7 +166,7 @@ describe('a probe', () => {
     [
       'with an account of another node',
       () => (account().nodePubkey = vote),
-      `votes by ${vote}, not ${identity}`,
+      `belongs to the identity ${vote}, not ${identity}`,
     ],
     ['with an account without stake', () => (account().activatedStake = 0), 'has no stake'],
   ])('a cluster %s is a known state, and no loss of sight', async (_, change, message) => {
@@ -179,7 +179,7 @@ describe('a probe', () => {
     [
       'with the account twice',
       () => replies.getVoteAccounts.delinquent.push(account()),
-      'is named 2 times',
+      'is listed 2 times',
     ],
     [
       'on another cluster',

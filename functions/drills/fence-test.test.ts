@@ -48,8 +48,8 @@ describe('fence-test', () => {
     expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], undefined]);
   });
   test.each([
-    ['CommandNotRun', { outcome: 'unknown', reason: 'SSM says Undeliverable' }],
-    ['CommandNotRun', { outcome: 'unknown', reason: 'SSM says TimedOut' }],
+    ['CommandNotRun', { outcome: 'unknown', reason: 'SSM reports Undeliverable' }],
+    ['CommandNotRun', { outcome: 'unknown', reason: 'SSM reports TimedOut' }],
     ['CommandNotRun', { outcome: 'pending' }],
     [
       'CommandUnusable',

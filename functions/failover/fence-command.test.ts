@@ -18,7 +18,7 @@ import {
 let world: FakeWorld;
 /** SSM's result for each command, by id. */
 let results: Record<string, CommandResult>;
-const timedOut: CommandResult = { outcome: 'unknown', reason: 'SSM says TimedOut' };
+const timedOut: CommandResult = { outcome: 'unknown', reason: 'SSM reports TimedOut' };
 const nonces = (count: number): string[] =>
   Array.from({ length: count }, (_, attempt) => deriveFenceNonce(fencing(), attempt));
 const done = (attempt: number): CommandResult => ({

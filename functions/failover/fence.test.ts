@@ -122,8 +122,8 @@ describe('fence', () => {
       fencedBy('stopped'),
     );
     for (const result of [
-      { outcome: 'unknown' as const, reason: 'SSM says TimedOut' },
-      { outcome: 'unknown' as const, reason: 'SSM says Undeliverable' },
+      { outcome: 'unknown' as const, reason: 'SSM reports TimedOut' },
+      { outcome: 'unknown' as const, reason: 'SSM reports Undeliverable' },
       { outcome: 'failed' as const, reason: 'x' },
       { outcome: 'done' as const, output: goodOutput({ nonce: 'b'.repeat(32) }) },
       { outcome: 'done' as const, output: goodOutput({ term: 3 }) },

@@ -40,7 +40,7 @@ test.each<[string, CommandResult[], CommandResult, number[]]>([
   ['one that does its work is sent once', [done], done, [0]],
   [
     'one that came to nothing is sent again, further apart',
-    [busy, { outcome: 'unknown', reason: 'SSM says Undeliverable' }, done],
+    [busy, { outcome: 'unknown', reason: 'SSM reports Undeliverable' }, done],
     done,
     [0, 3_000, 9_000],
   ],
