@@ -213,7 +213,12 @@ describe('a retry', () => {
     ['429', () => json(429, { message: 'Too Many Requests' })],
     [
       '503',
-      () => json(503, { code: 'WorkflowFailed', message: 'no answer', fix: 'Submit your decision again.' }),
+      () =>
+        json(503, {
+          code: 'WorkflowFailed',
+          message: 'no answer',
+          fix: 'Submit your decision again.',
+        }),
     ],
     ['503 of the gateway', () => json(503, { message: 'Service Unavailable' })],
   ])('happens twice after %s, and is signed again each time', async (_, failure) => {

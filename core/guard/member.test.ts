@@ -27,7 +27,9 @@ test("a member's key must be sealed for its own node and for term 1, or absent",
     'expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
   );
   expect(problem({ version: 3 })).toBe(null);
-  expect(problem({ sealed: { ...sealed, term: 2 } })).toBe('the key is sealed for another node or term');
+  expect(problem({ sealed: { ...sealed, term: 2 } })).toBe(
+    'the key is sealed for another node or term',
+  );
   expect(problem({ node: birch })).toBe('the key is sealed for another node or term');
   for (const wrong of [
     { version: 0 },
