@@ -8,8 +8,8 @@ validators:
       kind: cometbft
       chainId: cosmoshub-4
       publicKey: bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=   # printed by: cometbft show-validator
-    holder: amber            # the node that signs first; only the first apply reads this
-    nodes:
+    holder: amber            # the node that signs today; Baton reads this only until the validator is enrolled
+    nodes:                   # machines that could sign; `baton node add` writes each principal
       - name: amber
         id: i-0a1b2c3d4e5f60718
         principal: arn:aws:sts::123456789012:assumed-role/baton-node-amber/i-0a1b2c3d4e5f60718
@@ -25,16 +25,16 @@ validators:
           uuid: 38947555-7742-3448-3784-823347823834
           parameter: birch   # names the SSM parameter /STACK/power/birch, which holds the secret
         url: http://10.0.2.10:26657
-    vantages:                # at least two chain endpoints, independent of the nodes above
+    vantages:                # at least two RPC endpoints that observe the chain, independent of the nodes above
       - {name: public, url: 'https://cosmos-rpc.example.com'}
       - name: provider       # a private address needs the stack parameter VantageSubnetIds
         url: https://cosmos.provider.example.net
         # auth: {headers: {x-api-key: {env: RPC_KEY, parameter: provider}}}   # for baton watch, and /STACK/vantage/provider
     policy:
-      mode: approve          # watch | approve | auto
-      approvers: ['role/baton-approver']
-      quorum: 1
-      evidence: [relinquished, stopped, powered-off]
+      mode: approve          # approve: each failover waits for approval. auto: none does. watch: Baton only alerts
+      approvers: ['role/baton-approver']   # if you work alone, see docs/guides/people.md
+      quorum: 1              # approvals needed
+      evidence: [relinquished, stopped, powered-off]   # what proves that the old node cannot sign
       onControlPlaneLoss: hold   # keep signing while AWS is down; the same value goes into each guard's file
       powerOn: true          # start a machine again after Baton has cut its power
       # drill: {everyDays: 30, window: {from: '03:00', to: '05:00'}}   # UTC; needs the stack parameter DrillsEnabled
