@@ -83,7 +83,7 @@ const requireStatement = (
   if (configs.length === 0) return;
   const names = configs.map(({ id }) => id).join(', ');
   const field = '--attest';
-  const fix = `Say after ${field} where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).${action === 'enrolling' ? ' To store only the nodes and test their fences first, add --prepare instead.' : ''}`;
+  const fix = `Use ${field} to state where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).${action === 'enrolling' ? ' To store only the nodes and test their fences first, add --prepare instead.' : ''}`;
   if (statement.length < minStatementLength) {
     throw new BatonError(
       'InputInvalid',
@@ -94,7 +94,7 @@ const requireStatement = (
   if (isPlaceholder(statement, names.split(', '))) {
     throw new BatonError(
       'InputInvalid',
-      'the statement is only the example that Baton shows, and says nothing of this key',
+      'the statement is only the example that Baton shows, and does not describe this key',
       { field, fix },
     );
   }
@@ -161,7 +161,7 @@ const confirmSilence = async (
   const statement =
     options.attest || (await readStatement(context, configs, { yes: options.yes === true }));
   requireStatement('giving a new key to', configs, statement);
-  const isAccepted = options.yes || (await context.confirm('Enrol on your word alone?'));
+  const isAccepted = options.yes || (await context.confirm('Enrol on your statement alone?'));
   return isAccepted ? 'attested' : 'declined';
 };
 

@@ -3,13 +3,13 @@ import { isPending, type MonitoredChange } from '../plan/monitored-changes.ts';
 import type { Context } from '../shared/context.ts';
 
 const results: Readonly<Record<MonitoredChange['kind'], string>> = {
-  add: 'monitored from the next minute on',
+  add: 'monitoring starts within a minute',
   change: 'configuration changed',
   unchanged: 'unchanged',
   kept: 'unchanged',
   protect: 'now protected by its nodes',
   prepare: 'prepared. It keeps signing with its own key, and nothing can move',
-  unprepare: 'only monitored again. Guards that are still installed stay on their machines',
+  unprepare: 'back to monitoring only. Its guards stay installed on their machines',
 };
 
 /**
@@ -28,8 +28,8 @@ export const writeMonitored = async (
     } else if (!(await records.monitored.write(config, { over, atMs: clock.epochMs() }))) {
       throw new BatonError(
         'PlanChanged',
-        `${validator}: somebody wrote another configuration in the meantime`,
-        { fix: 'Read what the file would change now: baton plan validators.yaml' },
+        `${validator}: someone else changed the stored configuration in the meantime`,
+        { fix: 'Review the current plan: baton plan validators.yaml' },
       );
     }
   }

@@ -36,12 +36,12 @@ export const replaceConfig = async (
     await context.records.past.savePrevious(replaced, config);
   if (await context.records.writeConfig(config, { over: storedHash })) return;
   const done =
-    written.length === 0 ? 'nothing was written' : `written before that: ${written.join('; ')}`;
+    written.length === 0 ? 'nothing was written' : `already written: ${written.join('; ')}`;
   throw new BatonError(
     'PlanChanged',
-    `${config.id}: somebody wrote another configuration in the meantime; ${done}`,
+    `${config.id}: someone else changed the stored configuration in the meantime; ${done}`,
     {
-      fix: 'Read what the file would change now: baton plan validators.yaml',
+      fix: 'Review the current plan: baton plan validators.yaml',
     },
   );
 };
@@ -87,7 +87,7 @@ export const readStartingWatermark = async (
 const noResponse = ({ id }: ValidatorConfig, cause: unknown): BatonError =>
   new BatonError(
     'LeaseUnreachable',
-    `no answer to the enrolment of ${id}: it may or may not have happened`,
+    `DynamoDB did not confirm the enrolment of ${id}, so it may or may not have been written`,
     { cause, fix: 'Run the same command again to find out.' },
   );
 
@@ -133,7 +133,7 @@ const prepareLease = async (
       }),
     );
     if (outcome.outcome === 'refused') {
-      throw new BatonError('AlreadyEnrolled', `${config.id} is enrolled already`, {
+      throw new BatonError('AlreadyEnrolled', `${config.id} is already enrolled`, {
         fix: `baton status ${config.id}`,
       });
     }
@@ -157,7 +157,7 @@ const openArbiter = async (
       attempt,
     });
     if (outcome.outcome === 'refused') {
-      throw new BatonError('AlreadyEnrolled', `${config.id} has an arbiter already`, {
+      throw new BatonError('AlreadyEnrolled', `${config.id} already has an arbiter`, {
         fix: `baton gate show ${config.id}`,
       });
     }
@@ -196,7 +196,7 @@ export const writeEnrolment = async (
   if ((await context.records.readVault(config.id))?.dataKey !== vault?.dataKey) {
     throw new BatonError(
       'PlanChanged',
-      `somebody sealed another key of ${config.id} in the meantime`,
+      `someone else sealed another key for ${config.id} in the meantime`,
       {
         fix: 'Run the same command again.',
       },

@@ -43,7 +43,7 @@ const checkRelease = (
   const same = findTestedRelease(tested, client.release);
   if (same) {
     return ok(
-      `${runs} Baton was tested with ${same.standIn ? 'a stand-in for ' : ''}${formatClient(same)}.`,
+      `${runs} Baton was tested with ${same.standIn ? 'a fake of ' : ''}${formatClient(same)}.`,
     );
   }
   return diagnose(

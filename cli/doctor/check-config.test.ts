@@ -23,7 +23,7 @@ describe('principals', () => {
   const role = `arn:aws:iam::${account}:role`;
   const session = `arn:aws:sts::${account}:assumed-role`;
   test('pass if each node has its own, or there is only one node', () => {
-    const passed = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
+    const passed = { state: 'ok', sentence: 'Each node has its own IAM principal.', next: null };
     expect(checkPrincipals(makeConfig())).toStrictEqual(passed);
     expect(checkPrincipals(makeConfig(withOneNode))).toStrictEqual(passed);
   });
@@ -38,7 +38,7 @@ describe('principals', () => {
     expect(checkPrincipals(makeConfig(set('principal', first, second)))).toStrictEqual({
       state: 'fail',
       sentence: `amber and birch share the principal ${first}: a key that is granted to one is granted to both.`,
-      next: `Give each node a role, or a session, of its own in validators.yaml, ${apply}   (hub-1)`,
+      next: `Give each node its own role or session in validators.yaml, ${apply}   (hub-1)`,
     });
   });
   test.each([
@@ -126,32 +126,47 @@ describe('approvers', () => {
       draft['policy'] = validatorDraft;
     };
   test.each<[string[], number, string, string]>([
-    [['role/approver'], 1, 'ok', '1 approval needed, from 0 people or 1 role.'],
+    [['role/approver'], 1, 'ok', '1 approval needed, from 0 named approvers or 1 role.'],
     [
       ['arn:aws:iam::123456789012:role/approver', 'user/alex'],
       3,
       'ok',
-      '3 approvals needed, from 1 person or 1 role.',
+      '3 approvals needed, from 1 named approver or 1 role.',
     ],
-    [['user/alex'], 1, 'ok', '1 approval needed, from 1 person or 0 roles.'],
-    [['user/alex', 'approver/sam'], 2, 'ok', '2 approvals needed, from 2 people or 0 roles.'],
-    [[], 1, 'fail', '1 approval needed, from 0 people or 0 roles.'],
-    [['user/alex', 'approver/alex'], 2, 'fail', '2 approvals needed, from 1 person or 0 roles.'],
-    [['myrole/alex'], 2, 'fail', '2 approvals needed, from 1 person or 0 roles.'],
+    [['user/alex'], 1, 'ok', '1 approval needed, from 1 named approver or 0 roles.'],
+    [
+      ['user/alex', 'approver/sam'],
+      2,
+      'ok',
+      '2 approvals needed, from 2 named approvers or 0 roles.',
+    ],
+    [[], 1, 'fail', '1 approval needed, from 0 named approvers or 0 roles.'],
+    [
+      ['user/alex', 'approver/alex'],
+      2,
+      'fail',
+      '2 approvals needed, from 1 named approver or 0 roles.',
+    ],
+    [['myrole/alex'], 2, 'fail', '2 approvals needed, from 1 named approver or 0 roles.'],
     [
       ['user/robin'],
       1,
       'fail',
-      '1 approval needed, from 1 person or 0 roles. Requesters cannot approve, so too few are left if you ask.',
+      '1 approval needed, from 1 named approver or 0 roles. Requesters cannot approve, so too few approvers are left if you request a move.',
     ],
     [
       ['user/robin', 'user/alex'],
       2,
       'fail',
-      '2 approvals needed, from 2 people or 0 roles. Requesters cannot approve, so too few are left if you ask.',
+      '2 approvals needed, from 2 named approvers or 0 roles. Requesters cannot approve, so too few approvers are left if you request a move.',
     ],
-    [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 people or 0 roles.'],
-    [['user/robin', 'role/approver'], 2, 'ok', '2 approvals needed, from 1 person or 1 role.'],
+    [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 named approvers or 0 roles.'],
+    [
+      ['user/robin', 'role/approver'],
+      2,
+      'ok',
+      '2 approvals needed, from 1 named approver or 1 role.',
+    ],
   ])('%j for a quorum of %i: %s', (approvers, quorum, state, sentence) => {
     const diagnosis = checkApprovers(makeConfig(policy({ approvers, quorum })), { value: robin });
     expect(diagnosis).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });

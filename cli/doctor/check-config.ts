@@ -49,11 +49,11 @@ export const checkPrincipals = ({ id, nodes }: ValidatorConfig): Diagnosis => {
       .slice(index + 1)
       .flatMap((b) => (sharesGrants(a.principal, b.principal) ? [[a, b] as const] : [])),
   )[0];
-  if (!pair) return ok('Each node has a principal of its own.');
+  if (!pair) return ok('Each node has its own IAM principal.');
   const [a, b] = pair;
   return fail(
     `${a.name} and ${b.name} share the principal ${a.principal}: a key that is granted to one is granted to both.`,
-    `Give each node a role, or a session, of its own in validators.yaml, then: baton apply validators.yaml   (${id})`,
+    `Give each node its own role or session in validators.yaml, then: baton apply validators.yaml   (${id})`,
   );
 };
 
@@ -112,7 +112,7 @@ export const checkApprovers = (
     approvers.filter((approver) => !isGroup(approver)).map(getPrincipalName),
   );
   const groups = approvers.filter(isGroup).length;
-  const summary = `${pluralize(quorum, 'approval')} needed, from ${pluralize(individuals.size, 'person', 'people')} or ${pluralize(groups, 'role')}`;
+  const summary = `${pluralize(quorum, 'approval')} needed, from ${pluralize(individuals.size, 'named approver')} or ${pluralize(groups, 'role')}`;
   const state = mode === 'auto' ? 'warn' : 'fail';
   if (groups === 0 && individuals.size < quorum) return diagnose(state, `${summary}.`, next);
   return checkObserved(caller, 'Test your credentials: aws sts get-caller-identity', (arn) => {
@@ -121,7 +121,7 @@ export const checkApprovers = (
     if (groups === 0 && individuals.size < quorum) {
       return diagnose(
         state,
-        `${summary}. Requesters cannot approve, so too few are left if you ask.`,
+        `${summary}. Requesters cannot approve, so too few approvers are left if you request a move.`,
         next,
       );
     }

@@ -13,8 +13,8 @@ const diagnoseDryRun = (dryRun: Observed<string | undefined>): Diagnosis => {
   if (!('value' in dryRun) || dryRun.value === undefined) {
     return diagnose(
       'unchecked',
-      'Not checked: CloudFormation did not report the parameter DryRun. While it is true, nothing moves.',
-      'Look the parameter up in the CloudFormation console.',
+      'CloudFormation did not report the parameter DryRun. While it is true, nothing moves.',
+      'Check the parameter in the CloudFormation console.',
     );
   }
   return dryRun.value === 'true'

@@ -25,7 +25,7 @@ const describeSearch = ({ searched, isComplete }: KeyFiles, name: string): Diagn
   const where = `No other copy of the key is in ${searched.join(', ')}`;
   return isComplete
     ? ok(`${where}. Archives and other folders were not searched.`)
-    : diagnose('unchecked', `${where}, as far as the search got before its limit.`, next);
+    : diagnose('unchecked', `${where}, but the search reached its limit before it finished.`, next);
 };
 
 /** @returns findings by check: `key-copies` for files that no command of Baton removes. */

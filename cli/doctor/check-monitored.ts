@@ -26,7 +26,7 @@ const diagnoseMonitored = (snapshot: MonitoredSnapshot, stackWarning: string | n
   }
   if (health === 'unobservable') return fail(duty?.details ?? healthWhy, 'Check the vantage URLs.');
   const reason = snapshot.prepared ? 'It is not enrolled' : 'It has no nodes';
-  const seen = `The watch monitors it. ${reason}, so Baton cannot fail over. ${healthWhy}`;
+  const seen = `Baton monitors it. ${reason}, so Baton cannot fail over. ${healthWhy}`;
   return health === 'healthy' || health === 'suspect' ? ok(seen) : diagnose('warn', seen, status);
 };
 

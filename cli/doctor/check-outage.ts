@@ -15,11 +15,12 @@ const checkPolicy = ({ id, custody, policy, timing }: ValidatorConfig): Diagnosi
   }
   const seconds = (timing.leaseMs - timing.stopMs) / 1_000;
   const cost = `With onControlPlaneLoss stop, an outage of DynamoDB stops the validator within ${seconds} s, for as long as it lasts.`;
-  if (acceptsEvidence(policy, 'lapsed')) return ok(`${cost} The evidence lapsed relies on that.`);
+  if (acceptsEvidence(policy, 'lapsed'))
+    return ok(`${cost} The evidence lapsed requires that stop.`);
   return diagnose(
     'warn',
-    `${cost} None of the accepted proofs needs that.`,
-    `Set it to hold in validators.yaml and in the standbys' guard files, restart those guards, run baton switchover ${id}, then change the former holder (${guide}).`,
+    `${cost} None of the accepted kinds of evidence requires that stop.`,
+    `Set onControlPlaneLoss to hold in validators.yaml and in the standbys' guard files, restart those guards, run baton switchover ${id}, then change the former holder's file (${guide}).`,
   );
 };
 
@@ -35,7 +36,7 @@ const checkRegion = (
   return diagnose(
     'warn',
     `Nodes in the stack's own Region: ${exposed.map(({ name }) => name).join(', ')}. If that Region fails while one of them holds the key, Baton cannot fail over.`,
-    'Run the nodes in other Regions than the stack (docs/advanced/accounts.md).',
+    'Run the nodes outside the stack’s Region (docs/advanced/accounts.md).',
   );
 };
 

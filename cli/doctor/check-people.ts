@@ -22,7 +22,7 @@ const toFinding = (check: string, diagnosis: Diagnosis): Finding => ({
 });
 
 const describeSetting = (singleOperator: boolean): string =>
-  singleOperator ? singleOperatorNotice : 'A request needs a second person’s approval.';
+  singleOperator ? singleOperatorNotice : 'Your requests need another operator’s approval.';
 
 /**
  * Empty if the caller is unknown, which the check `caller` reports.
@@ -39,7 +39,7 @@ export const checkPeople = async (
   const singleOperator = observedValue(await observe(readSingleOperator(context)));
   const identity =
     role === undefined
-      ? `You are ${caller}, which is none of the roles of stack ${stack}.`
+      ? `You are ${caller}, which is not one of the roles of stack ${stack}.`
       : `You are ${getPrincipalName(caller)}, in the role ${role} of stack ${stack}.`;
   const line =
     singleOperator === undefined ? identity : `${identity} ${describeSetting(singleOperator)}`;
@@ -50,7 +50,7 @@ export const checkPeople = async (
   );
   if (role === undefined && findings.length === 0) {
     const sentence =
-      'No profile on this machine names a role of the stack. Watching needs none, but sealing a key does.';
+      'No profile on this machine names a role of the stack. Monitoring needs no such role, but sealing a key does.';
     findings.push(
       toFinding(
         'profile',

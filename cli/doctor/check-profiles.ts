@@ -40,7 +40,8 @@ const checkProfile = async (
   if (name === access.inUse()) return ok(`Profile ${name} has the role ${role}, and is in use.`);
   const serial = findProfileMistake(profiles, name) ? undefined : findMfaSerial(profiles, name);
   const code =
-    serial && (await ask(`To test profile ${name} (Enter skips), new code of ${serial}:`));
+    serial &&
+    (await ask(`To test profile ${name}, enter a new MFA code from ${serial} (Enter skips):`));
   if (serial && !code) {
     return diagnose(
       'unchecked',

@@ -14,7 +14,7 @@ export const checkSharedMachines = (configs: readonly ValidatorConfig[]): Findin
     const hasApprovers = policy.approvers.length > 0;
     const consequence = hasApprovers
       ? 'While one of them signs there, Baton cuts the power only with an approval.'
-      : 'While one of them signs there, Baton cannot cut the power, because nobody can approve that.';
+      : 'While one of them signs there, Baton cannot cut the power, because the policy names no approver.';
     return {
       check: 'shared-machine',
       validator,

@@ -48,10 +48,10 @@ describe('the stack', () => {
       'custody-key: The custody key is enabled. Only a key release can test its grants.',
       'secrets: No Slack, relay or power secret is exposed.',
       'alarms: 2 alarms are enabled; 1 of them send notifications.',
-      'subscriptions: 2 are subscribed.',
+      'subscriptions: The alert topic has 2 confirmed subscriptions.',
       'schedules: 1 schedules are enabled.',
       'clock: This machine’s clock agrees with AWS’s.',
-      'concurrency: Lambda runs 1000 functions at once here.',
+      'concurrency: Lambda’s concurrency limit in this Region is 1000.',
     ]);
     expect(
       checkDeployment(facts(), nowMs).every(({ state, next }) => state === 'ok' && next === null),
@@ -93,7 +93,7 @@ describe('the stack', () => {
     [
       'alarms',
       { alarms: { value: [alarm('One'), alarm('Two', { actionsEnabled: false })] } },
-      'fail: Switched off: baton-Two.',
+      'fail: Disabled: baton-Two.',
     ],
     ['alarms', { alarms: { value: [alarm('One')] } }, 'warn: Missing: Two.'],
     [
@@ -128,23 +128,23 @@ describe('the stack', () => {
     [
       'subscriptions',
       { subscriptions: { value: { confirmed: 0, pending: 1 } } },
-      'fail: Nobody is subscribed; 1 have not confirmed.',
+      'fail: The alert topic has no confirmed subscription (1 pending).',
     ],
     [
       'subscriptions',
       { subscriptions: { value: { confirmed: 1, pending: 1 } } },
-      'warn: 1 are subscribed, 1 have not confirmed.',
+      'warn: The alert topic has 1 confirmed subscription, and 1 pending.',
     ],
     [
       'subscriptions',
       { subscriptions: { value: null } },
-      'unchecked: Not checked: BATON_TOPIC is not set.',
+      'unchecked: BATON_TOPIC is not set, so the alert topic is unknown.',
     ],
     ['schedules', { schedules: { value: [] } }, 'fail: There is no schedule, so Watch never runs.'],
     [
       'schedules',
       { schedules: { value: [{ name: 'baton-W', state: 'DISABLED' }] } },
-      'fail: Switched off: baton-W.',
+      'fail: Disabled: baton-W.',
     ],
     ['clock', { clockAheadMs: { value: 10_000 } }, 'ok: This machine’s clock agrees with AWS’s.'],
     [
@@ -191,9 +191,9 @@ describe('the machines', () => {
         ({ check, node, sentence }) => `${check} ${node ?? '-'}: ${sentence}`,
       ),
     ).toEqual([
-      'chain -: The vantages show height 100 from here too.',
-      'agent amber: SSM reaches it.',
-      'agent birch: SSM reaches it.',
+      'chain -: The vantages respond to this machine too, at height 100.',
+      'agent amber: Its SSM agent is online.',
+      'agent birch: Its SSM agent is online.',
       'machine amber: Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.',
       'machine birch: Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.',
     ]);
@@ -202,33 +202,37 @@ describe('the machines', () => {
     [
       'chain',
       { watched: { value: 'unobservable' } },
-      'fail: The watch cannot see the chain from enough vantages.',
+      'fail: Watch cannot read the chain from enough vantages.',
     ],
-    ['chain', { watched: { value: 'suspect' } }, 'ok: The vantages show height 100 from here too.'],
+    [
+      'chain',
+      { watched: { value: 'suspect' } },
+      'ok: The vantages respond to this machine too, at height 100.',
+    ],
     ['chain', { watched: { unknown: 'x' } }, 'unknown: x'],
     ['chain', { head: { unknown: 'x' } }, 'unknown: x'],
     [
       'chain',
       { head: { value: null } },
-      'unchecked: Not checked: too few vantages answer from here, which may be intended. The watch can see the chain.',
+      'unchecked: Too few vantages respond to this machine, which may be intended. Watch can read the chain.',
     ],
     ['agent', { agents: { value: { [birch]: 'Online' } } }, 'fail: It is not registered with SSM.'],
     [
       'agent',
       { agents: { value: { [amber]: 'ConnectionLost' } } },
-      'fail: SSM does not reach it: ConnectionLost.',
+      'fail: Its SSM agent is not online: ConnectionLost.',
     ],
     ['agent', { agents: { unknown: 'x' } }, 'unknown: x'],
     ['machine', { machines: { value: {} } }, 'fail: EC2 cannot find it.'],
     [
       'machine',
       { machines: { value: { [amber]: machine({ tag: null }) } } },
-      'fail: It lacks the tag baton=baton: no fence reaches it.',
+      'fail: It lacks the tag baton=baton, so Baton cannot fence it.',
     ],
     [
       'machine',
       { machines: { value: { [amber]: machine({ tag: 'other' }) } } },
-      'fail: It lacks the tag baton=baton: no fence reaches it.',
+      'fail: It lacks the tag baton=baton, so Baton cannot fence it.',
     ],
     [
       'machine',
@@ -272,14 +276,14 @@ describe('the machines', () => {
     });
     expect(about('machine', {}, config)).toEqual(['ok: Running, and tagged.']);
     expect(about('agent', {}, config)).toEqual([
-      'ok: SSM reaches it.',
+      'ok: Its SSM agent is online.',
       'fail: It is not registered with SSM.',
     ]);
   });
   test('Slack is reported as not checked if an approver uses it', () => {
     const config = makeConfig({ policy: { approvers: ['slack/T01/U01/robin', 'role/a'] } });
     expect(about('slack', {}, config)).toEqual([
-      'unchecked: Not checked: only the functions may read the Slack token.',
+      'unchecked: Only the stack’s functions may read the Slack token. If you use Slack, test it with a drill.',
     ]);
     expect(about('slack', {})).toEqual([]);
   });
@@ -287,7 +291,7 @@ describe('the machines', () => {
 
 test('the low concurrency limit of a new account, and a half-done upgrade, are warnings', () => {
   expect(checkStack('concurrency', { concurrency: { value: 10 } })).toMatch(
-    /^warn: Lambda runs only 10 /,
+    /^warn: Lambda’s concurrency limit in this Region is only 10 /,
   );
   expect(
     checkStack('schedules', {

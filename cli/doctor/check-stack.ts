@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
+import { pluralize } from '../../core/format.ts';
 import { formatSiteHint } from '../../core/config/site.ts';
 import { parseSlackUser } from '../../core/config/slack-names.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
@@ -28,7 +29,7 @@ export const silentAlarmMs = 3_600_000;
 export const skewMs = { warn: 10_000, fail: 240_000 } as const;
 
 const permissionHint =
-  'Use a role that has one of the stack’s policies for people (docs/reference/permissions.md).';
+  'Use a role that has one of the stack’s policies for operators (docs/reference/permissions.md).';
 const deploy = 'sam deploy';
 const joinNames = (items: readonly { readonly name: string }[]): string =>
   items.map(({ name }) => name).join(', ');
@@ -80,15 +81,15 @@ const checkConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => 
   if (limit === undefined) {
     return diagnose(
       'unchecked',
-      'Not checked: Lambda did not report its concurrency limit.',
+      'Lambda did not report its concurrency limit.',
       'aws lambda get-account-settings',
     );
   }
   const needed = getNeededConcurrency(observedValue(schedules)?.length ?? 0);
-  if (limit >= needed) return ok(`Lambda runs ${limit} functions at once here.`);
+  if (limit >= needed) return ok(`Lambda’s concurrency limit in this Region is ${limit}.`);
   return diagnose(
     'warn',
-    `Lambda runs only ${limit} functions at once here, and this stack needs ${needed}. A failover may be throttled.`,
+    `Lambda’s concurrency limit in this Region is only ${limit}, and this stack needs ${needed}. A failover may be throttled.`,
     requestConcurrency,
   );
 };
@@ -132,7 +133,7 @@ const checkAlarmsEnabled = ({ alarms, runbooks, stack }: StackFacts, nowMs: Epoc
     if (notifying.length === 0) return fail('No alarm sends notifications.', deploy);
     if (off.length > 0) {
       return fail(
-        `Switched off: ${joinNames(off)}.`,
+        `Disabled: ${joinNames(off)}.`,
         `aws cloudwatch enable-alarm-actions --alarm-names ${off.map(({ name }: AlarmFacts) => name).join(' ')}`,
       );
     }
@@ -175,16 +176,19 @@ const checkSubscriptions = ({ subscriptions }: StackFacts): Diagnosis =>
     if (found === null) {
       return diagnose(
         'unchecked',
-        'Not checked: BATON_TOPIC is not set.',
+        'BATON_TOPIC is not set, so the alert topic is unknown.',
         'export BATON_TOPIC=… (TopicArn in the outputs of the stack)',
       );
     }
     if (found.confirmed === 0) {
-      return fail(`Nobody is subscribed; ${found.pending} have not confirmed.`, next);
+      return fail(
+        `The alert topic has no confirmed subscription (${found.pending} pending).`,
+        next,
+      );
     }
-    const sentence = `${found.confirmed} are subscribed`;
+    const sentence = `The alert topic has ${pluralize(found.confirmed, 'confirmed subscription')}`;
     return found.pending > 0
-      ? diagnose('warn', `${sentence}, ${found.pending} have not confirmed.`, next)
+      ? diagnose('warn', `${sentence}, and ${found.pending} pending.`, next)
       : ok(`${sentence}.`);
   });
 
@@ -192,7 +196,7 @@ const checkSchedules = ({ schedules }: StackFacts): Diagnosis =>
   checkObserved(schedules, permissionHint, (found) => {
     const off = found.filter(({ state }) => state !== 'ENABLED');
     if (found.length === 0) return fail('There is no schedule, so Watch never runs.', deploy);
-    if (off.length > 0) return fail(`Switched off: ${joinNames(off)}.`, deploy);
+    if (off.length > 0) return fail(`Disabled: ${joinNames(off)}.`, deploy);
     return found.some(({ name }) => name.includes('-CanarySchedule-'))
       ? diagnose(
           'warn',
@@ -235,7 +239,7 @@ const checkChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig):
   checkObserved(watched, `baton status ${id}`, (state) => {
     if (state === 'unobservable') {
       return fail(
-        'The watch cannot see the chain from enough vantages.',
+        'Watch cannot read the chain from enough vantages.',
         'See docs/runbooks/ChainUnobservable.md, and check the vantage URLs.',
       );
     }
@@ -250,17 +254,17 @@ const checkChain = ({ watched, head }: ValidatorFacts, { id }: ValidatorConfig):
       height === null
         ? diagnose(
             'unchecked',
-            'Not checked: too few vantages answer from here, which may be intended. The watch can see the chain.',
+            'Too few vantages respond to this machine, which may be intended. Watch can read the chain.',
             'Run doctor from a machine that can reach them.',
           )
-        : ok(`The vantages show height ${height} from here too.`),
+        : ok(`The vantages respond to this machine too, at height ${height}.`),
     );
   });
 
 const checkSlack = (): Diagnosis =>
   diagnose(
     'unchecked',
-    'Not checked: only the functions may read the Slack token.',
+    'Only the stack’s functions may read the Slack token. If you use Slack, test it with a drill.',
     'baton switchover VALIDATOR --reason drill   (the request should appear in Slack; docs/guides/slack.md)',
   );
 
@@ -271,11 +275,13 @@ const checkAgent = (
 ): Diagnosis =>
   checkObserved(agents, permissionHint, (found) => {
     const ping = found[id];
-    if (ping === 'Online') return ok('SSM reaches it.');
+    if (ping === 'Online') return ok('Its SSM agent is online.');
     const state = policy.evidence.includes('stopped') ? 'fail' : 'warn';
     return diagnose(
       state,
-      ping === undefined ? 'It is not registered with SSM.' : `SSM does not reach it: ${ping}.`,
+      ping === undefined
+        ? 'It is not registered with SSM.'
+        : `Its SSM agent is not online: ${ping}.`,
       `On ${name}: sudo systemctl restart amazon-ssm-agent`,
     );
   });
@@ -295,7 +301,7 @@ const checkMachine = (
     }
     if (machine.tag !== stack) {
       return fail(
-        `It lacks the tag baton=${stack}: no fence reaches it.`,
+        `It lacks the tag baton=${stack}, so Baton cannot fence it.`,
         `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=${stack}${where}`,
       );
     }

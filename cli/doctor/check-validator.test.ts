@@ -123,7 +123,7 @@ describe('the stack', () => {
       fleetOk('table', 'One Region.'),
       fleetOk('caller', `You are ${robin}.`),
       fleetOk('fleet', 'Validators configured: 1.'),
-      fleetOk('breaker', 'The breaker is closed.'),
+      fleetOk('breaker', 'The breaker is closed, so failovers can start.'),
       fleetOk('alert-test', 'An alert test was acknowledged 3 days ago.'),
     ]);
   });
@@ -174,7 +174,7 @@ describe('the stack', () => {
     const next = 'baton alert-test';
     expect(findDiagnosis(stack({ acknowledgedMs: { value: null } }), 'alert-test')).toEqual([
       'warn',
-      'Nobody has ever acknowledged an alert test.',
+      'No alert test has been acknowledged yet.',
       next,
     ]);
     expect(findDiagnosis(stack({ acknowledgedMs: { value: ago(days) } }), 'alert-test')).toEqual([
@@ -202,12 +202,12 @@ describe('a validator', () => {
       finding('configuration', null, 'Mode approve; evidence relinquished, stopped, powered-off.'),
       finding('lease', null, 'Who may sign now: amber, in term 1.'),
       finding('pause', null, 'Not paused.'),
-      finding('principals', null, 'Each node has a principal of its own.'),
+      finding('principals', null, 'Each node has its own IAM principal.'),
       finding('vantages', null, 'Independent vantages: 2.'),
-      finding('approvers', null, '1 approval needed, from 0 people or 1 role.'),
+      finding('approvers', null, '1 approval needed, from 0 named approvers or 1 role.'),
       finding('timing', null, expect.stringContaining('= 10000 ms < lease 15000 ms') as string),
       finding('key', null, 'The key is sealed.'),
-      finding('drill', null, 'It was moved 10 days ago.'),
+      finding('drill', null, 'It was last moved 10 days ago.'),
       {
         ...finding('fences', null, 'At least one of its 4 fences has never passed a test.'),
         state: 'warn',
@@ -284,8 +284,8 @@ describe('the lease', () => {
       { lease: { value: makeLease({ holder: 'i-0ceda00000000003' as typeof amber }) } },
       [
         'fail',
-        'The recorded active i-0ceda00000000003 is not among the nodes.',
-        'Put it back into validators.yaml, then: baton apply validators.yaml',
+        'The holder i-0ceda00000000003 is not among the nodes.',
+        'Add that node to validators.yaml again, then: baton apply validators.yaml',
       ],
     ],
     [
@@ -298,7 +298,7 @@ describe('the lease', () => {
       { lease: moving, claimRunning: { value: false } },
       [
         'fail',
-        'Term 2 is FENCED and one has ended. The watch tries to finish the term, unless something holds it back.',
+        'Term 2 is FENCED and one has ended. Watch starts an execution that finishes the move, unless the validator is paused or the breaker is open.',
         'baton status hub-1',
       ],
     ],
@@ -322,14 +322,14 @@ describe('the key', () => {
     const next = 'baton doctor hub-1 --vault   (as custodian)';
     expect(diagnosisFor({ vault: null }, 'key')).toEqual([
       'unchecked',
-      'Not checked: only a custodian may see whether the key is sealed.',
+      'Only a custodian may check whether the key is sealed.',
       next,
     ]);
   });
   test('fails if it is missing', () => {
     expect(diagnosisFor({ vault: { value: false } }, 'key')).toEqual([
       'fail',
-      'No key is sealed: none can be released.',
+      'No key is sealed, so Baton has no key to release.',
       'baton seal hub-1 --key-file FILE',
     ]);
   });
@@ -339,14 +339,14 @@ describe('the last drill', () => {
   const next = 'baton switchover hub-1 --reason drill';
   const days = overdueDays.drill;
   test.each<[number[], unknown[]]>([
-    [[], ['warn', 'It has never been moved.', next]],
+    [[], ['warn', 'It has never been moved, so no drill shows that a failover works.', next]],
     [
       [ago(days + 5), ago(days)],
-      ['warn', `It was moved ${days} days ago.`, next],
+      ['warn', `It was last moved ${days} days ago.`, next],
     ],
     [
       [ago(days + 5), ago(days) + 1],
-      ['ok', `It was moved ${days - 1} days ago.`, null],
+      ['ok', `It was last moved ${days - 1} days ago.`, null],
     ],
   ])('%j', (failovers, expected) => {
     expect(
@@ -357,7 +357,7 @@ describe('the last drill', () => {
     const item = makeConfig(withOneNode);
     expect(diagnosisFor({ config: { value: item } }, 'drill')).toEqual([
       'warn',
-      'It has one node only: there is nowhere to move to.',
+      'It has only one node, so there is no standby to move to.',
       'Add a node to validators.yaml, then: baton apply validators.yaml',
     ]);
   });
@@ -374,7 +374,7 @@ describe('a guard', () => {
       ]);
       expect(diagnosisFor({ reports: silent }, 'ready', name)).toEqual([
         'unknown',
-        'Unknown: there is no recent report.',
+        'Its guard has sent no recent report.',
         restart,
       ]);
     }
@@ -385,7 +385,7 @@ describe('a guard', () => {
     );
     expect(diagnosisFor({ reports: silent }, 'armed', 'amber')).toEqual([
       'unknown',
-      'Unknown: its guard is silent.',
+      'Its guard is not reporting.',
       restart,
     ]);
     expect(diagnosisFor({ reports: silent }, 'builds')).toEqual([
@@ -455,7 +455,7 @@ describe('a guard', () => {
       { reports: reportPair({ amber: { armed: false } }) },
       [
         'fail',
-        'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
+        'Its guard is not armed (committed to stop when the lease expires) for term 1, so a lapsed lease will not count as proof.',
         "Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover hub-1",
       ],
     ],
@@ -464,7 +464,7 @@ describe('a guard', () => {
       { reports: reportPair({ amber: { armedTerm: t(2) } }) },
       [
         'fail',
-        'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
+        'Its guard is not armed (committed to stop when the lease expires) for term 1, so a lapsed lease will not count as proof.',
         "Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover hub-1",
       ],
     ],
@@ -488,7 +488,7 @@ describe('a guard', () => {
         config: { value: makeConfig({ policy: { onControlPlaneLoss: 'hold' } }) },
         reports: reportPair({ amber: { armed: false } }),
       },
-      ['ok', 'By policy it keeps signing when it cannot read the lease.', null],
+      ['ok', 'With the policy hold, it keeps signing when it cannot read the lease.', null],
     ],
   ])('%s', (_, options, expected) => {
     expect(diagnosisFor(options, 'armed', 'amber')).toEqual(expected);

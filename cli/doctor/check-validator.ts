@@ -8,6 +8,7 @@ import {
   type FenceTestRecord,
 } from '../../core/fleet/fence-test.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
+import { pluralize } from '../../core/format.ts';
 import { areBuildsCompatible, formatBuild } from '../../core/guard/builds.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { endClaim, type Lease } from '../../core/safety/lease.ts';
@@ -109,21 +110,19 @@ export const checkFleet = (reading: FleetReading, nowMs: EpochMs): Finding[] => 
     [
       'breaker',
       checkObserved(reading.frozen, 'baton breaker', (frozen) =>
-        frozen === null ? ok('The breaker is closed.') : fail(frozen.sentence, 'baton breaker'),
+        frozen === null
+          ? ok('The breaker is closed, so failovers can start.')
+          : fail(frozen.sentence, 'baton breaker'),
       ),
     ],
     [
       'alert-test',
       checkObserved(reading.acknowledgedMs, 'baton alert-test', (atMs) => {
         if (atMs === null) {
-          return diagnose(
-            'warn',
-            'Nobody has ever acknowledged an alert test.',
-            'baton alert-test',
-          );
+          return diagnose('warn', 'No alert test has been acknowledged yet.', 'baton alert-test');
         }
         const days = daysSince(atMs, nowMs);
-        const sentence = `An alert test was acknowledged ${days} days ago.`;
+        const sentence = `An alert test was acknowledged ${pluralize(days, 'day')} ago.`;
         return days >= overdueDays.alertTest
           ? diagnose('warn', sentence, 'baton alert-test')
           : ok(sentence);
@@ -149,8 +148,8 @@ const checkLease = (
     const holder = config.nodes.find(({ id }) => id === found.holder);
     if (!holder) {
       return fail(
-        `The recorded active ${found.holder} is not among the nodes.`,
-        'Put it back into validators.yaml, then: baton apply validators.yaml',
+        `The holder ${found.holder} is not among the nodes.`,
+        'Add that node to validators.yaml again, then: baton apply validators.yaml',
       );
     }
     if (found.phase === 'HELD') return ok(signer);
@@ -169,7 +168,7 @@ const checkLease = (
             `baton explain ${found.claim}`,
           )
         : fail(
-            `${termPhase} and ${found.claim} has ended. The watch tries to finish the term, unless something holds it back.`,
+            `${termPhase} and ${found.claim} has ended. Watch starts an execution that finishes the move, unless the validator is paused or the breaker is open.`,
             `baton status ${validator}`,
           ),
     );
@@ -180,21 +179,27 @@ const checkDrill = (
   { nodes, custody }: ValidatorConfig,
   nowMs: EpochMs,
 ): Diagnosis => {
-  if (custody === 'gate') return ok('Custody gate: there is nothing to move.');
+  if (custody === 'gate')
+    return ok('An active-active validator needs no drill: its key never moves.');
   const next = `baton switchover ${validator} --reason drill`;
   if (nodes.length < 2) {
     return diagnose(
       'warn',
-      'It has one node only: there is nowhere to move to.',
+      'It has only one node, so there is no standby to move to.',
       'Add a node to validators.yaml, then: baton apply validators.yaml',
     );
   }
   return checkObserved(history, next, (failovers) => {
-    if (failovers.length === 0) return diagnose('warn', 'It has never been moved.', next);
+    if (failovers.length === 0)
+      return diagnose(
+        'warn',
+        'It has never been moved, so no drill shows that a failover works.',
+        next,
+      );
     const days = daysSince(Math.max(...failovers.map(({ atMs }) => atMs)), nowMs);
     return days >= overdueDays.drill
-      ? diagnose('warn', `It was moved ${days} days ago.`, next)
-      : ok(`It was moved ${days} days ago.`);
+      ? diagnose('warn', `It was last moved ${pluralize(days, 'day')} ago.`, next)
+      : ok(`It was last moved ${pluralize(days, 'day')} ago.`);
   });
 };
 
@@ -204,7 +209,7 @@ const checkFences = (
   nowMs: EpochMs,
 ): Diagnosis => {
   if (config.custody === 'gate') {
-    return ok('Custody gate: nobody is fenced; closing the arbiter ends all signing.');
+    return ok('An active-active validator needs no fence: closing the arbiter ends all signing.');
   }
   const next = `baton fence-test ${validator}`;
   return checkObserved(fenceTest, next, (record) => {
@@ -235,16 +240,15 @@ const checkSealedKey = (
   }
   const next = `baton doctor ${validator} --vault   (as custodian)`;
   if (vault === null) {
-    return diagnose(
-      'unchecked',
-      'Not checked: only a custodian may see whether the key is sealed.',
-      next,
-    );
+    return diagnose('unchecked', 'Only a custodian may check whether the key is sealed.', next);
   }
   return checkObserved(vault, next, (sealed) =>
     sealed
       ? ok('The key is sealed.')
-      : fail('No key is sealed: none can be released.', `baton seal ${validator} --key-file FILE`),
+      : fail(
+          'No key is sealed, so Baton has no key to release.',
+          `baton seal ${validator} --key-file FILE`,
+        ),
   );
 };
 
@@ -265,18 +269,18 @@ const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports):
           'The policy is hold, but its guard still stops when it cannot read the lease.',
           `The change needs a new term. Set onControlPlaneLoss to hold in the standbys' files and restart those guards, then: baton switchover ${config.id}`,
         )
-      : ok('By policy it keeps signing when it cannot read the lease.');
+      : ok('With the policy hold, it keeps signing when it cannot read the lease.');
   }
   if (lease.phase !== 'HELD') {
     return diagnose('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
   }
-  if (!report) return diagnose('unknown', 'Unknown: its guard is silent.', restartHint(config.id));
+  if (!report) return diagnose('unknown', 'Its guard is not reporting.', restartHint(config.id));
   return report.armed && report.armedTerm === lease.releasedTerm
     ? ok(
         `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
       )
     : fail(
-        `Its guard is not armed for term ${lease.releasedTerm}: a lapsed lease will not count as proof.`,
+        `Its guard is not armed (committed to stop when the lease expires) for term ${lease.releasedTerm}, so a lapsed lease will not count as proof.`,
         `Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover ${config.id}`,
       );
 };
@@ -291,7 +295,7 @@ const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis =>
   if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
   const mixed = `The guards run builds ${builds.join(', ')}`;
   return areBuildsCompatible(builds)
-    ? ok(`${mixed}, which work together.`)
+    ? ok(`${mixed}, which are compatible.`)
     : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
 };
 
@@ -313,7 +317,7 @@ const checkNode = (
       : 'Its guard has never reported.';
     return [
       ['guard', name, fail(reason, next)],
-      ['ready', name, diagnose('unknown', 'Unknown: there is no recent report.', next)],
+      ['ready', name, diagnose('unknown', 'Its guard has sent no recent report.', next)],
     ];
   }
   const status = `baton status ${config.id}`;

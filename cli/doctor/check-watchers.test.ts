@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { pluralize } from '../../core/format.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { minutesPerMonth } from '../cost/overhead.ts';
 import { readPrices } from '../cost/prices.ts';
@@ -30,9 +31,9 @@ const diagnoseFleet = (validators: number, perChain: number, watchers: number): 
   return `${state}: ${sentence}${next === null ? '' : ` ${next.split('   ')[0]}`}`;
 };
 const fleet = (validators: number, sets: number, watchers: number): string =>
-  `${validators} validators with ${sets} different sets of chain and vantages; ${watchers} watchers share them`;
+  `${pluralize(validators, 'validator')} with ${pluralize(sets, 'distinct set')} of chain and vantages, on ${pluralize(watchers, 'watcher')}`;
 const more =
-  'too few to probe every five seconds with 256 MB. sam deploy --save-params --parameter-overrides';
+  'too few watchers to probe every five seconds with 256 MB. sam deploy --save-params --parameter-overrides';
 
 describe('how many watchers a fleet needs', () => {
   test.each([
@@ -55,7 +56,7 @@ describe('how many watchers a fleet needs', () => {
   });
   test('far too many watchers are reported with their cost, but a few too many are not', () => {
     expect(diagnoseFleet(500, 100, 2)).toBe(
-      `warn: ${fleet(500, 5, 2)}: 1 would do, and each costs $8.76 a month or more. sam deploy --save-params --parameter-overrides WatchShards=1`,
+      `warn: ${fleet(500, 5, 2)}: 1 would be enough, and each costs $8.76 a month or more. sam deploy --save-params --parameter-overrides WatchShards=1`,
     );
     expect(diagnoseFleet(900, 100, 2)).toMatch(/^ok: /);
     expect(diagnoseFleet(1_000, 100, 10)).toMatch(/^warn: .* 1 would do/);

@@ -1,4 +1,5 @@
 import type { MonitoredConfig } from '../../core/config/config.ts';
+import { pluralize } from '../../core/format.ts';
 import { getShardKey, computeLoad } from '../../core/watch/shard.ts';
 import { diagnose, ok, checkObserved, type Finding, type Diagnosis } from './finding.ts';
 import type { StackFacts } from './stack-reader.ts';
@@ -30,13 +31,13 @@ export const diagnoseWatchers = (
       /^WatchSchedule\d*-/.test(name.slice(stack.length + 1)),
     ).length;
     const distinctProbes = new Set(probes.map(({ shardKey }) => shardKey)).size;
-    const fleet = `${configs.length} validators with ${distinctProbes} different sets of chain and vantages; ${watchers} watchers share them`;
+    const fleet = `${pluralize(configs.length, 'validator')} with ${pluralize(distinctProbes, 'distinct set')} of chain and vantages, on ${pluralize(watchers, 'watcher')}`;
     const next = (count: number): string =>
       `sam deploy --save-params --parameter-overrides WatchShards=${count}   (or more WatchMemoryMb: docs/advanced/large-fleets.md)`;
     if (watchers < needed) {
       return diagnose(
         'warn',
-        `${fleet}: too few to probe every five seconds with 256 MB.`,
+        `${fleet}: too few watchers to probe every five seconds with 256 MB.`,
         next(needed),
       );
     }
@@ -50,7 +51,7 @@ export const diagnoseWatchers = (
     if (watchers > needed && load * idleDivisor <= watchers * watcherCapacity) {
       return diagnose(
         'warn',
-        `${fleet}: ${needed} would do, and each costs $${watcherUsd} a month or more.`,
+        `${fleet}: ${needed} would be enough, and each costs $${watcherUsd} a month or more.`,
         next(needed),
       );
     }

@@ -162,7 +162,7 @@ export const doctor = async (
     lines: [
       ...(options.all ? [] : people.lines),
       ...shown.flatMap(formatFinding),
-      options.all ? summary : `${summary} Add --all to list what is ok.`,
+      options.all ? summary : `${summary} Add --all to list the checks that passed.`,
       ...(examination.isFleetKnown ? ['', ...formatStages(stages)] : []),
     ],
     json: { counts, findings, stages },

@@ -1,3 +1,4 @@
+import { pluralize } from '../../core/format.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 
@@ -79,4 +80,4 @@ export const exitCodeByState = {
 } as const;
 
 export const formatCounts = (counts: Readonly<Record<HealthState, number>>): string =>
-  `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;
+  `${counts.ok} ok, ${pluralize(counts.warn, 'warning')}, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;

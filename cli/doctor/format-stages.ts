@@ -24,7 +24,7 @@ const formatGroup = (group: readonly Stage[]): string[] => {
 /** Validators at the same step share two lines, so the length does not grow with the fleet. */
 export const formatStages = (stages: readonly Stage[]): string[] => {
   if (stages.length === 0) {
-    return ['No validator yet, in the stack or in validators.yaml.', '  next: baton init'];
+    return ['There is no validator yet, in the stack or in validators.yaml.', '  next: baton init'];
   }
   return stageNames.flatMap((name) =>
     stepNames.flatMap((stepName) =>

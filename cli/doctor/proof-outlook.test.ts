@@ -99,7 +99,7 @@ describe('relinquished', () => {
   test('is not expected from a silent guard', () => {
     expect(predict('relinquished')).toEqual([
       'returns',
-      'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
+      'Its guard is silent. That is no proof: the guard would have to come back and give up the term.',
     ]);
     expect(predict('relinquished', { holder: { machine: null } })[0]).toBe('returns');
     expect(predict('relinquished', { holder: { machine: unobserved } })[0]).toBe('returns');

@@ -86,7 +86,7 @@ const predictRelinquished = ({ lease, holder }: OutlookInput): ExplainedOutlook 
   if (isGone(holder)) return ['never', 'Its machine is gone, and its guard with it.'];
   return [
     'returns',
-    'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
+    'Its guard is silent. That is no proof: the guard would have to come back and give up the term.',
   ];
 };
 

@@ -31,7 +31,7 @@ export const observe = async <T>(read: Promise<T>): Promise<Observed<T>> => {
     if (!(error instanceof BatonError)) throw error;
     return error.code === 'LeaseInvalid'
       ? { broken: error.message }
-      : { unknown: `Not known: ${error.message}.` };
+      : { unknown: `Could not be read: ${error.message}.` };
   }
 };
 

@@ -256,7 +256,7 @@ describe('a failure', () => {
     await expect(
       setUp(() => ({}), { sts: stsWithDate(undefined) }).reader.clockAheadMs(signal),
     ).rejects.toMatchObject({
-      message: 'AWS’s reply has no date',
+      message: 'the response from AWS has no Date header',
     });
   });
   test('is reported for an endless list', async () => {

@@ -151,7 +151,9 @@ const measureClockSkew = async (
   await callAws('sts:GetCallerIdentity', () => clients.sts.send(command, { abortSignal: signal }));
   const serverMs = typeof date === 'string' ? Date.parse(date) : Number.NaN;
   if (Number.isNaN(serverMs)) {
-    throw new BatonError('ProbeFailed', 'AWS’s reply has no date', { fix: 'Run it again.' });
+    throw new BatonError('ProbeFailed', 'the response from AWS has no Date header', {
+      fix: 'Run it again.',
+    });
   }
   return (before + clock.epochMs()) / 2 - serverMs;
 };

@@ -10,15 +10,15 @@ export type StageName = (typeof stageNames)[number];
 
 /** Where a validator stands within its stage. The text follows the stage's name. */
 export const stepDescriptions = {
-  'not-stored': 'The stack does not know it yet.',
+  'not-stored': 'It is in the file, but not yet stored in the stack.',
   watched: 'Baton monitors it and alerts. It has no nodes.',
   'nodes-not-added': 'The file has nodes without a guard.',
-  'nodes-not-stored': 'Its nodes have guards, but the stack does not know them all yet.',
+  'nodes-not-stored': 'Its nodes have guards, but not all of them are stored in the stack yet.',
   'check-failed': 'A check failed: see above.',
   'check-unknown': 'A check had no result: see above.',
   'fences-untested': 'Its fences have not passed a recent test.',
   'fences-failed': 'A fence failed its last test.',
-  'ready-to-seal': 'It signs with its own key, and is ready for you to seal that key.',
+  'ready-to-seal': 'It still signs with its own key. You can now seal that key.',
   'ready-to-enrol': 'Baton has its key, but nothing can move until it is enrolled.',
   'no-members': 'It is enrolled, but none of its nodes signs.',
   'dry-run': 'Baton holds its key, but nothing will move: the stack has DryRun=true.',

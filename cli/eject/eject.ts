@@ -29,7 +29,7 @@ const describeFolder = (folder: string): string =>
 
 const update = async (folder: string, options: EjectOptions): Promise<string[]> => {
   if (!options.force) {
-    throw new BatonError('InputInvalid', `${folder} holds a stack already`, {
+    throw new BatonError('InputInvalid', `${folder} already contains a stack`, {
       field: 'FOLDER',
       fix: `To update it: baton eject ${folder} --force`,
     });

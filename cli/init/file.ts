@@ -15,12 +15,12 @@ import { withPowerOn } from './power-on.ts';
 /** Builds the text of validators.yaml from the answers. */
 
 const header =
-  ' One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.';
+  ' One file for the whole fleet (docs/reference/validators.md). `baton plan` previews a change, and `baton apply` stores it.';
 const fieldComments: Readonly<Record<string, string>> = {
-  holder: ' the node that signs first; the lease records it after that',
+  holder: ' the node that signs today; Baton reads this only until the validator is enrolled',
   nodes: ' machines that could sign',
   vantages: ' endpoints that observe the chain, independent of the nodes',
-  policy: ' who decides, and what proves that a node cannot sign',
+  policy: ' who approves a move, and what proves that the old node cannot sign',
 };
 const format = { lineWidth: 0 } as const;
 
@@ -54,7 +54,7 @@ export const createDraft = (answers: InitAnswers, file: string): Draft => {
   if (!('validator' in answers)) {
     throw new BatonError('InputInvalid', 'a node can only be added to an existing file', {
       field: '--add',
-      fix: 'Type it again with --add.',
+      fix: 'Run the command again with --add.',
     });
   }
   return toDraft(
@@ -152,7 +152,7 @@ export const addToDraft = (text: string, answers: InitAnswers, file: string): Dr
   if (before.validators.every(isUnchanged) && isWatchedUnchanged) return after;
   throw new BatonError(
     'ConfigInvalid',
-    `${file} is structured so that this edit would also change something else`,
+    `${file} cannot be edited safely, because the edit would also change another entry`,
     { fix: 'Add it by hand.' },
   );
 };

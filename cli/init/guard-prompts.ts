@@ -61,7 +61,7 @@ const askEachNode = async (
 const askCometbft = async ({ ask, unit }: Session): Promise<ChainAnswers> => ({
   socket: await ask({
     field: 'socket',
-    help: 'After the handover the node asks Baton for signatures on this socket (priv_validator_laddr). Baton creates its folder if that is directly in /run.',
+    help: 'After the hand-over, the node requests signatures from Baton’s guard on this socket (priv_validator_laddr). Baton creates the socket’s folder if it is directly under /run.',
     text: 'Path of the signer socket',
     schema: socket,
     fallback: proposeSocket(unit),
@@ -106,8 +106,8 @@ const askEthereum = async (session: Session): Promise<ChainAnswers> => {
   const recipients = await ask({
     field: isSigner ? 'feeRecipients' : 'keymanager.proposers.default.feeRecipient',
     help: isSigner
-      ? 'Baton signs MEV-Boost registrations only for these addresses. With any, it signs whichever the client names.'
-      : 'Baton sets this address after each import. With any, the client uses its own default.',
+      ? 'Baton signs MEV-Boost registrations only for these addresses. Type any to allow every address that the client requests.'
+      : 'Baton sets this address after each import. Type any to keep the client’s own default.',
     text: isSigner ? 'Fee recipients, or any' : 'Fee recipient, or any',
     schema: (isSigner ? feeRecipients : feeRecipients.max(1, 'expected one address')).optional(),
     read: (line) => (line.toLowerCase() === 'any' ? undefined : splitList(line)),
@@ -131,7 +131,7 @@ const askSolana = async (session: Session): Promise<ChainAnswers> => {
     client,
     command: await ask({
       field: 'command',
-      text: 'Path of its program',
+      text: 'Path of the client’s binary',
       schema: fields.command,
       fallback: `/usr/local/bin/${client === 'agave' ? 'agave-validator' : 'fdctl'}`,
       read: splitWords,
@@ -139,13 +139,13 @@ const askSolana = async (session: Session): Promise<ChainAnswers> => {
     ...(client === 'firedancer' && {
       configFile: await ask({
         field: 'configFile',
-        text: 'Its configuration file',
+        text: 'Firedancer’s configuration file',
         schema: fields.configFile.unwrap(),
       }),
     }),
     ledger: await ask({
       field: 'ledger',
-      text: 'Its ledger folder',
+      text: 'Ledger folder',
       schema: fields.ledger,
       fallback: '/mnt/ledger',
     }),
@@ -240,7 +240,7 @@ const askPolkadot = async (session: Session): Promise<ChainAnswers> => {
   const witness = await ask({
     field: 'witness',
     help: 'While a node is stopped, its guard reads the chain from another endpoint, to learn when the node may start.',
-    text: 'That endpoint',
+    text: 'URL of that endpoint',
     schema: polkadot.shape.witness.unwrap(),
     fallback: vantages.find(needsNoSecret)?.url,
   });

@@ -39,7 +39,11 @@ const placeFeeRecipients = (
     kind === 'ethereum'
       ? 'feeRecipients lists several addresses, and mode keymanager has one default'
       : `feeRecipients is for Ethereum, not for ${String(kind)}`,
-    { path: ['feeRecipients'], field: 'feeRecipients', fix: 'Correct the answers file.' },
+    {
+      path: ['feeRecipients'],
+      field: 'feeRecipients',
+      fix: 'Change feeRecipients in the answers file.',
+    },
   );
 };
 

@@ -127,7 +127,7 @@ const runInit = async (
   if (add && before === undefined) {
     throw new BatonError('InputInvalid', `${out} does not exist, so nothing can be added to it`, {
       field: '--add',
-      fix: 'Type it without --add.',
+      fix: 'To create the file, run baton init without --add.',
     });
   }
   if (!add) await requireFree(out, force);
@@ -175,7 +175,7 @@ const runInit = async (
   const guardFiles = nodes.map(({ node }) => guardFilePath(out, config.id, node));
   return {
     lines: [
-      `${out} is written. The guards’ settings are in ${formatList(guardFiles)}.`,
+      `${out} is written. Each node’s guard file is in ${formatList(guardFiles)}.`,
       ...kept,
       ...warnings,
       ...stages.flatMap(({ title, commands }) => [

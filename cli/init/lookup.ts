@@ -49,7 +49,8 @@ export const printEndpointWarnings = async (
 ): Promise<void> => {
   const warnings = await listEndpointWarnings(deps, vantages);
   for (const warning of warnings) terminal.print(`  ${warning}`);
-  if (warnings.length > 0) terminal.print('  Type < to give another endpoint, or go on with this.');
+  if (warnings.length > 0)
+    terminal.print('  Type < to enter another endpoint, or continue with this one.');
 };
 
 /** @returns endpoints that serve a known chain, or none if the operator skips the question. */

@@ -196,13 +196,19 @@ export const listStages = (config: ValidatorConfig, path: Path): Stage[] => {
       ...(custody === 'gate' ? added.map((name) => `baton gate add ${id} ${name}`) : []),
       `baton doctor ${id} --vault`,
     ];
-    return [{ title: 'Next, each with a role that allows it:', commands }];
+    return [
+      {
+        title: 'Next, run these commands. docs/guides/people.md explains which role each needs:',
+        commands,
+      },
+    ];
   }
   const standby = nodes.find(({ name }) => name !== holder)?.name;
   const drill = `baton switchover ${id} --to ${standby} --reason "first drill" ${as('requester')}`;
   return [
     {
-      title: 'Next, prepare. The validator keeps signing with its own key:',
+      title:
+        'Next, install the guards and test the fences. The validator keeps signing with its own key:',
       commands: [
         ...setup,
         `baton apply ${file} --prepare`,
@@ -211,7 +217,8 @@ export const listStages = (config: ValidatorConfig, path: Path): Stage[] => {
       ],
     },
     {
-      title: 'Then protect it. docs/guides/deploy.md explains the recovery key and the profiles:',
+      title:
+        'Then hand the key over to Baton and try a move (docs/guides/hand-over.md). age-keygen -o identity.txt prints the age1… key:',
       commands: [
         // The validator still signs, so it has no final sign state yet.
         seal(keyFiles.replace(/ --state \S+/, '')),

@@ -95,7 +95,7 @@ const promptPower = async (
     : ({ kind: 'webhook', url } as const);
   const fingerprint = await prompt(terminal, {
     field: 'power.fingerprint',
-    text: `SHA-256 fingerprint of that certificate for ${name}, or Enter if a public authority signed it`,
+    text: `SHA-256 fingerprint of that URL’s TLS certificate for ${name}, or Enter if a public authority signed it`,
     schema: redfishPower.shape.fingerprint,
     read: (line) => line.replaceAll(/^.*=|:/g, '').toLowerCase() || undefined,
   });

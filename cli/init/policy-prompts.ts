@@ -26,8 +26,8 @@ export const promptSingleOperator = async (
   const answer = await prompt(terminal, {
     field: 'approvers',
     help: [
-      'two: one person requests a move, and another approves it.',
-      'one: you do both alone. Nobody else checks your moves, and one stolen login can move the validator.',
+      'two: one operator requests a move, and a second one approves it.',
+      'one: you request and approve moves yourself. Nobody else checks your moves, and one stolen login can move the validator.',
     ].join('\n'),
     text: 'Who approves, two people or one alone',
     schema: z.enum(['two', 'one'], 'expected two or one'),
@@ -55,7 +55,7 @@ const promptCustody = async (terminal: Terminal, chain: ChainConfig): Promise<Cu
   }
   const kmsKey = await prompt(terminal, {
     field: 'kmsKey',
-    text: 'ARN of the KMS key that signs and never leaves KMS, or Enter for a key that is sealed',
+    text: 'ARN of a signing key in KMS, or Enter to seal a key file instead',
     schema: validatorConfig.shape.kmsKey.unwrap().or(z.literal('')),
   });
   return kmsKey === '' ? { custody } : { custody, kmsKey };
@@ -69,13 +69,13 @@ const evidenceHelp = [
   '  relinquished  its guard reports that it has stopped the validator',
   '  stopped       a command through SSM has stopped it',
   '  powered-off   its power switch reports that it is off',
-  '  lapsed        its lease has run out; this trusts its clock, and it stops whenever AWS is unreachable',
-  '  attested      approvers state that it is off; this trusts them',
+  '  lapsed        its lease has expired (trusts its clock; the node stops signing whenever AWS is unreachable)',
+  '  attested      approvers state that it is off (trusts their statement)',
 ].join('\n');
 
 const modes = {
-  approve: 'a person approves each failover',
-  auto: 'Baton fails over without asking',
+  approve: 'an approver must confirm each failover',
+  auto: 'Baton fails over without approval',
   watch: 'Baton only alerts',
 } as const;
 
@@ -134,7 +134,7 @@ const promptPolicy = async (
   if (custody === 'gate') return { mode, approvers, quorum, ...evidence };
   const onControlPlaneLoss = await prompt(terminal, {
     field: 'policy.onControlPlaneLoss',
-    help: 'hold: it keeps signing, which rules out lapsed. stop: it misses duties until AWS is back. ask: it signs while all other guards agree.',
+    help: 'hold: the node keeps signing, which rules out the evidence lapsed.\nstop: the node misses duties until AWS is back.\nask: the node signs for as long as all other guards agree.',
     text: 'When the signing node cannot reach AWS: hold, stop or ask',
     schema: policy.shape.onControlPlaneLoss.unwrap(),
     fallback: proposeOutagePolicy(evidence),
@@ -147,7 +147,7 @@ const promptTiming = async (
   offered: ValidatorDraft['timing'],
 ): Promise<ValidatorDraft['timing']> => {
   const defaults = timing.parse(offered ?? {});
-  if (!(await promptYesNo(terminal, 'Change it?', false))) return offered;
+  if (!(await promptYesNo(terminal, 'Change the timing?', false))) return offered;
   const given: Record<string, number> = {};
   for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {
     const schema = timing.shape[field];
@@ -175,7 +175,7 @@ export const promptChoices = async (
 ): Promise<Choices> => {
   const defaults = policy.parse({ ...registry[chain.kind]?.risk.policy, ...proposed.policy });
   terminal.print(
-    `\nBy default one node has the key at a time, and ${modes[defaults.mode]}. It moves only after proof that the old node has stopped.`,
+    `\nBy default one node has the key at a time, and ${modes[defaults.mode]}. The key moves only after proof that the old node has stopped.`,
   );
   if (!(await promptYesNo(terminal, 'Change the custody, policy or timing?', false))) {
     return proposed;

@@ -60,7 +60,7 @@ const checkVantage = async (
     await checkEndpoint(deps, vantage);
   } catch (error) {
     if (!(error instanceof BatonError) || error.code !== 'EndpointUnreachable') throw error;
-    terminal.print(`  ! ${error.message}. It is kept; type < to give another.`);
+    terminal.print(`  ! ${error.message}. Baton keeps this endpoint. Type < to enter another.`);
   }
 };
 
@@ -201,7 +201,9 @@ const promptNewValidator = async (terminal: Terminal, deps: PromptDeps): Promise
   const keys = new Set(listKeys(chain));
   const same = known.find((config) => listKeys(config.chain).some((key) => keys.has(key)));
   if (same) {
-    terminal.print(`  The file has this validator as ${same.id}, so the nodes are added there.`);
+    terminal.print(
+      `  This validator is already in the file as ${same.id}, so the nodes are added to that entry.`,
+    );
     return promptFor(terminal, deps, same.id);
   }
   const id = await prompt(terminal, {
@@ -224,7 +226,7 @@ export const promptAnswers = async (terminal: Terminal, deps: PromptDeps): Promi
   const shown = `${ids.slice(0, 20).join(', ')}${ids.length > 20 ? ' and others' : ''}`;
   const id = await prompt(terminal, {
     field: 'validator',
-    help: `The file has ${shown}. To add another validator instead, type ${another}.`,
+    help: `The file lists ${shown}. To add another validator instead, type ${another}.`,
     text: 'Add nodes to',
     schema: z.enum([...ids, another], `expected ${another}, or one of ${shown}`),
     fallback: monitored[0]?.id ?? (ids.length === 1 ? ids[0] : undefined),

@@ -64,7 +64,7 @@ const reviewGuard = (
   }
   const chain = parseGuardChain(config, steps, answers);
   const warning = getChain(config).getWarning?.(chain);
-  return warning ? [`! In the guards’ files, ${warning}`] : [];
+  return warning ? [`! In the guard files, ${warning}`] : [];
 };
 
 const reviewChainId = ({ chain: { kind, chainId } }: ValidatorConfig): string[] => {
@@ -94,7 +94,7 @@ export const summarize = (draft: Draft, answers: InitAnswers, target: Target): S
   if (stranger !== undefined) {
     throw new FieldError(
       'InputInvalid',
-      `guards names ${stranger.slice(0, 80)}, which is no new node`,
+      `guards names ${stranger.slice(0, 80)}, which is not one of the new nodes`,
       {
         path: ['guards', stranger],
         field: 'guards',
@@ -110,7 +110,9 @@ export const summarize = (draft: Draft, answers: InitAnswers, target: Target): S
     reviewGuard(config, guard, { answers, file: target.file }),
   );
   const guessed =
-    unit === answers.unit ? [] : [`! The answers name no unit, so the guards’ files have ${unit}.`];
+    unit === answers.unit
+      ? []
+      : [`! The answers name no systemd unit, so the guard files use ${unit}. Check that name.`];
   return {
     config,
     nodes: guards.map(({ steps }) => steps),

@@ -18,7 +18,7 @@ const maxTries = 20;
 /** @throws BatonError InputInvalid if stdin is not a terminal. */
 export const openTerminal = (): Terminal => {
   if (!process.stdin.isTTY) {
-    throw new BatonError('InputInvalid', 'there is no terminal for the questions', {
+    throw new BatonError('InputInvalid', 'baton init needs a terminal to ask its questions', {
       field: '--answers',
       fix: 'baton init --answers FILE.json --yes',
     });
@@ -93,7 +93,7 @@ export interface Question<S extends z.ZodType> {
 }
 
 const tooManyTries = (field: string): BatonError =>
-  new BatonError('InputInvalid', `${field} was answered wrongly ${maxTries} times`, {
+  new BatonError('InputInvalid', `no valid value for ${field} after ${maxTries} tries`, {
     field,
     fix: 'Nothing was written. See docs/reference/validators.md, and run the command again.',
   });
@@ -182,7 +182,7 @@ export const promptUntilValid = async <T>(
     } catch (error) {
       if (!(error instanceof BatonError)) throw error;
       terminal.print(`  ${error.message}`);
-      terminal.print(`  ${error.fix} These questions again:`);
+      terminal.print(`  ${error.fix} Answer these questions again:`);
     }
   }
   throw tooManyTries('this part');

@@ -65,7 +65,7 @@ const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine
   if (hasOwnRole(admin, node) && parseAccount(node.principal) !== admin.home.account) {
     throw invalid(
       'its principal is not in the stack’s account, so it cannot receive a key',
-      'Delete its line "principal": Baton then makes the role.',
+      'Delete the node’s "principal" line, and Baton creates the role.',
     );
   }
   return machine;
@@ -74,16 +74,16 @@ const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine
 const describePlan = async (admin: Admin, entry: NodeEntry): Promise<string> => {
   const { config, node } = entry;
   getPolicyArns(admin, config);
-  const remainingSteps = `deploy ${admin.ejected.folder}/templates/node.yaml at home, tag the machine, install its guard`;
+  const remainingSteps = `deploy ${admin.ejected.folder}/templates/node.yaml in the stack’s account, tag the machine, install its guard`;
   if (!hasId(node))
-    return `${entryLabel(entry)}: register it by a hybrid activation, ${remainingSteps}`;
+    return `${entryLabel(entry)}: register it with SSM through a hybrid activation, ${remainingSteps}`;
   const { role } = await runStep(admin, `${entryLabel(entry)}: looking for ${node.id}`, () =>
     findMachine(admin, entry),
   );
   if (hasOwnRole(admin, node)) {
-    return `${entryLabel(entry)}: keep the role that you made, tag the machine, install its guard`;
+    return `${entryLabel(entry)}: keep your own IAM role, tag the machine, install its guard`;
   }
-  return `${entryLabel(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s`}, ${remainingSteps}`;
+  return `${entryLabel(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s role`}, ${remainingSteps}`;
 };
 
 /** Tags the machine, and gives it the role through which its SSM agent and its guard reach AWS. */
@@ -164,7 +164,7 @@ const startGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<
     report?.writer !== earlier?.writer || report?.sequence !== before?.sequence;
   if (
     isNew(
-      await runStep(admin, `${label}: 4/4 waiting for its report`, () =>
+      await runStep(admin, `${label}: 4/4 waiting for the guard's first report`, () =>
         pollUntil(admin, reportMs, readReport, isNew),
       ),
     )
@@ -189,13 +189,17 @@ export const setUpNodes = async (
     const key = `${entry.node.id} ${hasOwnRole(admin, entry.node)}`;
     if (attached.has(key)) continue;
     attached.add(key);
-    await runStep(admin, `${entryLabel(entry)}: 1/4 the machine's role and tag`, async () => {
-      await attachMachineRole(admin, entry);
-      await suggestRestart(admin, entry);
-    });
+    await runStep(
+      admin,
+      `${entryLabel(entry)}: 1/4 setting up the machine's role and tag`,
+      async () => {
+        await attachMachineRole(admin, entry);
+        await suggestRestart(admin, entry);
+      },
+    );
   }
   for (const entry of entries) {
-    await runStep(admin, `${entryLabel(entry)}: 2/4 the node's role`, () =>
+    await runStep(admin, `${entryLabel(entry)}: 2/4 creating the node's role`, () =>
       createNodeRole(admin, entry, file),
     );
   }
@@ -251,10 +255,10 @@ export const addNodes = async (
     if (fields.length === 0) continue;
     context.output.progress(
       `! ${entryLabel(entry)}: its guard's file differs from ${file} in ${fields.join(', ')}. ` +
-        'The guard accepts only the key that its own file names. Correct that file, unless this node still holds the key from before a key change.',
+        'The guard accepts only the key that its own file names. Correct the guard file, unless this node still holds the key from before a key change.',
     );
   }
-  await requireYes(context, options.yes, 'Go on?');
+  await requireYes(context, options.yes, 'Continue?');
 
   for (const site of sites) await deploySite(admin, site);
   const nodes: JsonOutput<'node'>['nodes'][number][] = [];
@@ -287,7 +291,7 @@ export const addNodes = async (
     lines: [
       ...nodes.flatMap(({ validator, name, register }) =>
         register === null
-          ? [`${validator}/${name}: its guard runs and reports.`]
+          ? [`${validator}/${name}: its guard is installed and reporting.`]
           : [
               `${validator}/${name}: it is not registered with AWS yet. Within a day, run on that machine:`,
               `    ${register}`,
@@ -296,7 +300,7 @@ export const addNodes = async (
       ...notes.flat(),
       needsRegistration
         ? '  next: run the same command again'
-        : `  next, as custodian: baton apply ${file}, with --prepare if its key is not sealed yet`,
+        : `  next, as custodian: baton apply ${file}   (add --prepare if the key is not sealed yet)`,
     ],
     json: { nodes },
     exitCode: needsRegistration ? exitCodes.handedOver : exitCodes.done,

@@ -68,7 +68,7 @@ const loadCallers = async (
       if (!(cause instanceof BatonError)) throw cause;
       throw new BatonError(
         'InputInvalid',
-        `profile ${profile} gives no valid credentials: ${cause.message}`,
+        `profile ${profile} has no valid credentials: ${cause.message}`,
         {
           cause: cause.cause,
           field: '--profiles',
@@ -87,7 +87,7 @@ export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise
   if (!stack) {
     throw new BatonError('InputInvalid', `there is no stack ${name} in ${region}`, {
       field: '--stack',
-      fix: 'Name yours with --stack and --region.',
+      fix: 'Name your stack with --stack and --region.',
     });
   }
   const bucket = new InstallBucket(

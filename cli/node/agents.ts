@@ -37,7 +37,7 @@ export const requireAgent = async (admin: Admin, entry: NodeEntry): Promise<void
   if (version === undefined) {
     throw setupFailed(
       `${entryLabel(entry)}: its SSM agent is not online`,
-      `${offlineFix} For a lost machine, node remove takes --gone.`,
+      `${offlineFix} To remove a lost machine, run baton node remove with --gone.`,
     );
   }
   requireVersion(entry, version);

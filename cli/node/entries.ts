@@ -105,7 +105,7 @@ export const writeField = async (
   const node = resolvePath(document, [...path, 'nodes', index]);
   if (!isMap(node)) {
     throw setupFailed(
-      `${file} takes ${entryLabel(entry)} from a merge key`,
+      `${file} defines ${entryLabel(entry)} through a YAML merge key, so Baton cannot edit it`,
       `Write "${field}: ${value}" into that node.`,
     );
   }

@@ -32,10 +32,14 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
     const [first] = unfilled;
     if (first !== undefined) {
       const position = formatPosition(file, text, Math.max(0, text.indexOf(first)));
-      throw new BatonError('ConfigInvalid', `${position}: it still holds ${unfilled.join(', ')}`, {
-        field: 'guards',
-        fix: 'Replace each word in CAPITALS, then run it again.',
-      });
+      throw new BatonError(
+        'ConfigInvalid',
+        `${position}: it still contains the placeholder ${unfilled.join(', ')}`,
+        {
+          field: 'guards',
+          fix: 'Replace each word in CAPITALS, then run it again.',
+        },
+      );
     }
     parseFields(
       z.looseObject({ validator: z.literal(config.id), unit, chain: getChain(config).node }),

@@ -50,8 +50,8 @@ const toJobError = (entry: NodeEntry, commandId: string, result: CommandResult):
   return setupFailed(
     `${entryLabel(entry)}: ${reason}`,
     result.outcome === 'failed'
-      ? `Correct that on ${node.name}. This shows the job's whole output: ${show}.`
-      : `The job may still run on ${node.name}. This shows its status: ${show}.`,
+      ? `Fix the cause on ${node.name}. To see the job's whole output: ${show}.`
+      : `The job may still run on ${node.name}. To see its status: ${show}.`,
   );
 };
 

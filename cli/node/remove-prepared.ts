@@ -87,7 +87,7 @@ export const writePreparedRemoval = async (
   if (isWritten) return;
   throw new BatonError(
     'PlanChanged',
-    `somebody changed or enrolled ${before.id} in the meantime; none of its nodes was removed`,
+    `someone else changed or enrolled ${before.id} in the meantime; none of its nodes was removed`,
     { fix: `baton doctor ${before.id}` },
   );
 };

@@ -48,7 +48,10 @@ const requireStandby = async (context: Context, entry: NodeEntry): Promise<void>
     new BatonError('StillInUse', `${entryLabel(entry)} ${reason}`, { fix });
   const lease = await context.lease.read(id);
   if (lease?.holder === node.id) {
-    throw inUse('is the holder', `baton switchover ${id}, or for good: baton retire ${id}`);
+    throw inUse(
+      'is the holder',
+      `baton switchover ${id}, or to end its protection: baton retire ${id}`,
+    );
   }
   if (lease?.candidate === node.id && lease.phase !== 'HELD') {
     throw inUse('is about to take over', `baton status ${id}`);
@@ -158,7 +161,7 @@ const removeNode = async (
 ): Promise<string[]> => {
   const { config, node } = entry;
   const label = entryLabel(entry);
-  await runStep(admin, `${label}: 1/3 taking it out of the stored configuration`, () =>
+  await runStep(admin, `${label}: 1/3 removing it from the stored configuration`, () =>
     removeFromConfig(admin, entry),
   );
   const warnings = await fenceRetiredHolder(admin, entry, gone === true);
@@ -167,7 +170,9 @@ const removeNode = async (
       ? await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry))
       : untouched;
   if (hasId(node)) {
-    await runStep(admin, `${label}: 3/3 role and tag`, () => revokeIdentity(admin, entry));
+    await runStep(admin, `${label}: 3/3 removing its role and tag`, () =>
+      revokeIdentity(admin, entry),
+    );
   }
   const stored = await readNodesConfig(admin, config.id);
   const dropped =
@@ -175,8 +180,8 @@ const removeNode = async (
   return [
     `${label} is removed. ${result}`,
     ...warnings,
-    ...(dropped ? [] : [`  Take it out of ${file}.`]),
-    ...(hasOwnRole(admin, node) ? [`  The role that you made stays: ${node.principal}`] : []),
+    ...(dropped ? [] : [`  Remove it from ${file}.`]),
+    ...(hasOwnRole(admin, node) ? [`  Your own IAM role was not deleted: ${node.principal}`] : []),
   ];
 };
 
@@ -213,11 +218,11 @@ const formatQuestion = (entries: readonly NodeEntry[], keyless: readonly NodeEnt
   const list = (chosen: readonly NodeEntry[]): string => chosen.map(entryLabel).join(', ');
   const others = entries.filter((entry) => !keyless.includes(entry));
   if (keyless.length === 0) {
-    return `Stop and mask the validator on ${list(others)}, unless --hand-back has given it its own key, and take guard, role and tag away?`;
+    return `The validator on ${list(others)} will be stopped and masked, unless --hand-back has given it its own key. Remove the guard, role and tag?`;
   }
   const masked =
-    others.length === 0 ? '' : ` The validator on ${list(others)} is stopped and masked.`;
-  return `A validator that signs with its own key keeps running; a standby gets its own settings back, or is stopped and masked if it may have the key.${masked} Take guard, role and tag away from ${list(entries)}?`;
+    others.length === 0 ? '' : ` The validator on ${list(others)} will be stopped and masked.`;
+  return `A validator that signs with its own key keeps running; a standby gets its own settings back, or is stopped and masked if it may have the key.${masked} Remove the guard, role and tag from ${list(entries)}?`;
 };
 
 /** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */
@@ -250,8 +255,8 @@ export const removeNodes = async (
   for (const id of emptied) {
     lines.push(
       (await dropAllNodes(options.file, id))
-        ? `${id} has no nodes now, in ${options.file} too.`
-        : `${id} has no nodes now. Take its holder, nodes, custody and kmsKey out of ${options.file}.`,
+        ? `${id} has no nodes now. Baton removed them from ${options.file} too.`
+        : `${id} has no nodes now. Remove its holder, nodes, custody and kmsKey from ${options.file}.`,
     );
   }
   return {

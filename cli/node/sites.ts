@@ -60,8 +60,8 @@ export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> =
       const { HomeAccount = home.account, ExternalId = home.externalId } = before;
       if (HomeAccount !== home.account || ExternalId !== home.externalId) {
         throw setupFailed(
-          `stack ${name} in ${siteName(site)} serves another Baton of the same name`,
-          'Delete it if that Baton has no node there any more.',
+          `stack ${name} in ${siteName(site)} belongs to another Baton stack with the same name`,
+          'Delete it if that stack has no node there any more.',
         );
       }
       const defaultBoundary = (site.account === home.account ? stack.parameters : before)[

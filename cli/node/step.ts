@@ -32,7 +32,7 @@ const suggestFix = (error: unknown): string => {
   if (name === 'TimeoutError' || /^E(CONN|TIMEDOUT|NOTFOUND|AI_|NET|HOST|PIPE)/.test(code ?? '')) {
     return 'Check that this machine reaches AWS, and set https_proxy if it needs a proxy.';
   }
-  return 'Correct what the message names. With --verbose, Baton prints every failed request.';
+  return 'Fix the cause shown above. With --verbose, Baton prints every failed request.';
 };
 
 /** Adds the step's name and a next step to an error from AWS. */

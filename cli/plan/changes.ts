@@ -72,7 +72,7 @@ const requireCustody = (
     enrolledCustody === 'gate' ? `baton gate close ${id}` : `baton retire ${id} --stop`;
   throw new BatonError(
     'CustodyFixed',
-    `${id}: custody is ${custody} in the file, and it was enrolled with ${enrolledCustody}: it never changes`,
+    `${id}: custody is ${custody} in the file, but the validator was enrolled with ${enrolledCustody}, and custody cannot change`,
     {
       field: `${id}.custody`,
       fix: `Keep custody ${enrolledCustody}. To change it, ${endCommand}, then enrol the key under another id (docs/advanced/active-active.md).`,
@@ -88,7 +88,7 @@ export const diffValidator = async (
   if (!stored && (await context.records.past.retirement(config.id))) {
     throw new BatonError('ValidatorRetired', `${config.id} is retired, but is still in the file`, {
       field: config.id,
-      fix: `Take it out of the file, or bring it back: baton undo ${config.id}`,
+      fix: `Remove it from the file, or restore it: baton undo ${config.id}`,
     });
   }
   const lease = await context.lease.read(config.id);
@@ -102,7 +102,7 @@ export const diffValidator = async (
   if (lease && !config.nodes.some((node) => node.id === lease.holder)) {
     throw new BatonError(
       'HolderUnknown',
-      `${config.id}: the recorded active ${lease.holder} is not among the nodes of the file`,
+      `${config.id}: the holder ${lease.holder} is not among the nodes in the file`,
       {
         field: 'nodes',
         fix: `Keep ${lease.holder} in nodes, or switch over to another node first: baton switchover ${config.id} --to NAME`,
@@ -182,7 +182,7 @@ const requirePlacementSupport = async (
   if (!change || !(await isStackOlder(context))) return;
   throw new BatonError(
     'ConfigInvalid',
-    `${change.config.id}: this stack is older than this program, and does not know a node's priority, labels or capacity`,
+    `${change.config.id}: the stack is older than this version of baton, and does not support a node's priority, labels or capacity`,
     {
       field: `${change.config.id}.nodes`,
       fix: 'Upgrade the stack first, or leave those fields out: baton upgrade',
@@ -250,7 +250,7 @@ const headings: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>
   enrol: ({ id, holder, custody }) =>
     custody === 'gate'
       ? `+ ${id}: enrol with an arbiter; nodes sign once they are added to it`
-      : `+ ${id}: enrol; ${holder} is the recorded active of term 1`,
+      : `+ ${id}: enrol; ${holder} becomes the holder in term 1`,
   change: ({ id }) => `~ ${id}: change`,
   unchanged: ({ id }) => `= ${id}: unchanged`,
 };
@@ -274,8 +274,8 @@ export const formatChange = ({ config, kind, fields, timing, staged }: Change): 
  */
 export const formatKept = (kept: readonly ValidatorId[]): string[] =>
   kept.flatMap((id) => [
-    `  ${id}: not in this file; it stays as it is stored, and is watched and moved as before`,
-    `      next: baton pause ${id}, or for good: baton retire ${id}`,
+    `  ${id}: not in this file; its stored configuration stays, and Baton still protects it`,
+    `      to stop that: baton pause ${id}, or permanently: baton retire ${id}`,
   ]);
 
 const planDigits = /^[a-f0-9]{8,64}$/;
@@ -299,10 +299,10 @@ export const requirePlan = (id: string, plan: string, file: string): void => {
   if (id.startsWith(plan)) return;
   throw new BatonError(
     'PlanChanged',
-    `the file or what is stored has changed since plan ${plan}: it would be ${shortId(id)} now; nothing was written`,
+    `the file or the stored configuration has changed since plan ${plan}: the current plan is ${shortId(id)}; nothing was written`,
     {
       field: '--plan',
-      fix: `Read what it would change now: baton plan ${file}`,
+      fix: `Review the current plan: baton plan ${file}`,
     },
   );
 };

@@ -25,15 +25,15 @@ const evidence: Rule = ({ op, before, after }, { policy }) => {
   }
   if (kind === 'lapsed') {
     return risky(
-      `Waiting alone will be proof that a node stopped. It assumes: ${policy.assumptions.lapsed ?? '(nothing stated)'}`,
+      `An expired lease will count as proof that a node stopped. It assumes: ${policy.assumptions.lapsed ?? '(nothing stated)'}`,
     );
   }
   if (kind === 'attested') {
     return risky(
-      `A person’s statement will be proof that a node stopped. It assumes: ${policy.assumptions.attested ?? '(nothing stated)'}`,
+      `An approver’s statement will count as proof that a node stopped. It assumes: ${policy.assumptions.attested ?? '(nothing stated)'}`,
     );
   }
-  return plain(`${kind} will lead to a release.`);
+  return plain(`${kind} will count as proof that a node stopped.`);
 };
 
 const approvers: Rule = ({ op, before, after }) => {
@@ -46,14 +46,12 @@ const approvers: Rule = ({ op, before, after }) => {
 
 const mode: Rule = ({ after }) => {
   if (after === '"auto"') {
-    return risky(
-      'Baton moves the right to sign without approval, unless the stack has ApprovalRequired=true.',
-    );
+    return risky('Baton fails over without approval, unless the stack has ApprovalRequired=true.');
   }
   return plain(
     after === '"watch"'
-      ? 'Baton only alerts; a person must ask for each failover.'
-      : 'People are asked before the right to sign moves.',
+      ? 'Baton only alerts; an operator must request each failover.'
+      : 'Each failover waits for approval.',
   );
 };
 
@@ -62,7 +60,7 @@ const nodes: Rule = ({ op, path, after, before }) => {
   if (field === 'id' && op === '+') return plain(`${name} may be chosen to sign.`);
   if (field === 'id' && op === '-') {
     return plain(
-      `${name} can no longer be chosen to sign. Its role keeps what IAM allows it until you take that away.`,
+      `${name} can no longer be chosen to sign. Its IAM role keeps its permissions until you remove them.`,
     );
   }
   if (field === 'id') {
@@ -72,17 +70,17 @@ const nodes: Rule = ({ op, path, after, before }) => {
   }
   if (field === 'principal' && op === '~') {
     return risky(
-      `The key will be released to ${unquoted(after)}; what is released now stays with ${unquoted(before)}.`,
+      `The key will be released to ${unquoted(after)}; a key that is already released stays with ${unquoted(before)}.`,
     );
   }
   if (field === 'power' && op !== '-' && ['kind', 'url', 'system', 'uuid'].includes(String(part))) {
     return risky(
-      `This decides which machine Baton powers off for ${name}. Then: baton fence-test VALIDATOR --node ${name}`,
+      `This decides which machine Baton powers off for ${name}. Test it: baton fence-test VALIDATOR --node ${name}`,
     );
   }
   if (field === 'power' && part === undefined && op !== '-') {
-    if (after === 'true') return plain(`EC2 may switch ${name} off to fence it.`);
-    return op === '~' ? plain(`EC2 will not switch ${name} off.`) : null;
+    if (after === 'true') return plain(`Baton may stop the EC2 instance ${name} to fence it.`);
+    return op === '~' ? plain(`Baton will not stop the EC2 instance ${name}.`) : null;
   }
   return null;
 };
@@ -98,7 +96,7 @@ const priority: Rule = ({ path, after }, config) => {
   const preference =
     order.length === 1
       ? 'All nodes have the same priority.'
-      : `A move prefers ${order.join(', then ')}. Nothing moves now: that takes baton switchover --preferred.`;
+      : `A move prefers ${order.join(', then ')}. Nothing moves until you run baton switchover --preferred.`;
   return plain(after === null ? `${name} counts as priority 0. ${preference}` : preference);
 };
 
@@ -107,7 +105,7 @@ const label: Rule = ({ path, before, after }) => {
   const key = path.split('.').slice(3).join('.');
   if (after === null) return plain(`${name} loses the label ${key}=${unquoted(before)}.`);
   const site =
-    key === 'site' ? " Among equal priorities, a move prefers another site than the holder's." : '';
+    key === 'site' ? " Among equal priorities, a move prefers a site other than the holder's." : '';
   return plain(`--label ${key}=${unquoted(after)} selects ${name}.${site}`);
 };
 
@@ -122,7 +120,7 @@ const capacity: Rule = ({ path, after }, config) => {
 };
 
 const timingConsequence =
-  'The functions use it from now on. Each guard uses its own file: change the timing there too (guard/install.sh).';
+  'The stack uses this value at once. Change it in each guard file too (docs/reference/validators.md#timing).';
 
 const rules: readonly (readonly [RegExp, Rule])[] = [
   [/^policy\.evidence$/, evidence],
@@ -132,8 +130,8 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
     /^policy\.quorum$/,
     (change) =>
       change.op === '~' && isDecrease(change)
-        ? risky('Fewer people must agree.')
-        : plain('This many people must agree.'),
+        ? risky('Fewer approvals are needed.')
+        : plain('This many approvals are needed.'),
   ],
   [/^policy\.assumptions\./, () => risky('Key releases depend on this assumption.')],
   [
@@ -141,10 +139,10 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
     ({ after }) =>
       after === '"hold"'
         ? risky(
-            'A guard keeps signing when it cannot read the lease, so its silence never counts as proof. Change the guards’ own files too.',
+            'A guard keeps signing when it cannot read the lease, so its silence never counts as proof. Change each guard file too.',
           )
         : plain(
-            'A guard stops by itself when it cannot read the lease. Change the guards’ own files too.',
+            'A guard stops by itself when it cannot read the lease. Change each guard file too.',
           ),
   ],
   [
@@ -152,7 +150,7 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
     (change) =>
       isDecrease(change)
         ? null
-        : risky('Baton may move it more often within a day before a person must look.'),
+        : risky('Baton may start more failovers in a day before it needs an operator.'),
   ],
   [
     /^policy\.watermarkMargin$/,
@@ -166,23 +164,25 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
     (change) =>
       isDecrease(change) ? null : plain('A standby may be further behind and still be chosen.'),
   ],
-  [/^policy\.verdict\./, () => plain('It changes how soon the validator counts as failing.')],
+  [/^policy\.verdict\./, () => plain('This changes how soon the validator counts as failing.')],
   [
     /^kmsKey$/,
     ({ after }) =>
       after === null
         ? plain(
-            'The key is sealed for each member from now on: baton gate add VALIDATOR NODE, for each.',
+            'The key is sealed for each member from now on. For each member, run: baton gate add VALIDATOR NODE',
           )
         : risky(
-            'Members sign with this key in KMS. Anyone else who may call kms:Sign on it can bypass the arbiter. Then: baton gate add VALIDATOR NODE, for each.',
+            'Members sign with this key in KMS. Anyone else who may call kms:Sign on it can bypass the arbiter. For each member, run: baton gate add VALIDATOR NODE',
           ),
   ],
   [
     /^custody$/,
     ({ after }) =>
       after === '"gate"'
-        ? plain('Several nodes sign, and the arbiter decides each signature. This never changes.')
+        ? plain(
+            'Several nodes sign, and the arbiter decides each signature. You cannot change this later.',
+          )
         : null,
   ],
   [/^nodes\.[^.]+\.priority$/, priority],
@@ -190,7 +190,8 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   [/^nodes\.[^.]+\.capacity$/, capacity],
   [
     /^nodes\..*\.(account|region)$/,
-    (_, { id }) => risky(`Fences look for the machine there. Then: baton fence-test ${id}`),
+    (_, { id }) =>
+      risky(`Baton fences the machine in that account and Region. Test it: baton fence-test ${id}`),
   ],
   [/^nodes\./, nodes],
   [
@@ -216,7 +217,7 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
     ({ op }) =>
       op === '~'
         ? risky(
-            'This moves nothing: Baton reads it only at enrolment. To move it: baton switchover.',
+            'This moves nothing: Baton reads holder only at enrolment. To move the key, run baton switchover.',
           )
         : null,
   ],

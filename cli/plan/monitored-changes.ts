@@ -119,7 +119,7 @@ const headings: Readonly<Record<MonitoredChange['kind'], (id: string) => string>
   kept: (id) => `  ${id}: not in this file; it is monitored until you run: baton retire ${id}`,
   protect: (id) => `~ ${id}: it is enrolled, and keeps its duty health and open alerts`,
   prepare: (id) => `+ ${id}: prepare; it keeps signing with its own key, and nothing can move`,
-  unprepare: (id) => `~ ${id}: back to monitoring only; Baton forgets its nodes`,
+  unprepare: (id) => `~ ${id}: back to monitoring only; its nodes are removed from the stack`,
 };
 
 export const formatMonitoredChange = ({ validator, kind, fields }: MonitoredChange): string[] => [
@@ -141,5 +141,5 @@ export const findStackWarning = async (
   changes: readonly Pick<MonitoredChange, 'validator' | 'config'>[],
 ): Promise<string | null> => {
   if (!changes.some(({ config }) => config) || !(await isStackOlder(context))) return null;
-  return 'This stack is older than this program. It ignores validators without nodes, and sends no alert about them until you run: baton upgrade';
+  return 'The stack is older than this version of baton. It ignores validators without nodes, and sends no alert about them until you run: baton upgrade';
 };

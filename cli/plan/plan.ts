@@ -1,3 +1,4 @@
+import { pluralize } from '../../core/format.ts';
 import type { Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -90,10 +91,12 @@ export const plan = async (
       ...(options.prepare ? [] : formatLeftPrepared(monitored)),
       ...(warning === null ? [] : [`! ${warning}`]),
       ...placement.flatMap(formatPlacementWarning),
-      ...(risky === 0 ? [] : [`Check carefully: ${risky} lines with an exclamation mark.`]),
+      ...(risky === 0
+        ? []
+        : [`Review the ${pluralize(risky, 'change')} marked with "!" carefully.`]),
       ...(counts.change > 0
         ? [
-            'A failover that waits for approval ends with PlanChanged when the configuration of its validator changes.',
+            'If a changed validator has a failover waiting for approval, that failover ends with PlanChanged.',
           ]
         : []),
       ...(pending

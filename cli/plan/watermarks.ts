@@ -67,7 +67,7 @@ export const checkFarWatermark = (
   if (head === null) {
     return {
       height,
-      sentence: `${config.id} signs nothing below ${formatHeight(height)}, and too few vantages show where the chain is: it may be far below.`,
+      sentence: `${config.id} signs nothing below ${formatHeight(height)}, and too few vantages report the chain’s height, which may be far lower.`,
     };
   }
   if (height <= head + maxLeadOverHead) return null;
@@ -76,7 +76,7 @@ export const checkFarWatermark = (
     seconds === undefined ? '' : `, for about ${formatDuration((height - head) * seconds)}`;
   return {
     height,
-    sentence: `${config.id} would sign nothing until the chain is at ${formatHeight(height)}${time}: it is at ${formatHeight(head)}.`,
+    sentence: `${config.id} would sign nothing until the chain is at ${formatHeight(height)}${time}. The chain is at ${formatHeight(head)}.`,
   };
 };
 
@@ -96,7 +96,7 @@ export const checkLowWatermark = (
   }
   const height = getBlockedUntilHeight(watermark, duty);
   if (head === null || height >= head - farBelow) return null;
-  return `${config.id}: the sealed sign state ends at ${formatHeight(height)}, and the chain is at ${formatHeight(head)}: is it from the last signer? ${fallback}`;
+  return `${config.id}: the sealed sign state ends at ${formatHeight(height)}, and the chain is at ${formatHeight(head)}. Check that it is from the last signer. ${fallback}`;
 };
 
 /** Whether an imported sign state is far above the head. */
@@ -130,11 +130,11 @@ const checkChainChange = async (
       ? (await readLastLane(context, config))?.watermark
       : (await context.lease.read(config.id))?.watermark;
   if (!watermark) return null;
-  const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/operations/chain-events.md.`;
+  const fix = `The same key on a relaunched chain needs a new validator id, with its own watermark (docs/operations/chain-events.md).`;
   if (watermark.kind !== getDutyNumbering(config).kind) {
     return {
       height: getHeight(watermark),
-      sentence: `${config.id} has a floor of another kind of chain: its key could never be released again.`,
+      sentence: `${config.id} has a watermark from another kind of chain, so its key could never be released again.`,
       fix,
     };
   }
@@ -146,7 +146,7 @@ const checkChainChange = async (
   return (
     far && {
       ...far,
-      sentence: `This is another chain, and a floor never falls. ${far.sentence}`,
+      sentence: `This is another chain, and the watermark never falls. ${far.sentence}`,
       fix,
     }
   );

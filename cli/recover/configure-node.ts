@@ -201,7 +201,7 @@ export const configureNode = async (
   const after = await requireConfig(context, validator);
   const node = findNode(after.config, name);
   if (!node) {
-    throw new BatonError('PlanChanged', `${name} was taken out again in the meantime`, {
+    throw new BatonError('PlanChanged', `${name} was removed again in the meantime`, {
       fix: `baton plan ${options.file}`,
     });
   }

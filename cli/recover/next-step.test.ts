@@ -143,7 +143,7 @@ describe('the next step', () => {
       decideNextStep(recoveryState({ lease, paused: { by: 'robin', reason: 'looking' } })),
     ).toEqual({
       step: 'done',
-      sentence: 'birch is the recorded active of hub-1 in term 2.',
+      sentence: 'birch is the holder of hub-1 in term 2.',
     });
   });
   test.each(['RELEASED', 'FENCING', 'FENCED'] as const)(
@@ -158,7 +158,7 @@ describe('the next step', () => {
       ).toEqual({
         step: 'refuse',
         code: 'RecoverRefused',
-        sentence: `birch is the recorded active already, term 2 is ${phase} and no execution is running`,
+        sentence: `birch is already the holder, term 2 is ${phase} and no execution is running`,
         fix: 'baton explain one',
       });
     },
@@ -283,12 +283,12 @@ describe('the starting watermark', () => {
   ])('is described in a message', (floor, where) => {
     expect(describeWatermark(floor, { to: 'birch', from: 'amber' })).toBe(
       `birch will sign nothing at or below ${where}, because amber may have signed that far. That rises until the fence is proven. ` +
-        'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber lowers the floor.',
+        'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber lowers that watermark.',
     );
   });
   test('is described as unknown if it cannot be determined', () => {
     expect(describeWatermark(null, { to: 'birch', from: 'amber' })).toBe(
-      'The floor of birch cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.',
+      'The starting watermark of birch cannot be determined from here. ReleaseKey queries the vantages itself, and releases nothing until they respond.',
     );
   });
 });

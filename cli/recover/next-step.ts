@@ -98,10 +98,10 @@ export const decideNextStep = (state: RecoveryState): NextStep => {
     if (lease.phase === 'HELD') {
       return {
         step: 'done',
-        sentence: `${to.name} is the recorded active of ${validator} in term ${lease.term}.`,
+        sentence: `${to.name} is the holder of ${validator} in term ${lease.term}.`,
       };
     }
-    const message = `${to.name} is the recorded active already, term ${lease.term} is ${lease.phase} and no execution is running`;
+    const message = `${to.name} is already the holder, term ${lease.term} is ${lease.phase} and no execution is running`;
     return refuse('RecoverRefused', message, `baton explain ${lease.claim}`);
   }
   if (paused) {
@@ -173,11 +173,11 @@ export const describeWatermark = (
   nodes: { readonly to: string; readonly from: string },
 ): string => {
   if (watermark === null) {
-    return `The floor of ${nodes.to} cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.`;
+    return `The starting watermark of ${nodes.to} cannot be determined from here. ReleaseKey queries the vantages itself, and releases nothing until they respond.`;
   }
   const unit = watermark.kind === 'consensus' ? 'height' : 'slot';
   return [
     `${nodes.to} will sign nothing at or below ${unit} ${getHeight(watermark)}, because ${nodes.from} may have signed that far. That rises until the fence is proven.`,
-    `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${nodes.from} lowers the floor.`,
+    `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${nodes.from} lowers that watermark.`,
   ].join(' ');
 };

@@ -72,10 +72,10 @@ const requireHolderNode = (config: ValidatorConfig, { holder }: Lease): NodeConf
   if (node) return node;
   throw new BatonError(
     'HolderUnknown',
-    `the recorded active ${holder} is not among the nodes of ${config.id}`,
+    `the holder ${holder} is not among the nodes of ${config.id}`,
     {
       field: 'nodes',
-      fix: 'Put it back into validators.yaml, then: baton apply validators.yaml',
+      fix: 'Add that node to validators.yaml again, then: baton apply validators.yaml',
     },
   );
 };

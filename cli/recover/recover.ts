@@ -193,9 +193,9 @@ export const recover = async (
   }
   if (placement.place === 'file') {
     const { plan, wrote } = placement;
-    const next = `baton apply ${options.file} --plan ${plan}   (a custodian types this, with this very file)`;
+    const next = `baton apply ${options.file} --plan ${plan}   (as custodian, with this same file)`;
     return handOver(validator, options.to, { at: 'apply', wrote, next }, [
-      `${options.to} is in ${options.file}; only a custodian may apply it. Then type this again.`,
+      `${options.to} is in ${options.file}; only a custodian may apply it. Then run this command again.`,
     ]);
   }
   const { config, node, wrote, applied } = placement;
@@ -203,7 +203,7 @@ export const recover = async (
     `${nodeLabel(config, node.id)} ${applied ? 'is a node of' : 'is already a node of'} ${validator}.`,
   );
   if (!mayStart(role)) {
-    const next = `${recoverCommand(validator, node.name)}   (a requester types this)`;
+    const next = `${recoverCommand(validator, node.name)}   (as requester)`;
     return handOver(validator, node.name, { at: 'start', wrote, applied, next }, [
       `${node.name} is configured. The role ${role} cannot start a failover; a requester must continue.`,
     ]);

@@ -50,7 +50,7 @@ const requireOwnKey = async (
   if (raw) {
     throw new BatonError(
       'KeyInvalid',
-      `${id}: Baton has not read this key, so it cannot tell whether ${chain.kind} can sign with it`,
+      `${id}: the key was sealed as raw bytes, so Baton cannot check that ${chain.kind} can sign with it`,
       {
         field: '--key-file',
         fix: `Keep every copy. Seal it without --raw: baton seal ${id} --key-file FILE --file validators.yaml --replace`,
@@ -71,10 +71,10 @@ const requireOwnKey = async (
   if (expected !== null) {
     throw new BatonError(
       'KeyInvalid',
-      `${id}: the key of the chain is ${expected}, this one is ${publicKey}`,
+      `${id}: the validator’s public key is ${expected}, but this key’s is ${publicKey}`,
       {
         field: 'chain',
-        fix: 'Keep every copy. Seal the key of this validator, or correct validators.yaml and give it to seal with --file.',
+        fix: 'Keep every copy of the key. Seal this validator’s own key, or correct the public key in validators.yaml and pass that file with --file.',
       },
     );
   }

@@ -102,7 +102,7 @@ export const parseKeyBytes = async (
   if (!opened) {
     if (chain || isMistake(text)) throw unrecognised(file, text, chain);
     warn(
-      `${file} is sealed unparsed, because ${reason}. That suits kind systemd. For another chain keep every copy, and seal again with --file.`,
+      `${file} is sealed as raw bytes, because ${reason}. That is right for kind systemd. For any other chain, keep every copy and seal again with --file validators.yaml.`,
     );
     return toRawKey(bytes);
   }

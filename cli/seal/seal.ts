@@ -48,13 +48,13 @@ export interface SealOptions {
 const formatAdvice = (file: string, recovery: string | null): string[] =>
   recovery === null
     ? [
-        '  Keep one copy offline: no command gives a sealed key back. --recovery age1… writes an encrypted one.',
+        '  Keep one copy offline: no command returns a sealed key. To write an encrypted copy, add --recovery age1…',
         '  Before you enrol, stop every signer that has this key. A copy that can sign is a second signer.',
       ]
     : [
         `  Check that the recovery copy opens (age -d -i IDENTITY ${recovery}), and store it offline.`,
         `  Then remove every plain copy before you enrol: ${file}, standbys, backups. A copy that can sign is a second signer.`,
-        '  Leave the one that a running validator loads. baton apply --wait prints the command that moves it.',
+        '  Keep the copy that the running validator uses. baton apply --wait prints the command that removes it at the hand-over.',
       ];
 
 const identify = ({ publicKey, voter }: KeyToSeal): KeyIdentity => {
@@ -92,7 +92,7 @@ const resolveState = async (
     head = await context.chains.getHead(config, context.clock.timeout(headMs));
     // Before the validator is stored, `apply` asks this question.
     const far = stored && head !== null && checkFarWatermark({ config }, state.watermark, head);
-    const fix = `Is ${options.state} the sign state of another chain? Give the right one to --state.`;
+    const fix = `Is ${options.state} the sign state of another chain? Pass the right file to --state.`;
     if (far) {
       await requireAccepted(
         context,
@@ -133,7 +133,7 @@ const writeDirectly = async (
 };
 
 const describeStaged = ({ sealed }: Target, file = 'validators.yaml'): string =>
-  `  It is staged: ${sealed ? 'the earlier key stays in use' : 'no node can get it'} until you run: baton apply ${file}`;
+  `  The key is staged: ${sealed ? 'the earlier key stays in use' : 'no node can get it'} until you run: baton apply ${file}`;
 
 const describeSkipped = (files: readonly string[]): string =>
   `  Skipped, because they are not keystores: ${files.slice(0, 5).join(', ')}${files.length > 5 ? ', …' : ''}`;
@@ -162,7 +162,7 @@ export const seal = async (
   const state = options.state === undefined ? null : readState(options.state);
   const target = await loadTarget(context, validator, { file: options.file, warn });
   if (!options.replace && (target.sealed ?? target.staged)) {
-    throw new BatonError('AlreadyEnrolled', `a key of ${validator} is sealed already`, {
+    throw new BatonError('AlreadyEnrolled', `${validator} already has a sealed key`, {
       fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
@@ -206,7 +206,7 @@ export const seal = async (
             `  No configuration names ${validator} yet; baton apply compares the key before it enrols.`,
           ]),
       ...(isStaged ? [describeStaged(target, options.file)] : []),
-      ...(!isStaged && target.staged ? ['  The key that was staged is discarded.'] : []),
+      ...(!isStaged && target.staged ? ['  The previously staged key was discarded.'] : []),
       ...(passedOver.length === 0 ? [] : [describeSkipped(passedOver)]),
       ...formatAdvice(file, recovery),
     ],

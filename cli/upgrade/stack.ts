@@ -48,10 +48,14 @@ export const upgradeStack = async (admin: Admin, canaries: readonly string[]): P
   const { stack, region } = admin.home;
   // Once there are canaries, the newest code is untried and must not become stable.
   if (canaries.length > 0 && admin.stack.parameters[canaryParameter] === 'none') {
-    await runStep(admin, `${stack}: keeping today’s functions under the alias stable`, async () => {
-      await pinStable(new LambdaClient({ ...requestLimits(30_000), region }), stack);
-      await admin.at().stacks.setParameter(stack, canaryParameter, canaries.join());
-    });
+    await runStep(
+      admin,
+      `${stack}: keeping the current functions under the alias stable`,
+      async () => {
+        await pinStable(new LambdaClient({ ...requestLimits(30_000), region }), stack);
+        await admin.at().stacks.setParameter(stack, canaryParameter, canaries.join());
+      },
+    );
   }
   await runStep(admin, `${stack}: sam deploy`, () => samDeploy(admin, canaries.join() || 'none'));
 };

@@ -64,7 +64,10 @@ const requireCanaries = ({ stack }: Admin, names: readonly string[]): void => {
     throw invalid('the stack reads "none" as no canary', 'Name another validator, or one more.');
   }
   if (!(canaryParameter in stack.parameters)) {
-    throw invalid('the deployed stack is too old for canaries', 'Leave --canary out this once.');
+    throw invalid(
+      'the deployed stack is too old for canaries',
+      'Run this upgrade without --canary.',
+    );
   }
 };
 
@@ -137,7 +140,7 @@ export const upgrade = async (
     ...configs.map(describeRoll),
   ];
   for (const line of plan) context.output.progress(`~ ${line}`);
-  await requireYes(context, yes, 'Go on?');
+  await requireYes(context, yes, 'Continue?');
 
   if (!skipStack) {
     await upgradeStack(admin, canary ? names : []);

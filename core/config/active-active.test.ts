@@ -56,7 +56,7 @@ describe('the configuration', () => {
       refusal(
         'kmsKey',
         'a key in KMS needs custody gate, where the arbiter decides each signature',
-        'Take kmsKey out, or set custody to gate.',
+        'Remove kmsKey, or set custody to gate.',
       ),
     ],
     [
@@ -65,7 +65,7 @@ describe('the configuration', () => {
       refusal(
         'kmsKey',
         'the keys of systemd cannot sign in KMS: only Ed25519 keys can',
-        'Take kmsKey out.',
+        'Remove kmsKey.',
       ),
     ],
     [
@@ -101,7 +101,7 @@ describe('the configuration', () => {
       refusal(
         'policy.drill',
         'policy.drill is set, but custody gate has nothing to move',
-        'Take policy.drill out.',
+        'Remove policy.drill.',
       ),
     ],
   ])('with %s is refused', (_, fields, expected) => {
@@ -175,9 +175,11 @@ test('doctor expects no lease, drill or fence, and checks each guard', () => {
   expect(findingsFor('lease')).toEqual([
     ['ok', 'Who may sign now: every member; the arbiter decides each signature.'],
   ]);
-  expect(findingsFor('drill')).toEqual([['ok', 'Custody gate: there is nothing to move.']]);
+  expect(findingsFor('drill')).toEqual([
+    ['ok', 'An active-active validator needs no drill: its key never moves.'],
+  ]);
   expect(findingsFor('fences')).toEqual([
-    ['ok', 'Custody gate: nobody is fenced; closing the arbiter ends all signing.'],
+    ['ok', 'An active-active validator needs no fence: closing the arbiter ends all signing.'],
   ]);
   expect(findings.filter(({ state }) => state === 'fail')).toEqual([]);
 });

@@ -165,7 +165,7 @@ describe('is refused', () => {
       refusal(
         'policy.evidence',
         'lapsed cannot be accepted on systemd: a client that signs by itself may wake from a freeze and sign before its guard stops it',
-        'Take lapsed out of policy.evidence; use powered-off or attested instead.',
+        'Remove lapsed from policy.evidence; use powered-off or attested instead.',
       ),
     ],
     [
@@ -185,7 +185,7 @@ describe('is refused', () => {
       },
       refusal(
         'policy.onControlPlaneLoss',
-        'ask needs another node that can be asked',
+        'onControlPlaneLoss ask needs at least two nodes',
         'Add a node, or set it to stop.',
       ),
     ],
@@ -195,7 +195,7 @@ describe('is refused', () => {
       refusal(
         'policy.onControlPlaneLoss',
         'hold rules out lapsed as evidence',
-        'Set onControlPlaneLoss to stop, or take lapsed out of evidence.',
+        'Set onControlPlaneLoss to stop, or remove lapsed from policy.evidence.',
       ),
     ],
     ...['slack/T0A/U0A', 'slack/U0A/T0A/robin', 'slack/robin', 'Slack/T0A/U0A/robin'].map(
@@ -253,7 +253,7 @@ describe('is refused', () => {
       refusal(
         'policy.drill',
         'policy.drill is set, but mode watch moves nothing automatically',
-        'Take policy.drill out, or set mode to approve.',
+        'Remove policy.drill, or set mode to approve.',
       ),
     ],
     [
@@ -265,7 +265,7 @@ describe('is refused', () => {
       refusal(
         'policy.drill',
         'policy.drill is set, but there is only one node',
-        'Add a node, or take policy.drill out.',
+        'Add a node, or remove policy.drill.',
       ),
     ],
     [

@@ -224,7 +224,7 @@ const checkAskPolicy = (config: ValidatorConfig, guardSigns: boolean): void => {
     refuse(
       config,
       field,
-      'ask needs another node that can be asked',
+      'onControlPlaneLoss ask needs at least two nodes',
       'Add a node, or set it to stop.',
     );
   }
@@ -257,7 +257,7 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
       config,
       'policy.evidence',
       `lapsed cannot be accepted on ${config.chain.kind}: a client that signs by itself may wake from a freeze and sign before its guard stops it`,
-      'Take lapsed out of policy.evidence; use powered-off or attested instead.',
+      'Remove lapsed from policy.evidence; use powered-off or attested instead.',
     );
   }
   if (policy.onControlPlaneLoss === 'ask') checkAskPolicy(config, guardSigns);
@@ -266,7 +266,7 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
       config,
       'policy.onControlPlaneLoss',
       'hold rules out lapsed as evidence',
-      'Set onControlPlaneLoss to stop, or take lapsed out of evidence.',
+      'Set onControlPlaneLoss to stop, or remove lapsed from policy.evidence.',
     );
   }
 };
@@ -282,7 +282,7 @@ const checkDrill = (config: ValidatorConfig): void => {
       config,
       'policy.drill',
       'policy.drill is set, but mode watch moves nothing automatically',
-      'Take policy.drill out, or set mode to approve.',
+      'Remove policy.drill, or set mode to approve.',
     );
   }
   if (config.nodes.length < 2) {
@@ -290,7 +290,7 @@ const checkDrill = (config: ValidatorConfig): void => {
       config,
       'policy.drill',
       'policy.drill is set, but there is only one node',
-      'Add a node, or take policy.drill out.',
+      'Add a node, or remove policy.drill.',
     );
   }
   const openMs = windowMs(drill.window);
@@ -324,7 +324,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
       config,
       'kmsKey',
       'a key in KMS needs custody gate, where the arbiter decides each signature',
-      'Take kmsKey out, or set custody to gate.',
+      'Remove kmsKey, or set custody to gate.',
     );
   }
   if (kmsKey !== undefined && keyInKms !== true) {
@@ -332,7 +332,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
       config,
       'kmsKey',
       `the keys of ${kind} cannot sign in KMS: only Ed25519 keys can`,
-      'Take kmsKey out.',
+      'Remove kmsKey.',
     );
   }
   if (custody === 'release') return;
@@ -365,7 +365,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
       config,
       'policy.drill',
       'policy.drill is set, but custody gate has nothing to move',
-      'Take policy.drill out.',
+      'Remove policy.drill.',
     );
   }
 };

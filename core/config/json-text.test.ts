@@ -21,7 +21,7 @@ test.each([
   ['{unit: "a"}', '1:2: invalid JSON: expected the name of a field in double quotes'],
   ['{"unit": SECRET}', '1:10: invalid JSON: expected a value; text needs quotes'],
   ['{"unit": "a"\n "ports": []}', '2:2: invalid JSON: expected a comma or }'],
-  ['{"unit": "C:\\keys"}', '1:13: invalid JSON: this backslash starts no escape'],
+  ['{"unit": "C:\\keys"}', '1:13: invalid JSON: this backslash does not start a valid escape'],
   ['{"unit": "a\n}', '1:12: invalid JSON: a string has no closing quote'],
   ['{"unit": "a"', '1:13: invalid JSON: the file ends too early'],
   ['{"unit": "a"}}', '1:14: invalid JSON: expected the end of the file'],

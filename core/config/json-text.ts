@@ -67,7 +67,7 @@ class Scanner {
 
   #unexpected(expected: string): SyntaxProblem {
     const next = this.#peek();
-    const [, message = `expected ${expected}`, fix = 'Correct it, and run the command again.'] =
+    const [, message = `expected ${expected}`, fix = 'Fix the value, and run the command again.'] =
       knownMistakes.find(([pattern]) => pattern.test(next)) ?? [];
     return new SyntaxProblem(this.#offset, message, fix);
   }
@@ -76,7 +76,11 @@ class Scanner {
     const start = this.#match(stringStart);
     const next = this.#text.charAt(this.#offset);
     if (next === '\\') {
-      throw new SyntaxProblem(this.#offset, 'this backslash starts no escape', 'Write it twice.');
+      throw new SyntaxProblem(
+        this.#offset,
+        'this backslash does not start a valid escape',
+        'Write it twice.',
+      );
     }
     if (next !== '"') {
       const message = next === '\t' ? 'a string contains a tab' : 'a string has no closing quote';

@@ -197,6 +197,6 @@ export const parseFields = <S extends z.ZodType>(
   throw new FieldError(code, message, {
     path,
     field: issue.path.length === 0 ? what : joinPath(issue.path),
-    fix: findFix?.(path) ?? fix ?? 'Correct it, and run the command again.',
+    fix: findFix?.(path) ?? fix ?? 'Fix the value, and run the command again.',
   });
 };

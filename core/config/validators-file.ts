@@ -121,7 +121,7 @@ const parseEntries = (value: unknown, chains: ChainTable): ValidatorsFile => {
     formatPath,
     findFix: (path) =>
       isNotAdded(path)
-        ? 'A node lacks its id or principal. This writes them: baton node add --all'
+        ? 'A node lacks its id or principal. To have Baton write them, run: baton node add --all'
         : undefined,
   });
 };

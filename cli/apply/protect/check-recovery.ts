@@ -71,7 +71,7 @@ export const checkRecoveryCopy = async (
   if (copy === undefined) {
     return diagnose(
       identity === undefined ? 'warn' : 'fail',
-      `There is no recovery copy ${config.id}.key.age here, and Baton never gives a sealed key back.`,
+      `There is no recovery copy ${config.id}.key.age here, and Baton never returns a sealed key.`,
       `Name it with --recovery-copy FILE, or make one: ${sealAgain}`,
     );
   }
@@ -101,7 +101,7 @@ export const checkRecoveryCopy = async (
     }
     return publicKey === vault.publicKey
       ? ok(`${copy} opens, and holds the sealed key.`)
-      : fail(`${copy} holds another key: ${publicKey}.`, sealAgain);
+      : fail(`${copy} holds a different key: ${publicKey}.`, sealAgain);
   } finally {
     bytes.fill(0);
   }

@@ -70,12 +70,12 @@ const checkVantages = async (
     }),
   );
   const blind = results.flat();
-  if (blind.length === 0) return ok('Every vantage shows the chain from here.');
+  if (blind.length === 0) return ok('Every vantage is reachable from this machine.');
   const isMajority = (vantages.length - blind.length) * 2 > vantages.length;
   return diagnose(
     isMajority ? 'warn' : 'fail',
-    `${blind.length} of ${vantages.length} vantages do not show the chain from here. ${blind.join(' ')}`,
-    'This command needs most of them to see the silence. Run it where it reaches them.',
+    `${blind.length} of ${vantages.length} vantages cannot be read from this machine. ${blind.join(' ')}`,
+    'This command needs most of them to confirm that the validator has stopped signing. Run it on a machine that reaches them.',
   );
 };
 
@@ -109,10 +109,11 @@ const describeShare = ({ id, policy }: ValidatorConfig, share: number | null): D
     );
   }
   const power = `It has ${(share * 100).toFixed(1)} % of the voting power`;
-  if (share < haltingShare) return ok(`${power}, so the chain goes on if the others sign.`);
+  if (share < haltingShare)
+    return ok(`${power}, so the chain continues without it if the other validators sign.`);
   return diagnose(
     'warn',
-    `${power}, so the chain halts when it stops, and cannot show the silence. After ${Math.round(policy.haltAfterMs / 1_000)} s Baton enrols on your statement alone, and the chain stays halted.`,
+    `${power}, so the chain halts when it stops, and cannot confirm that it has stopped. After ${Math.round(policy.haltAfterMs / 1_000)} s Baton enrols on your statement alone, and the chain stays halted.`,
     `To resume it, a requester must then run baton lower-floor ${id}, and an approver baton approve ${id}. That needs DryRun=false: arrange all three first.`,
   );
 };
@@ -142,7 +143,14 @@ const checkNodes = async (context: Context, config: ValidatorConfig): Promise<Fi
     .filter(({ state }) => state === 'reversible')
     .map(({ node: { name } }) => {
       const next = `Make it the holder, or move the kept key off ${name}.`;
-      return row('hand-over', name, fail('It can take the key back, but is not the holder.', next));
+      return row(
+        'hand-over',
+        name,
+        fail(
+          'This node is not the holder, but has kept a copy of the key that it could sign with again.',
+          next,
+        ),
+      );
     });
   return [...findings, ...unsearched, ...reversible];
 };
@@ -155,7 +163,7 @@ const checkKey = async (
   const admissions: Admission[] = [];
   const admission = await attempt(async () => {
     admissions.push(...(await checkAdmission(context, [{ config, purpose: 'enrol' }], reclaim)));
-    return ok('The key fits the configuration and the network, and no other validator has it.');
+    return ok('The key matches the configuration and the network, and no other validator has it.');
   });
   const vault = admissions[0]?.vault;
   if (!vault) return [['admission', admission]];

@@ -44,7 +44,7 @@ const chooseValidators = async (
       `--wait hands over one validator, but ${file} enrols ${names}`,
       {
         field: '--wait',
-        fix: 'Give it a copy of the file that has only one of them. The stack keeps the others.',
+        fix: 'Apply a copy of the file that lists only one of them. The stack keeps the others.',
       },
     );
   }
@@ -85,7 +85,7 @@ const confirmNoRecovery = async (
   { id }: ValidatorConfig,
   { withoutRecovery }: ProtectOptions,
 ): Promise<void> => {
-  const question = `Without a recovery copy, a lost stack is a lost key. Type ${id} to go on without one:`;
+  const question = `Without a recovery copy, you lose the key if you lose the stack. Type ${id} to continue without one:`;
   if (withoutRecovery || (await context.confirm(question, id))) return;
   throw new BatonError('ApprovalInvalid', `${id} has no recovery copy; nothing was changed`, {
     reason: 'NotConfirmed',
@@ -97,7 +97,9 @@ const announce = async (context: Context, config: ValidatorConfig): Promise<void
   const { output } = context;
   const pending = await listOwnKeyNodes(context, config);
   for (const { node, command } of pending) {
-    output.progress(`Everything is ready. Now run on ${node.name}, which stops the validator:`);
+    output.progress(
+      `Everything is ready. Now run this command on ${node.name}. It stops the validator:`,
+    );
     output.progress(`    ${command}`);
   }
   if (pending.length === 0) {
@@ -106,7 +108,7 @@ const announce = async (context: Context, config: ValidatorConfig): Promise<void
     );
   }
   output.progress(
-    `Waiting up to ${maxSilenceMinutes} minutes for ${config.id} to fall silent. Ctrl-C is safe.`,
+    `Waiting up to ${maxSilenceMinutes} minutes for ${config.id} to stop signing. Ctrl-C is safe.`,
   );
 };
 
@@ -121,14 +123,14 @@ const notEnrolled = async (
   const [pending] = await listOwnKeyNodes(context, config);
   const state = pending
     ? `${pending.node.name} still has its own key`
-    : 'If its old signer has stopped, it is down';
+    : 'If its old signer has stopped, the validator is down';
   const wayBack = pending
     ? ''
     : ` To go back instead, run install.sh --hand-back on ${config.holder}.`;
   return new BatonError(
     'SetupFailed',
     `${config.id} is not enrolled: ${describeEnd(end, maxSilenceMinutes)}. ${state}`,
-    { fix: `Run the same command again: it continues.${wayBack}` },
+    { fix: `Run the same command again to continue.${wayBack}` },
   );
 };
 
@@ -138,7 +140,7 @@ const waitForSignature = async (
   result: Result,
 ): Promise<Result> => {
   const { id } = config;
-  output.progress(`Waiting for a signature of ${id}.`);
+  output.progress(`Waiting for the first signature of ${id} through Baton.`);
   const signed = await wait.forSignature();
   if (typeof signed === 'string') {
     const lines = [
@@ -177,8 +179,8 @@ const enrolAndWait = async (
   if (findWorstState(checks) !== 'ok') {
     return {
       lines: [
-        `${id} is not ready for the hand-over; nothing was changed. Fix each row that says fail or unknown, and run this again.`,
-        `  If it is down already, this skips the checks: baton apply ${file}`,
+        `${id} is not ready for the hand-over; nothing was changed. Fix each row marked fail or unknown, and run this command again.`,
+        `  If the validator is already down, you can skip the checks: baton apply ${file}`,
       ],
       json: { changes: [{ validator: id, kind: 'enrol' }], applied: false, checks },
       exitCode: exitCodes.notFit,
@@ -194,7 +196,7 @@ const enrolAndWait = async (
   }
   const confirmStatement = async (): Promise<boolean> =>
     options.yes === true ||
-    context.confirm(`${falseAttestationWarning}\nEnrol on your word alone?`);
+    context.confirm(`${falseAttestationWarning}\nEnrol on your statement alone?`);
   const wait = new HandOverWait(context, config);
   const waitForSilence = async (): Promise<Silence> => {
     if (wouldHalt && !(await confirmStatement())) return 'declined';
@@ -223,7 +225,8 @@ export const applyAndWait = async (
   if (!options.wait) {
     throw invalid('--identity, --recovery-copy and --without-recovery need --wait', 'Add --wait.');
   }
-  if (options.prepare) throw invalid('--wait enrols, and --prepare does not', 'Give only one.');
+  if (options.prepare)
+    throw invalid('--wait enrols, and --prepare does not', 'Use only one of the two options.');
   const { enrolling, enrolled } = await chooseValidators(context, file);
   if (enrolling) return enrolAndWait(context, { file, config: enrolling }, options);
   let result = await apply(context, file, options);

@@ -64,7 +64,9 @@ export class HandOverWait {
       const probed = await this.#watch.probe();
       const pending = await listOwnKeyNodes(this.#context, config);
       if (hasHandedOver === false && pending.length === 0) {
-        output.progress(`${config.id}: the node has handed over. Waiting for the chain's silence.`);
+        output.progress(
+          `${config.id}: the node has handed over. Waiting for the chain to confirm that signing has stopped.`,
+        );
       }
       hasHandedOver = pending.length === 0;
       undecided = probed.state === 'signs' ? 0 : undecided + 1;
@@ -73,7 +75,9 @@ export class HandOverWait {
       if (signs.state === 'stopped') return 'confirmed';
       if (signs.state === 'signs') undecided = 0;
       if (signs.state !== 'still' && undecided <= maxUndecided) return null;
-      output.progress(`! ${config.id}: the chain cannot confirm the silence. ${signs.sentence}`);
+      output.progress(
+        `! ${config.id}: the chain cannot confirm that signing has stopped. ${signs.sentence}`,
+      );
       return 'unconfirmed';
     });
   }

@@ -36,7 +36,7 @@ const explainReadError = (error: unknown): CheckOutcome => {
     ? unknown(
         'AccessDenied',
         message,
-        'Use one of the stack’s roles for people (docs/reference/permissions.md).',
+        'Use one of the stack’s roles for operators (docs/reference/permissions.md).',
       )
     : unknown('ReadFailed', message, 'baton doctor --self-test');
 };

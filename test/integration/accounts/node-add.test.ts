@@ -146,7 +146,7 @@ test('agents that sleep for 30 minutes are awaited together, after the restart c
   const { add, lines, getMinute } = await setUp();
   await add();
   expect([getMinute(amber), getMinute(birch)]).toEqual([30, 30]);
-  const beforeRoles = lines.slice(0, lines.indexOf("hub-1/amber: 2/4 the node's role"));
+  const beforeRoles = lines.slice(0, lines.indexOf("hub-1/amber: 2/4 creating the node's role"));
   expect(beforeRoles.filter((line) => line.includes('restart amazon-ssm-agent'))).toHaveLength(2);
   const progress = lines.filter((line) => line.startsWith('Waiting for the SSM agent'));
   expect(progress[0]).toBe(

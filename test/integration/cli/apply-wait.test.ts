@@ -212,7 +212,11 @@ test.each<[string, string, () => unknown]>([
     () => writeKeyFiles(amber, { files: [{ path: '/k.old', role: 'copy' }] }),
   ],
   ['hand-over', 'is not bound', () => writeKeyFiles(birch, { handOver: 'pending' })],
-  ['hand-over', 'can take the key back', () => writeKeyFiles(birch, { handOver: 'reversible' })],
+  [
+    'hand-over',
+    'has kept a copy of the key',
+    () => writeKeyFiles(birch, { handOver: 'reversible' }),
+  ],
   [
     'fences',
     '',
@@ -232,7 +236,7 @@ test.each<[string, string, () => unknown]>([
   ['recovery', 'not an age file', () => cli.file('hub-1.key.age', hubKey.file)],
   [
     'recovery',
-    'another key',
+    'a different key',
     async () => {
       await seal(core.makeKeyFromSeed(Buffer.alloc(32, 1)), '--replace');
       await cli.seal(hubKey.file, '--replace');
@@ -240,7 +244,7 @@ test.each<[string, string, () => unknown]>([
   ],
   [
     'admission',
-    'the key of the chain is',
+    'the validator’s public key is',
     async () =>
       records().vaults.replace(
         hub,
@@ -295,7 +299,7 @@ test('a validator that is silent but keeps its key is not enrolled, with or with
   expect(await cli.leases().read(hub)).toBeUndefined();
 });
 
-test('no other node than the one that can take the key back is enrolled', async () => {
+test('no other node than the one that has kept a copy of the key is enrolled', async () => {
   Object.assign(world, { stoppedMs: 0, restartMs: 0 });
   await writeKeyFiles(birch, { handOver: 'reversible' });
   await expect(apply(createContext(), path, { yes: true, attest: cli.statement })).rejects.toThrow(

@@ -256,7 +256,7 @@ describe('seal', () => {
 
     await records().writeConfig(makeConfig({ chain: chain([`0x${'ab'.repeat(48)}`]) }));
     expect(await batonText(...sealKeystore(), '--replace')).toBe(0);
-    expect(text).toContain('the key of the chain is sha256:');
+    expect(text).toContain('the validator’s public key is sha256:');
   });
   test('a bad validator id is refused', async () => {
     expect(await baton('seal', '../etc', '--key-file', file('key', 'x'))).toBe(2);

@@ -84,7 +84,7 @@ test('names the next command at each step from an empty stack to a drilled valid
     expect(code, step).toBe(exitCode);
   };
   await batonText('doctor');
-  expect(text).toContain('No validator yet');
+  expect(text).toContain('There is no validator yet');
   await expectStage(7, 'none', 'not-stored', `baton apply ${path}`);
   await baton('apply', path, '--yes');
   await expectStage(0, 'watch', 'watched', 'baton init --add');

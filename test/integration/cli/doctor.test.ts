@@ -189,7 +189,7 @@ describe('doctor', () => {
       '             next: On that machine: sudo systemctl restart baton-guard@hub-1.service',
     );
     expect(lines).toContain(
-      'not checked  hub-1 key                     Not checked: only a custodian may see whether the key is sealed.',
+      'not checked  hub-1 key                     Only a custodian may check whether the key is sealed.',
     );
     expect(lines.slice(-5)).toEqual([
       '33 ok, 5 warnings, 1 failed, 1 unknown, 1 not checked.',

@@ -232,7 +232,7 @@ describe('another chain for an enrolled validator', () => {
     const path = writeValidators(relaunched);
     await batonText('plan', path);
     expect(text).toContain(
-      '! This is another chain, and a floor never falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
+      '! This is another chain, and the watermark never falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
     );
     expect(await baton('apply', path, '--yes')).toBe(2);
     expectError({
@@ -265,7 +265,9 @@ describe('another chain for an enrolled validator', () => {
     // key.
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
     expect(await baton('apply', writeValidators(near), '--yes')).toBe(2);
-    expectError({ message: expect.stringContaining('a floor of another kind of chain') as string });
+    expectError({
+      message: expect.stringContaining('a watermark from another kind of chain') as string,
+    });
   });
   test('can use the same key under a new id with its own watermark, which leaves the old one alone', async () => {
     await onOld();

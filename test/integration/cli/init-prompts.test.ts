@@ -293,7 +293,7 @@ describe('the policy', () => {
       'Mode, approve': 'auto',
       'Accepted evidence': 'stopped, lapsed',
       'lapsed depends': ['trust me', assumption],
-      'Change it': 'y',
+      'Change the timing': 'y',
       leaseMs: '20000',
     });
     expect(printed).toContain('  policy.assumptions.lapsed: ');
@@ -308,7 +308,7 @@ describe('the policy', () => {
       ...advanced,
       'Who may approve': ['', 'role/baton-approver, user/robin'],
       'How many': ['2', '2'],
-      'Change it': ['y', 'n'],
+      'Change the timing': ['y', 'n'],
       leaseMs: '5000',
     });
     expect(printed).toContain('1 approvers for a quorum of 2');
@@ -381,7 +381,7 @@ validators:
     writeFileSync(out, watched);
     const lookup = { 'RPC endpoint': 'https://east.example', Validator: address };
     const { printed } = await run({ 'Add nodes to': 'new', ...lookup, ...nodes }, { add: true });
-    expect(printed).toContain('The file has this validator as hub-1');
+    expect(printed).toContain('This validator is already in the file as hub-1');
     expect(read().id).toBe('hub-1');
   });
   test('does not change another watched validator that shares its vantages', async () => {

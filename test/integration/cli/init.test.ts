@@ -38,7 +38,7 @@ describe('init --answers', () => {
     expect(await initFrom(answers({ validator: plain, unit: 'gaiad.service' }))).toBe(0);
     expect(printedJson).toMatchObject({ written: true, validator: 'hub-1' });
     expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toEqual([
-      '# One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.',
+      '# One file for the whole fleet (docs/reference/validators.md). `baton plan` previews a change, and `baton apply` stores it.',
       '',
       'version: 1',
       'validators:',
@@ -106,7 +106,7 @@ describe('init --answers', () => {
   test('without answers and without a terminal, suggests --answers', async () => {
     expect(await batonText('init', '--out', out())).toBe(2);
     expect(text).toBe(
-      'InputInvalid: there is no terminal for the questions\n  next: baton init --answers FILE.json --yes\n',
+      'InputInvalid: baton init needs a terminal to ask its questions\n  next: baton init --answers FILE.json --yes\n',
     );
   });
 });

@@ -137,7 +137,7 @@ describe('apply', () => {
   test('says so if the stack is too old to monitor it', async () => {
     await startWatcher('0123456789abcdef');
     await batonText('apply', writeFile(soloEntry), '--yes');
-    expect(text).toMatch(/! This stack is older .* baton upgrade/);
+    expect(text).toMatch(/! The stack is older .* baton upgrade/);
     await baton('plan', writeFile(soloEntry));
     expect(printedJson).toHaveProperty('warning');
     expect(await baton('doctor', solo)).toBe(7);

@@ -23,7 +23,7 @@ test('apply does not drop fields that this version does not know', async () => {
     expectError({
       code: 'LeaseInvalid',
       message: 'hub-1: a newer version of Baton stored its configuration, with regions',
-      fix: 'Upgrade this program: docs/operations/upgrade.md. Until then, change it with the newer one.',
+      fix: 'Upgrade baton on this machine (docs/operations/upgrade.md), or make the change with the newer version.',
     });
   }
   expect(await records().readConfig(hub)).toEqual(before);

@@ -109,7 +109,5 @@ test('a guard that has seen a term is not promised that its validator keeps runn
   const path = await prepare();
   await records().writeReport(makeReport({ validator: hub, node: birch, signing: false }));
   const { questions } = await remove(path, ['birch']);
-  expect(questions).toEqual([
-    expect.stringMatching(/^Stop and mask the validator on hub-1\/birch/),
-  ]);
+  expect(questions).toEqual([expect.stringMatching(/^The validator on hub-1\/birch/)]);
 });

@@ -83,11 +83,11 @@ describe('the fields in validators.yaml', () => {
     const path = writeValidators(withNodes(placed));
     expect(await batonText('plan', path)).toBe(0);
     expect(text).toContain(
-      '+ nodes.amber.priority: 10\n      A move prefers amber, then birch. Nothing moves now',
+      '+ nodes.amber.priority: 10\n      A move prefers amber, then birch. Nothing moves until',
     );
     expect(text).toContain('--label site=fra selects amber.');
     expect(text).toContain('hub-1 does not move to birch while that machine holds 1 or more');
-    expect(text).not.toMatch(/fence-test|Warning|Check carefully/);
+    expect(text).not.toMatch(/fence-test|Warning|marked with/);
 
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect((await records().readConfig(hub))?.config.nodes).toMatchObject(Object.values(placed));

@@ -101,7 +101,7 @@ describe('plan', () => {
     expect(lines).toEqual([
       '~ hub-1: change',
       '  ~ holder: "amber" → "birch"',
-      '      ! This moves nothing: Baton reads it only at enrolment. To move it: baton switchover.',
+      '      ! This moves nothing: Baton reads holder only at enrolment. To move the key, run baton switchover.',
       '  - policy.approvers: "role/approver"',
       '      role/approver can no longer approve.',
       '  + policy.approvers: "role/other"',
@@ -111,15 +111,15 @@ describe('plan', () => {
       '  - policy.evidence: "powered-off"',
       '      powered-off will no longer count as proof. Without another proof, nobody signs and Baton alerts you.',
       '  + policy.evidence: "lapsed"',
-      '      ! Waiting alone will be proof that a node stopped. It assumes: Our clocks are disciplined by two sources.',
+      '      ! An expired lease will count as proof that a node stopped. It assumes: Our clocks are disciplined by two sources.',
       '  ~ policy.mode: "approve" → "auto"',
-      '      ! Baton moves the right to sign without approval, unless the stack has ApprovalRequired=true.',
+      '      ! Baton fails over without approval, unless the stack has ApprovalRequired=true.',
       '  ~ timing.leaseMs: 15000 → 20000',
-      '      ! The functions use it from now on. Each guard uses its own file: change the timing there too (guard/install.sh).',
+      '      ! The stack uses this value at once. Change it in each guard file too (docs/reference/validators.md#timing).',
       '  timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 20000 ms; a silent guard has stopped after 24106 ms',
       '0 to enrol, 1 to change, 0 unchanged, 0 not in the file.',
-      'Check carefully: 6 lines with an exclamation mark.',
-      'A failover that waits for approval ends with PlanChanged when the configuration of its validator changes.',
+      'Review the 6 changes marked with "!" carefully.',
+      'If a changed validator has a failover waiting for approval, that failover ends with PlanChanged.',
       `Plan ${id}. Nothing was written.`,
       `  next: baton apply ${path} --plan ${id}`,
     ]);
@@ -185,8 +185,8 @@ describe('plan', () => {
     expect(printedJson).toMatchObject({ counts: { enrol: 1, kept: 1 }, kept: ['hub-1'] });
     await batonText('plan', path);
     expect(text).toContain(
-      '  hub-1: not in this file; it stays as it is stored, and is watched and moved as before\n' +
-        '      next: baton pause hub-1, or for good: baton retire hub-1\n',
+      '  hub-1: not in this file; its stored configuration stays, and Baton still protects it\n' +
+        '      to stop that: baton pause hub-1, or permanently: baton retire hub-1\n',
     );
     await baton('seal', 'hub-2', '--key-file', file('key', otherKey.file));
     expect(await applyAttested(path)).toBe(0);
@@ -250,7 +250,7 @@ describe('apply --plan', () => {
     expectError({
       code: 'PlanChanged',
       field: '--plan',
-      fix: `Read what it would change now: baton plan ${path}`,
+      fix: `Review the current plan: baton plan ${path}`,
     });
     expect(await records().readConfig(hub)).toEqual(before);
   });

@@ -137,7 +137,7 @@ describe('separate roles', () => {
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({
       at: 'start',
-      next: expect.stringContaining('a requester types this') as string,
+      next: expect.stringContaining('as requester') as string,
     });
     await expectNothingStarted();
     set({ caller: roleSession('requester', 'robin') });
@@ -171,7 +171,7 @@ describe('separate roles', () => {
     expect(printedJson).toMatchObject({
       at: 'apply',
       wrote: true,
-      next: expect.stringContaining('a custodian types this') as string,
+      next: expect.stringContaining('as custodian') as string,
     });
     await expectNothingStarted();
   });

@@ -86,7 +86,7 @@ describe('before any configuration exists', () => {
     ['of another curve', hubKey.file.replace('Ed25519', 'Secp256k1')],
   ])('a key that is %s is sealed unchanged, and only a daemon enrols it', async (_, key) => {
     expect(await batonText('seal', 'hub-1', '--key-file', file('key', key)), text).toBe(0);
-    expect(text).toContain('is sealed unparsed');
+    expect(text).toContain('is sealed as raw bytes');
     expect((await sealed())?.box).toBe(Buffer.from(key).toString('base64'));
     expect(await apply()).toBe(2);
     expect(await apply(chains.systemd), text).toBe(0);
@@ -110,7 +110,7 @@ describe('before any configuration exists', () => {
 test.each([
   ['is no YAML', 'a: [1', 'is not valid yet'],
   ['lacks fields', 'version: 1\nvalidators:\n  - id: hub-1\n', 'is not valid yet'],
-  ['has an example key', stringify(yaml(withChain(chains.other))), 'the key of the chain is'],
+  ['has an example key', stringify(yaml(withChain(chains.other))), 'the validator’s public key is'],
 ])('beside a validators.yaml that %s, seal warns', async (_, content, warning) => {
   inFolderWith(content);
   expect(await batonText('seal', 'hub-1', '--key-file', file('key', hubKey.file)), text).toBe(0);

@@ -109,7 +109,7 @@ test('--raw seals the exact bytes, which only kind systemd enrols', async () => 
   expect(await seal(bytes, '--raw')).toBe(0);
   expect(await readSealedBytes()).toEqual(bytes);
   expect(await applyAttested(fleet())).toBe(2);
-  expect(text).toContain('has not read this key');
+  expect(text).toContain('was sealed as raw bytes');
   const chain = {
     kind: 'systemd',
     progressPath: '/',
@@ -139,7 +139,7 @@ describe('each chain compares its key', () => {
         genesisValidatorsRoot: root,
       },
     });
-    await expectRefused('the key of the chain is sha256:', '01'.repeat(32), '--file', path);
+    await expectRefused('the validator’s public key is sha256:', '01'.repeat(32), '--file', path);
     expect(await seal(vector.secret, '--file', path)).toBe(0);
   });
   test('NEAR, with the account and the key that it has staked with', async () => {
@@ -190,7 +190,7 @@ describe('each chain compares its key', () => {
       path,
     );
     await expectRefused(
-      'the key of the chain is',
+      'the validator’s public key is',
       JSON.stringify({ keys: [babe, babe] }),
       '--file',
       path,

@@ -99,7 +99,7 @@ test.each([
   [
     'arn:aws:iam::123456789012:user/dana',
     false,
-    /none of the roles .* needs a second person/,
+    /not one of the roles .* need another operator/,
     ['ok', 'unchecked'],
   ],
 ])('doctor names the role of %s, and the setting', async (caller, isOn, line, states) => {

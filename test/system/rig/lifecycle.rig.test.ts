@@ -195,7 +195,7 @@ test('node add resumes after a failed stack, a damaged download, a kill and a re
   expect(jobs.filter((job) => job.endsWith('guard'))).toEqual(['amber guard', 'birch guard']);
   expect([...aws.inventory.records.values()].map(({ tag }) => tag)).toEqual(['baton', 'baton']);
   expect(readFileSync(join(cwd, 'validators.yaml'), 'utf8')).toContain(
-    '# the node that signs first',
+    '# the node that signs today',
   );
 });
 
