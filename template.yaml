@@ -59,7 +59,7 @@ Parameters:
     AllowedValues: [ 'true', 'false' ]
   ApprovalRequired:
     Type: String
-    Description: 'true: a person must approve every failover, even for validators whose policy is auto.'
+    Description: 'true: an approver must confirm every failover, even for validators whose policy is auto.'
     Default: 'true'
     AllowedValues: [ 'true', 'false' ]
   FailoversPerHour:
@@ -157,7 +157,7 @@ Parameters:
     AllowedValues: [ 'true', 'false' ]
   SingleOperator:
     Type: String
-    Description: 'true: one person may approve their own requests, and gets one role for everything. Nobody else then checks a move or an attestation (docs/guides/people.md). false: that takes two people.'
+    Description: 'true: one person may approve their own requests, and gets one role for everything. Nobody else then checks a move or an attestation (docs/guides/people.md). false: every request needs approval from a second operator.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   CreateHumanRoles:
@@ -185,12 +185,12 @@ Parameters:
     MaxValue: 100
   SlackEnabled:
     Type: String
-    Description: 'true: Baton posts to Slack, and people can answer there. This needs the SSM parameter described in docs/guides/slack.md. false: the stack creates nothing for Slack.'
+    Description: 'true: Baton posts to Slack, and approvers can approve or deny there. This needs the SSM parameter described in docs/guides/slack.md. false: the stack creates nothing for Slack.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   DrillsEnabled:
     Type: String
-    Description: 'true: a schedule moves each validator whose policy asks for drills to a standby and back. Drills pass the same checks as other moves. false: the stack creates no drill schedule.'
+    Description: 'true: a schedule moves each validator that has policy.drill to a standby and back. Drills pass the same checks as other moves. false: the stack creates no drill schedule.'
     Default: 'false'
     AllowedValues: [ 'true', 'false' ]
   WatchMemoryMb:
@@ -258,7 +258,7 @@ Parameters:
     ConstraintDescription: empty or the ARN of a KMS key
   ReplicaRegion2:
     Type: String
-    Description: The second of two more Regions.
+    Description: The second Region that keeps a copy of the table. See ReplicaRegion1.
     Default: ''
     AllowedPattern: ^$|^[a-z]{2}(-[a-z]+){1,2}-\d$
     ConstraintDescription: empty or a Region
@@ -270,7 +270,7 @@ Parameters:
     ConstraintDescription: empty or the ARN of a KMS key
   VantageName:
     Type: String
-    Description: Name of the vantage that this stack watches from. Each stack needs a different name.
+    Description: Name of the watcher in this stack. Each stack needs a different name.
     Default: home
     AllowedPattern: ^[a-z0-9][a-z0-9-]{0,39}$
     ConstraintDescription: 1 to 40 of a-z, 0-9 and -
@@ -6924,7 +6924,7 @@ Outputs:
         - !Sub BATON_TOPIC=${Topic} BATON_APPROVALS_URL=https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}; npm run baton -- status
   ApprovalsUrl:
     Condition: Home
-    Description: The endpoint to which the command line sends requests and answers, signed with IAM credentials.
+    Description: The endpoint to which the command line sends requests and approvals, signed with IAM credentials.
     Value: !Sub https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}
   SlackUrl:
     Condition: HasSlack
@@ -6963,15 +6963,15 @@ Outputs:
     Value: !Ref SigningNodePolicy
   FenceRoleArn:
     Condition: Home
-    Description: A parameter of templates/reach.yaml.
+    Description: Pass this role to templates/reach.yaml if you have nodes in another account or Region.
     Value: !GetAtt FenceRole.Arn
   RejoinRoleArn:
     Condition: Home
-    Description: A parameter of templates/reach.yaml.
+    Description: Pass this role to templates/reach.yaml if you have nodes in another account or Region.
     Value: !GetAtt RejoinRole.Arn
   FenceTestRoleArn:
     Condition: Home
-    Description: A parameter of templates/reach.yaml.
+    Description: Pass this role to templates/reach.yaml if you have nodes in another account or Region.
     Value: !GetAtt FenceTestRole.Arn
   SelfTestFunctionArn:
     Condition: Home
@@ -6980,14 +6980,14 @@ Outputs:
   InstallBucketName: { Condition: Home, Description: Nodes fetch their guard from this bucket., Value: !Ref InstallBucket }
   ExecutionsLink:
     Condition: Home
-    Description: Failovers in the console.
+    Description: The failover executions in the AWS console.
     Value: !Sub 'https://${AWS::Region}.console.aws.amazon.com/states/home?region=${AWS::Region}#/statemachines/view/${FailoverStateMachine}'
   DashboardLink:
     Condition: Home
-    Description: The dashboard in the console.
+    Description: The CloudWatch dashboard in the AWS console.
     Value: !Sub 'https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#dashboards:name=${AWS::StackName}'
   AlarmsLink:
-    Description: The alarms of this stack in the console.
+    Description: The alarms of this stack in the AWS console.
     Value: !Sub 'https://${AWS::Region}.console.aws.amazon.com/cloudwatch/home?region=${AWS::Region}#alarmsV2:?search=${AWS::StackName}-'
   AfterDelete:
     Condition: Home

@@ -43,7 +43,7 @@ export const outputs: Readonly<Record<string, Output>> = {
   ApprovalsUrl: {
     Condition: 'Home',
     Description:
-      'The endpoint to which the command line sends requests and answers, signed with IAM ' +
+      'The endpoint to which the command line sends requests and approvals, signed with IAM ' +
       'credentials.',
     Value: sub(approvalsUrl),
   },
@@ -109,17 +109,20 @@ export const outputs: Readonly<Record<string, Output>> = {
   },
   FenceRoleArn: {
     Condition: 'Home',
-    Description: 'A parameter of templates/reach.yaml.',
+    Description:
+      'Pass this role to templates/reach.yaml if you have nodes in another account or Region.',
     Value: getArn('FenceRole'),
   },
   RejoinRoleArn: {
     Condition: 'Home',
-    Description: 'A parameter of templates/reach.yaml.',
+    Description:
+      'Pass this role to templates/reach.yaml if you have nodes in another account or Region.',
     Value: getArn('RejoinRole'),
   },
   FenceTestRoleArn: {
     Condition: 'Home',
-    Description: 'A parameter of templates/reach.yaml.',
+    Description:
+      'Pass this role to templates/reach.yaml if you have nodes in another account or Region.',
     Value: getArn('FenceTestRole'),
   },
   SelfTestFunctionArn: {
@@ -134,16 +137,16 @@ export const outputs: Readonly<Record<string, Output>> = {
   },
   ExecutionsLink: {
     Condition: 'Home',
-    Description: 'Failovers in the console.',
+    Description: 'The failover executions in the AWS console.',
     Value: consoleLink('states', '/statemachines/view/${FailoverStateMachine}'),
   },
   DashboardLink: {
     Condition: 'Home',
-    Description: 'The dashboard in the console.',
+    Description: 'The CloudWatch dashboard in the AWS console.',
     Value: consoleLink('cloudwatch', 'dashboards:name=${AWS::StackName}'),
   },
   AlarmsLink: {
-    Description: 'The alarms of this stack in the console.',
+    Description: 'The alarms of this stack in the AWS console.',
     Value: consoleLink('cloudwatch', 'alarmsV2:?search=${AWS::StackName}-'),
   },
   AfterDelete: {

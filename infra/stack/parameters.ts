@@ -25,7 +25,7 @@ export const parameters = {
   ),
   ApprovalRequired: flag(
     true,
-    'true: a person must approve every failover, even for validators whose policy is auto.',
+    'true: an approver must confirm every failover, even for validators whose policy is auto.',
   ),
   FailoversPerHour: number(
     5,
@@ -138,7 +138,7 @@ export const parameters = {
   SingleOperator: flag(
     false,
     'true: one person may approve their own requests, and gets one role for everything. Nobody ' +
-      'else then checks a move or an attestation (docs/guides/people.md). false: that takes two people.',
+      'else then checks a move or an attestation (docs/guides/people.md). false: every request needs approval from a second operator.',
   ),
   CreateHumanRoles: flag(
     true,
@@ -160,12 +160,12 @@ export const parameters = {
   ),
   SlackEnabled: flag(
     false,
-    'true: Baton posts to Slack, and people can answer there. This needs the SSM parameter ' +
+    'true: Baton posts to Slack, and approvers can approve or deny there. This needs the SSM parameter ' +
       'described in docs/guides/slack.md. false: the stack creates nothing for Slack.',
   ),
   DrillsEnabled: flag(
     false,
-    'true: a schedule moves each validator whose policy asks for drills to a standby and back. ' +
+    'true: a schedule moves each validator that has policy.drill to a standby and back. ' +
       'Drills pass the same checks as other moves. false: the stack creates no drill schedule.',
   ),
   WatchMemoryMb: number(
@@ -227,12 +227,14 @@ export const parameters = {
       'down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.',
   ),
   ReplicaKeyArn1: optionalOwnKeyArn('KMS key in ReplicaRegion1 for the table there.'),
-  ReplicaRegion2: optionalRegion('The second of two more Regions.'),
+  ReplicaRegion2: optionalRegion(
+    'The second Region that keeps a copy of the table. See ReplicaRegion1.',
+  ),
   ReplicaKeyArn2: optionalOwnKeyArn('KMS key in ReplicaRegion2 for the table there.'),
   VantageName: matching(
     '^[a-z0-9][a-z0-9-]{0,39}$',
     '1 to 40 of a-z, 0-9 and -',
-    'Name of the vantage that this stack watches from. Each stack needs a different name.',
+    'Name of the watcher in this stack. Each stack needs a different name.',
     'home',
   ),
   HomeRegion: optionalRegion(
