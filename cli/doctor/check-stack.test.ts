@@ -291,7 +291,7 @@ describe('the machines', () => {
 
 test('the low concurrency limit of a new account, and a half-done upgrade, are warnings', () => {
   expect(checkStack('concurrency', { concurrency: { value: 10 } })).toMatch(
-    /^warn: Lambda’s concurrency limit in this Region is only 10 /,
+    /^warn: Lambda’s concurrency limit in this Region is only 10, /,
   );
   expect(
     checkStack('schedules', {

@@ -266,7 +266,7 @@ describe('the nodes', () => {
     for (const cause of [
       'given twice',
       'no chain',
-      'It is kept',
+      'keeps this endpoint',
       'each name once',
       'has this id',
     ]) {

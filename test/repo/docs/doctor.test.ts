@@ -143,7 +143,7 @@ test('names every step of the stages', () => {
 });
 test('names every state, the exit codes and the days', () => {
   for (const state of healthStates) expect(text).toContain(`\`${state}\``);
-  expect(text).toContain(`would not go well, or not start | ${exitCodes.notFit} |`);
+  expect(text).toContain(`would fail, or would not start. | ${exitCodes.notFit} |`);
   expect(text).toContain(`| ${exitCodes.unreachable}, when nothing failed |`);
   expect(text).toContain(`alert test within ${overdueDays.alertTest} days`);
   expect(text).toContain(`moved within ${overdueDays.drill} days`);
