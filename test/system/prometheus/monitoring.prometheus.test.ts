@@ -1,6 +1,8 @@
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
+import { createServer } from 'node:http';
+import { connect, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
@@ -12,6 +14,8 @@ import { scenarios } from '../../../cli/drill/scenarios.ts';
 import { guardUnit, startWorld, type World } from '../../../cli/drill/world.ts';
 import { startServer } from '../../../cli/watch/server.ts';
 import { gaugeDescriptions } from '../../../core/health/reading.ts';
+import { formatMetrics, metricsContentType } from '../../../core/prometheus.ts';
+import { guardMetrics, type GuardStatus } from '../../../guard/metrics.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { startSupervised, stopSupervised } from '../../support/supervised-process.ts';
 import { tempDirForFile } from '../../support/temp-dir.ts';
@@ -47,7 +51,7 @@ test("promtool accepts the manual's configuration, and the rules pass their test
 // The tests run in order, on one CometBFT chain with two guards and a `baton watch` process.
 describe('with real Prometheus and Alertmanager', () => {
   const cleanups: (() => Promise<void>)[] = [];
-  const addresses = { watch: '', everyMetric: '', amber: '', birch: '' };
+  const addresses = { watch: '', everyMetric: '', companions: '', amber: '', birch: '' };
   let world: World;
   let monitoring: Monitoring;
 
@@ -96,6 +100,29 @@ describe('with real Prometheus and Alertmanager', () => {
     return new URL(server.url).host;
   };
 
+  /** The chain's guards have no companion service, so a made-up guard serves those metrics. */
+  const serveCompanionMetrics = async (): Promise<string> => {
+    const subject: GuardStatus = {
+      maySign: true,
+      term: 1,
+      readMs: systemClock.epochMs(),
+      health: { synced: true, height: 1, distress: null },
+      isRefusing: false,
+      companions: [{ unit: 'feeder.service', shouldRun: true, isRunning: true, problem: null }],
+    };
+    const labels = { validator: 'full', chain: 'made-up', node: 'i-0', custody: 'release' };
+    const text = formatMetrics(guardMetrics, [{ subject, labels }]);
+    const server = createServer((_, response) => {
+      response.writeHead(200, { 'content-type': metricsContentType }).end(text);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    cleanups.push(async () => {
+      server.close().closeAllConnections();
+      await once(server, 'close');
+    });
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  };
+
   const get = (address: string, path: string): Promise<Response> =>
     fetch(`http://${address}${path}`);
   const getHolderStatuses = (): Promise<number[]> =>
@@ -130,9 +157,10 @@ describe('with real Prometheus and Alertmanager', () => {
     await vi.waitUntil(() => world.chain.firstSignedAbove(height), { timeout: 120_000 });
     addresses.watch = await startWatch();
     addresses.everyMetric = await serveEveryMetric();
+    addresses.companions = await serveCompanionMetrics();
     monitoring = await startMonitoring(dir, {
       'baton-watch': [addresses.watch, addresses.everyMetric],
-      'baton-guard': [addresses.amber, addresses.birch],
+      'baton-guard': [addresses.amber, addresses.birch, addresses.companions],
     });
     cleanups.push(() => monitoring.close());
   });
@@ -141,7 +169,7 @@ describe('with real Prometheus and Alertmanager', () => {
   });
 
   test('Prometheus sees the validator sign, and exactly one guard that may sign', async () => {
-    await expectSoon('up').toEqual([1, 1, 1, 1]);
+    await expectSoon('up').toEqual([1, 1, 1, 1, 1]);
     await expectSoon(`baton_validator_verdict{validator="${validator}", state="healthy"}`).toEqual([
       1,
     ]);
