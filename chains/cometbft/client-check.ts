@@ -25,7 +25,11 @@ export const clientCheck: ClientCheck = {
     if (height === undefined) {
       const home = findHome(launch);
       if (home === undefined) {
-        return { state: 'unknown', sentence: `The unit names no --home to read ${key} in.`, fix };
+        return {
+          state: 'unknown',
+          sentence: `The unit has no --home, so the guard cannot check ${key}.`,
+          fix,
+        };
       }
       const file = join(home, 'config', 'config.toml');
       const text = launch.read(file);

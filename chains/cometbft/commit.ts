@@ -49,7 +49,7 @@ export interface Commit {
 export const parseCommit = (value: unknown, height: number): Commit => {
   const { header: head, commit: body } = commit.parse(value).signed_header;
   if (head.height !== height) {
-    throw new Error(`asked for commit ${height}, got ${head.height}`);
+    throw new Error(`requested commit ${height}, but received ${head.height}`);
   }
   const signed = body.signatures.filter(({ block_id_flag: flag }) => signedFlags.includes(flag));
   return {

@@ -106,7 +106,7 @@ const refuseWithoutStaking = async (
   const largest = members.slice(0, maxCandidates).map(({ address }) => quote(address));
   return refuse(
     `${missing}, and this endpoint has no staking module to look up names. The largest validators are ${largest.join(', ')}`,
-    `Pass its address in hex. Or: ${byKey}`,
+    `${byKey} Its address in hex works too.`,
   );
 };
 
@@ -137,7 +137,7 @@ export const findValidator = async (
   if (match) {
     throw refuse(
       `${quote(query)} matches ${matches.length} validators of ${quote(chainId)}: ${listCandidates(matches)}`,
-      'Pass the operator address of yours.',
+      'Pass the operator address of your validator.',
     );
   }
   const key = address === null ? null : (await findSetMember(endpoint, head, address))?.pub_key;

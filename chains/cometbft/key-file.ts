@@ -33,7 +33,7 @@ export const requireOwnSeed = (seed: Buffer, publicKey: string): void => {
   const derived = getRawPublicKey(toPrivateKey(seed));
   if (derived.equals(Buffer.from(publicKey, 'base64'))) return;
   throw new Error(
-    `KeyInvalid: the sealed key is not that of ${publicKey} but of ${derived.toString('base64')}. ` +
+    `KeyInvalid: the sealed key does not belong to ${publicKey}, but to ${derived.toString('base64')}. ` +
       "Seal the right key, or correct chain.publicKey in the guard's file",
   );
 };

@@ -135,7 +135,7 @@ test('refuses the key of another validator and signs nothing with it', async () 
   });
   await driver.run(never);
   await expect(driver.activate(Buffer.alloc(32, 0xee))).rejects.toThrow(
-    `KeyInvalid: the sealed key is not that of ${publicKey.toString('base64')}`,
+    `KeyInvalid: the sealed key does not belong to ${publicKey.toString('base64')}`,
   );
   expect(await dialled[0]?.signer.sign(vote({ height: 5n }), 'c')).toMatchObject({ ok: false });
   expect(claims).toBe(0);

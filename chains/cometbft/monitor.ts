@@ -34,7 +34,8 @@ const readHealth = async (query: HealthQuery): Promise<HealthReading> => {
     checkUpgrade(query, { facts, head }),
   ]);
   const height = signing?.height || head;
-  if (height < head - maxStateLagBlocks) throw new Error(`its state is at ${height}, not ${head}`);
+  if (height < head - maxStateLagBlocks)
+    throw new Error(`its state is at height ${height}, but the head is at ${head}`);
   const info = signing?.infos.get(address);
   const set = await checkSetStatus(query, { facts, final, info });
   const offence = checkDoubleSigning(query, facts);

@@ -72,7 +72,7 @@ export class NodeHealth {
         disconnectedMs > maxDisconnectedMs
           ? {
               code: 'SignerNotDialled',
-              message: `the node has not listened for ${Math.round(disconnectedMs / 1_000)} s.`,
+              message: `the node has not listened on its signer socket for ${Math.round(disconnectedMs / 1_000)} s.`,
             }
           : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
@@ -87,7 +87,7 @@ export class NodeHealth {
           height: null,
           distress: {
             code: 'NodeUnreadable',
-            message: 'chain.rpc answers, but not with the /status of a CometBFT node.',
+            message: 'chain.rpc responds, but not with the /status of a CometBFT node.',
           },
         };
       }
@@ -98,7 +98,7 @@ export class NodeHealth {
           disconnectedMs > maxDisconnectedMs
             ? {
                 code: 'ValidatorDown',
-                message: `no answer from the node for ${Math.round(disconnectedMs / 1_000)} s.`,
+                message: `the node has not responded for ${Math.round(disconnectedMs / 1_000)} s.`,
               }
             : null,
       };

@@ -42,7 +42,7 @@ export class OwnVote {
     try {
       return recordSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8')));
     } catch (error) {
-      logUnlessMissing('Reading the last own vote', error);
+      logUnlessMissing("Reading this node's last vote", error);
       return (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'none' : 'unknown';
     }
   }
@@ -66,7 +66,7 @@ export class OwnVote {
       file: this.#file,
       temporary: `${this.#file}.tmp`,
       text,
-      description: 'the own last vote',
+      description: "this node's last vote",
     });
   }
 

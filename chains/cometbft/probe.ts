@@ -185,7 +185,7 @@ const observeNewBlocks = async (
   const from = Math.max(1, head - maxCommits, previous?.memory.head ?? head - 2);
   const commits = await readCommits(endpoint, from, head - 1);
   const final = commits.at(-1);
-  if (!final) return unobservable('The chain has just begun.', previous);
+  if (!final) return unobservable('The chain has no final block yet.', previous);
   const signed = commits.findLast(({ signers }) => signers.has(address))?.height;
   const memory = previous?.memory;
   const lastSigned = signed ?? memory?.lastSigned ?? null;

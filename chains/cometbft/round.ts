@@ -47,7 +47,7 @@ export interface AwaitedRound {
 /** Parses the power that has voted from `BA{4:xx__} 20/40 = 0.50`. */
 const parsePower = (bits: string): { readonly voted: number; readonly total: number } => {
   const match = /\} (\d{1,19})\/(\d{1,19}) = /.exec(bits);
-  if (!match) throw new Error('the power of the votes is not told');
+  if (!match) throw new Error('the response does not give the voting power of the votes');
   return { voted: Number(match[1]), total: Number(match[2]) };
 };
 

@@ -139,7 +139,7 @@ describe('a watermark becomes a sign state', () => {
   });
   test('only if it is of kind consensus', () => {
     expect(() => signStateFormats['tmkms']?.({ kind: 'slot', slot: 3 })).toThrow(
-      new RangeError('a slot watermark is no sign state of CometBFT'),
+      new RangeError('a slot watermark is not a CometBFT sign state'),
     );
   });
 });

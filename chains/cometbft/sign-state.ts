@@ -33,7 +33,7 @@ export const fromSignState = (text: string): Watermark => {
     throw new BatonError('InputInvalid', 'the sign state is not JSON', {
       cause,
       field: '--state',
-      fix: 'Give priv_validator_state.json, or the state file of tmkms or horcrux.',
+      fix: 'Pass priv_validator_state.json, or the state file of tmkms or horcrux.',
     });
   }
   const parsed = signState.safeParse(value);
@@ -43,7 +43,7 @@ export const fromSignState = (text: string): Watermark => {
       `the sign state has no valid ${parsed.error.issues[0]?.path.join('.') || 'height'}`,
       {
         field: '--state',
-        fix: 'Give priv_validator_state.json, or the state file of tmkms or horcrux.',
+        fix: 'Pass priv_validator_state.json, or the state file of tmkms or horcrux.',
       },
     );
   }
@@ -60,7 +60,7 @@ export const fromSignState = (text: string): Watermark => {
 
 const requireConsensus = (watermark: Watermark): Extract<Watermark, { kind: 'consensus' }> => {
   if (watermark.kind !== 'consensus') {
-    throw new RangeError(`a ${watermark.kind} watermark is no sign state of CometBFT`);
+    throw new RangeError(`a ${watermark.kind} watermark is not a CometBFT sign state`);
   }
   return watermark;
 };

@@ -103,7 +103,7 @@ const checkWindow = (query: DowntimeQuery, info: SigningInfo, current: Span): Fi
   const PenaltyAhead: Condition = {
     severity: inMs <= criticalMs ? 'critical' : 'warning',
     message: `${used} It now misses ${formatPercent(getRate(current))} of the blocks. At that rate it will be ${penalty} in ${formatDuration(inMs)}, at about height ${height + blocks}.`,
-    action: `Get it signing before ${formatUtc(nowMs + inMs)}.`,
+    action: `Get the validator signing again before ${formatUtc(nowMs + inMs)}.`,
     ...getDelay(query),
   };
   return {

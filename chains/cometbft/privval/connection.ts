@@ -97,7 +97,7 @@ export class Connection {
     // The folder may be created after the guard's own checks. If it is world-writable, any user
     // could listen there.
     if ((statSync(dirname(this.#options.path)).mode & constants.S_IWOTH) !== 0) {
-      throw new Error('the folder of the socket is open to all');
+      throw new Error("the socket's folder is writable by every user");
     }
     return new Promise((resolve, reject) => {
       const socket = createConnection({ path: this.#options.path });

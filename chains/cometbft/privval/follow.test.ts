@@ -156,7 +156,7 @@ describe('a follower', () => {
       };
     }
     expect(await signVote(second, vote(6n))).toBe(
-      'what the arbiter holds is no signature of this message',
+      'the signature in the arbiter does not match this message',
     );
     expect(second.watermark()).toMatchObject({ height: 5 });
   });

@@ -119,11 +119,11 @@ describe('the released signature', () => {
     table.item = undefined;
     expect(await refused(signer, vote({ height: 6n }))).toEqual([
       5,
-      'there is no arbiter of this validator',
+      'this validator has no arbiter',
     ]);
     expect(signer.fault).toEqual({
       code: 'ArbiterClosed',
-      message: 'there is no arbiter of this validator.',
+      message: 'this validator has no arbiter.',
     });
   });
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
@@ -187,7 +187,7 @@ describe('without a response from the arbiter', () => {
     expect(signer.fault).toEqual({
       code: 'ArbiterSilent',
       message:
-        'no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
+        'no response to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
     });
     table.tamper = (outcome) => outcome;
     requireSigned(await signer.sign(vote({ height: 6n }), 'c'));
@@ -236,9 +236,15 @@ describe('without a response from the arbiter', () => {
 
 describe('requests that never reach the arbiter', () => {
   test.each<[string, Vote, string, () => boolean, [number, string]]>([
-    ['closed', vote(), 'c', () => false, [1, 'this node is no member of the validator']],
+    ['closed', vote(), 'c', () => false, [1, 'this node is not a member of the validator']],
     ['another chain', vote(), 'd', () => true, [3, 'this signer is for chain c']],
-    ['no such type', vote({ type: 7 }), 'c', () => true, [3, 'not a duty that can be signed']],
+    [
+      'no such type',
+      vote({ type: 7 }),
+      'c',
+      () => true,
+      [3, 'the request is not a valid vote or proposal'],
+    ],
   ])('%s', async (_, duty, chainId, isOpen, expected) => {
     const table = new FakeArbiter().open(floor);
     expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(expected);

@@ -78,7 +78,7 @@ const explainRefusal = (
 ): SignRefusal => {
   const { found: item } = outcome;
   if (item === undefined) {
-    return refuse(refusalCodes.arbiter, 'there is no arbiter of this validator');
+    return refuse(refusalCodes.arbiter, 'this validator has no arbiter');
   }
   if (item.phase === 'closed') {
     return refuse(refusalCodes.arbiter, 'the arbiter of this validator is closed');
@@ -169,10 +169,11 @@ export class MemberSigner {
     const { chainId: expectedChainId, isOpen } = this.#options;
     if (chainId !== expectedChainId)
       return refuse(refusalCodes.wrongChain, `this signer is for chain ${expectedChainId}`);
-    if (!isSignable(duty)) return refuse(refusalCodes.wrongChain, 'not a duty that can be signed');
+    if (!isSignable(duty))
+      return refuse(refusalCodes.wrongChain, 'the request is not a valid vote or proposal');
     const key = this.#key;
     if (key === null || !isOpen()) {
-      return refuse(refusalCodes.notHolder, 'this node is no member of the validator');
+      return refuse(refusalCodes.notHolder, 'this node is not a member of the validator');
     }
     const checked = this.#checkDuty(duty);
     if ('ok' in checked) return checked;
@@ -297,7 +298,7 @@ export class MemberSigner {
           ? [error.code, error.message]
           : ['KeyServiceFailed', (error as Error).name];
       this.#fault = { code, message: `${formatDuty(toWatermark(duty))} is not signed: ${reason}.` };
-      return refuse(refusalCodes.key, 'the key does not sign');
+      return refuse(refusalCodes.key, 'signing with the key failed');
     }
   }
 
@@ -322,7 +323,7 @@ export class MemberSigner {
       const code = reason === 'ArbiterWentBack' ? reason : 'ArbiterSilent';
       this.#fault = {
         code,
-        message: `no answer to the claim of ${formatDuty(claim.duty)} (${reason}), so nothing is signed.`,
+        message: `no response to the claim of ${formatDuty(claim.duty)} (${reason}), so nothing is signed.`,
       };
       return null;
     }
@@ -362,11 +363,14 @@ export class MemberSigner {
     }
     const signature = Buffer.from(claimed.signature, 'base64');
     if (claimed.time === null) {
-      return refuse(refusalCodes.arbiter, 'the arbiter holds a signature without its time');
+      return refuse(refusalCodes.arbiter, 'the arbiter holds a signature without a timestamp');
     }
     const timestamp = { seconds: BigInt(claimed.time.seconds), nanos: claimed.time.nanos };
     if (!verify(null, signBytes(duty, chainId, timestamp), this.#publicKey, signature)) {
-      return refuse(refusalCodes.arbiter, 'what the arbiter holds is no signature of this message');
+      return refuse(
+        refusalCodes.arbiter,
+        'the signature in the arbiter does not match this message',
+      );
     }
     return { ok: true, signed: { signature, timestamp, extensionSignature } };
   }

@@ -101,7 +101,7 @@ describe('a failing key', () => {
     expect(await signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 6,
-      reason: 'the key does not sign',
+      reason: 'signing with the key failed',
     });
     expect(signer.fault).toEqual({
       code: 'KeyServiceFailed',

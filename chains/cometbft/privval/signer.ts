@@ -103,7 +103,11 @@ export class Signer {
       };
     }
     if (!isSignable(duty)) {
-      return { ok: false, code: refusalCodes.wrongChain, reason: 'not a duty that can be signed' };
+      return {
+        ok: false,
+        code: refusalCodes.wrongChain,
+        reason: 'the request is not a valid vote or proposal',
+      };
     }
     const key = this.#key;
     if (key === null || !this.#isOpen()) {

@@ -60,10 +60,11 @@ export const queryApp = async (
     (at === undefined ? '' : `&height=${at}`);
   const http = await request(joinUrl(url, path), limits ? { limits } : {}, signal);
   if (refusingStatuses.includes(http.status)) {
-    throw new QueryUnsupported(`${method} is refused with HTTP ${http.status}`);
+    throw new QueryUnsupported(`${method} was refused with HTTP ${http.status}`);
   }
   const body = parseJsonResponse(http);
-  if (methodNotFound.safeParse(body).success) throw new QueryUnsupported('abci_query is refused');
+  if (methodNotFound.safeParse(body).success)
+    throw new QueryUnsupported('the endpoint does not allow abci_query');
   const { code, codespace, log, height, value } = reply.parse(body).response;
   if (code === 0) return { height, message: Buffer.from(value ?? '', 'base64') };
   const reason = `${method} failed with code ${code}: ${toOneLine(log).slice(0, 100)}`;
