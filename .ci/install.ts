@@ -5,6 +5,7 @@ import type { CiJob } from './job.ts';
 
 /** Debian packages, each with a command that succeeds if it is not needed. */
 const debianPackages = {
+  age: 'command -v age-keygen',
   chromium: 'test -n "$CHROMIUM" || command -v chromium || command -v google-chrome',
   debootstrap: 'command -v debootstrap',
   e2fsprogs: 'command -v mkfs.ext4',

@@ -179,8 +179,8 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'rig-tests',
-    description: 'the installer, documents and commands on real systemd',
-    needs: [...rigNeeds, 'python3-venv', 'venv'],
+    description: 'the installer, documents, commands and guides on real systemd',
+    needs: [...rigNeeds, 'python3-venv', 'venv', 'age', 'cometbft'],
     jobs: [{ command: npm('test:rig'), vitest: true }],
   },
   {

@@ -25,7 +25,7 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
     field: 'guards',
     maxBytes: 16_000_000,
     code: 'ConfigInvalid',
-    fix: 'Copy the file of another node, or write it as docs/guides/add-a-node.md shows.',
+    fix: 'Copy the file of another node, or write it as docs/reference/guard-file.md shows.',
   });
   return readYaml(text, file, (value) => {
     const unfilled = listPlaceholders(config, node, value);

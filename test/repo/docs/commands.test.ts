@@ -110,6 +110,7 @@ describe('the pages on deploying', () => {
     'guides/deploy',
     'reference/parameters',
     'advanced/accounts',
+    'reference/guard-file',
     'guides/add-a-node',
     'operations/upgrade',
     'operations/retire',

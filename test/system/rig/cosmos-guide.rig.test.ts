@@ -1,0 +1,254 @@
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { systemClock as clock } from '../../../adapters/os/clock.ts';
+import { homeSite } from '../../../local/aws/sites.ts';
+import { cometbftBinary } from '../../../local/testnet/binary.ts';
+import { active, editToml, standby, Testnet } from '../../../local/testnet/testnet.ts';
+import { userArn } from '../../infra/iam/people.ts';
+import { answerPrompt, type Answers, type Typing } from '../../integration/accounts/terminal.ts';
+import { findMissingLines, Guide, type GuideStep } from '../../support/guide.ts';
+import { Workstation } from './workstation.ts';
+
+/**
+ * Runs the files and commands of docs/guides/cosmos.md for a validator of a real CometBFT chain, on
+ * machines that boot systemd, and compares the outputs. The tests run in order.
+ */
+vi.setConfig({ testTimeout: 900_000 });
+
+const machines = {
+  amber: { id: 'i-0a1b2c3d4e5f60718', node: active },
+  birch: { id: 'i-0b2c3d4e5f6071829', node: standby },
+};
+type MachineName = keyof typeof machines;
+const names: readonly MachineName[] = ['amber', 'birch'];
+const home = '/var/lib/gaia/.gaia';
+const unitFile = '/etc/systemd/system/gaiad.service';
+
+const guide = Guide.read('docs/guides/cosmos.md');
+const station = new Workstation();
+let net: Testnet;
+let binary = '';
+let broken = false;
+
+/** The machines share one loopback, so each node has its own RPC port. */
+const selectMachine = (name: MachineName): void => {
+  guide.substitute({ '127.0.0.1:26657': new URL(net.getRpcUrl(machines[name].node)).host });
+};
+
+const signIn = (user: string): void =>
+  station.use({ AWS_CONFIG_FILE: join(station.dir, `config-${user}`) });
+
+const answering = (answers: Answers = {}): Typing => ({
+  answer: (line) => {
+    const device = /code of (arn:\S+):\s*$/i.exec(line)?.[1];
+    return device === undefined ? answerPrompt(line, answers) : station.aws.people.nextCode(device);
+  },
+});
+
+const expectOutput = (step: GuideStep | undefined, actual: string): void => {
+  expect.soft(findMissingLines(step?.output ?? '', actual), actual).toEqual([]);
+};
+
+const runOn = async (name: string, script: string): Promise<string> => {
+  const output = await station.on(name, `(set -e\n${script}\n) 2>&1; echo "exit $?"`);
+  expect(output).toMatch(/exit 0$/);
+  return output.replace(/exit 0$/, '');
+};
+
+/** The test is root on the machines, which have no sudo. */
+const runStepOn = async (name: MachineName, step: GuideStep | undefined): Promise<void> => {
+  const output = await runOn(name, step?.script.replaceAll(/^sudo /gm, '') ?? 'false');
+  if (process.env['BATON_RIG_TRANSCRIPT']) process.stderr.write(`$ ${step?.script}${output}\n`);
+  expectOutput(step, output);
+};
+
+const runStep = async (step: GuideStep | undefined, typing = answering()): Promise<string> => {
+  let output = '';
+  for (const command of step?.commands ?? ['false']) {
+    const [, machine, remote = '', file = ''] = /^ssh (\w+) sudo (.*) > (\S+)$/.exec(command) ?? [];
+    if (machine === undefined) output = await station.must(command, typing);
+    else writeFileSync(join(station.cwd, file), await runOn(machine, remote));
+  }
+  expectOutput(step, output);
+  return output;
+};
+
+const waitForSignature = async (): Promise<number> => {
+  const from = (await net.head()) + 1;
+  for (let height = from; height < from + 40; height += 1) {
+    await net.waitHeight(height + 1);
+    if (await net.signedAt(height)) return height;
+  }
+  throw new Error(`the validator signed nothing in the 40 blocks from ${from}`);
+};
+
+const parseSettings = (toml: string): [section: string, key: string, value: string][] => {
+  let section = '';
+  return toml.split('\n').flatMap((line) => {
+    section = /^\[(\w+)\]$/.exec(line)?.[1] ?? section;
+    const [, key, value = ''] = /^(\w+) = (.*)$/.exec(line) ?? [];
+    return key === undefined ? [] : [[section, key, value]];
+  });
+};
+
+const boot = async (name: MachineName): Promise<void> => {
+  const { id, node } = machines[name];
+  const source = net.homes[node]?.dir ?? '';
+  const config = join(source, 'config/config.toml');
+  selectMachine(name);
+  const settings = parseSettings(guide.file(`${home}/config/config.toml`));
+  writeFileSync(config, editToml(readFileSync(config, 'utf8'), settings));
+  await station.boot(name, id, [
+    `${binary}:/usr/local/bin/gaiad`,
+    `${source}:/opt/home`,
+    `${process.execPath}:/usr/bin/node`,
+  ]);
+  await runOn(
+    name,
+    `useradd --system --create-home --home-dir /var/lib/gaia gaia
+    cp -r /opt/home ${home}; chown -R gaia: ${home}
+    echo '${guide.file(unitFile)}' >${unitFile}
+    systemctl enable --now gaiad`,
+  );
+  station.aws.inventory.records.set(id, homeSite);
+};
+
+beforeAll(async () => {
+  await station.open();
+  binary = await cometbftBinary(() => undefined);
+  net = new Testnet({ dir: join(station.dir, 'chain'), binary, clock });
+  await net.prepare({ guarded: false, commitMs: 2_000 });
+  rmSync(join(net.homes[standby]?.dir ?? '', 'config/priv_validator_key.json'));
+  net.startPeers();
+  await net.waitHeight(2, 120_000);
+  guide.substitute({
+    'cosmoshub-4': net.chainId,
+    'bjmAUf0BvrKRp3EMLyFLZ5PJbkJQ1HLGJcMsQ8rGzTQ=': net.publicKey,
+    'https://rpc.first.example.com': net.getRpcUrl(1),
+    'https://rpc.second.example.net': net.getRpcUrl(2),
+    'eu-central-1': homeSite.region,
+    'eu-west-1': homeSite.region,
+    'eu-north-1': homeSite.region,
+    // The machines have small disks.
+    'mode: approve': 'minDiskFreeBytes: 1\n      mode: approve',
+  });
+}, 900_000);
+
+beforeEach(({ onTestFailed }) => {
+  if (broken) throw new Error('an earlier step failed');
+  onTestFailed(async ({ task }) => {
+    // A page that is out of date does not keep the later steps from running.
+    broken = task.result?.errors?.some(({ message }) => !/deeply equal \[\]/.test(message)) ?? true;
+    if (broken) await station.dump();
+  });
+});
+
+afterAll(() => Promise.all([station.close(), net.close()]), 60_000);
+
+test('stage 1 of the deployment, and two machines as the guide describes them', async () => {
+  const [eject = '', ...rest] =
+    Guide.read('docs/guides/deploy.md').steps('1. Watch')[0]?.commands ?? [];
+  await station.must(
+    eject,
+    answering({
+      Region: homeSite.region,
+      'Alert email': 'operator@example.com',
+      'RPC endpoint': net.getRpcUrl(1),
+      Validator: net.address,
+    }),
+  );
+  // This chain has no names from which eject could take the id.
+  const file = join(station.cwd, 'validators.yaml');
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/- id: .*/, '- id: hub-1'));
+  await station.startAccount();
+  await Promise.all(names.map(boot));
+  // stages.rig.test.ts runs the self-test.
+  for (const command of rest.filter((line) => !line.includes('--self-test'))) {
+    await station.must(command, answering());
+  }
+  await waitForSignature();
+  selectMachine('birch');
+  await runStepOn('birch', guide.steps('1. Check the two machines')[0]);
+});
+
+test('the guards are installed without restarting the validator', async () => {
+  const readPid = (): Promise<string> => runOn('amber', 'systemctl show -p MainPID gaiad');
+  const pid = await readPid();
+  writeFileSync(join(station.cwd, 'validators.yaml'), guide.file('validators.yaml'));
+  await runStep(guide.steps('2. Describe the validator')[0]);
+  for (const name of names) {
+    selectMachine(name);
+    const file = join(station.cwd, 'guards', name, 'hub-1.json');
+    writeFileSync(file, guide.file('guards/birch/hub-1.json'));
+    station.aws.inventory.restartsAgent.add(machines[name].id);
+  }
+  for (const step of guide.steps('3. Install the guards')) await runStep(step);
+  expect(await readPid()).toBe(pid);
+});
+
+test('an operator with the profiles of the guide seals the key', async () => {
+  for (const user of ['robin', 'alex']) {
+    guide.substitute({ robin: user });
+    for (const { script } of guide.steps('4. Set up the operators')) station.aws.people.run(script);
+    const { accessKeyId, secretAccessKey } = station.aws.cloud.credentials(userArn(user));
+    appendFileSync(
+      join(station.dir, 'credentials'),
+      `[${user}]\naws_access_key_id=${accessKeyId}\naws_secret_access_key=${secretAccessKey}\n`,
+    );
+    writeFileSync(join(station.dir, `config-${user}`), guide.file('~/.aws/config'));
+  }
+  signIn('robin');
+  const output = await runStep(guide.steps('5. Seal the key')[0]);
+  guide.substitute({ 'age1…': /age1\w+/.exec(output)?.[0] ?? '' });
+  for (const step of guide.steps('5. Seal the key').slice(1)) await runStep(step);
+});
+
+test('a hand-over that is abandoned can be undone', async () => {
+  await runStepOn('amber', guide.steps('6. Hand the key over')[1]);
+  await runStepOn('amber', guide.steps('If the hand-over fails')[0]);
+  await waitForSignature();
+});
+
+test('the hand-over leaves no plain key on the machine', async () => {
+  const [apply, handOver] = guide.steps('6. Hand the key over');
+  let handingOver: Promise<void> | undefined;
+  await runStep(apply, {
+    ...answering({ 'Where was the key': 'Only on amber; the copy for sealing is deleted.' }),
+    onOutput: (transcript) => {
+      if (!transcript.includes(handOver?.script.trim() ?? '')) return;
+      handingOver ??= runStepOn('amber', handOver);
+    },
+  });
+  await handingOver;
+  await runStepOn('amber', guide.steps('7. Remove the plain key')[0]);
+  const secret = (JSON.parse(net.key) as { priv_key: { value: string } }).priv_key.value;
+  expect(await station.on('amber', `grep -rlF '${secret}' /var/lib /etc /root`)).toBe('');
+});
+
+test('after the switchover birch signs alone, and nothing was signed twice', async () => {
+  const [deploy, switchover] = guide.steps('8. Switch over');
+  await runStep(deploy);
+  let approving: Promise<string> | undefined;
+  await runStep(switchover, {
+    ...answering(),
+    onOutput: (transcript) => {
+      const [, plan] = /--plan ([\da-f]{12})/.exec(transcript) ?? [];
+      if (plan === undefined || approving) return;
+      guide.substitute({ '0123456789ab': plan });
+      signIn('alex');
+      approving = runStep(guide.steps('8. Switch over')[2]);
+      signIn('robin');
+    },
+  });
+  await approving;
+  await runStep(guide.steps('8. Switch over')[3]);
+  await runOn('amber', 'systemctl stop gaiad');
+  await net.waitHeight((await net.head()) + 2);
+  expect(await net.evidence(1, await waitForSignature())).toBe(0);
+  expect([...station.aws.court.refused]).toEqual([]);
+});
+
+test('the guide marks as not run every section that this test leaves out', () => {
+  expect(guide.listUnreadHeadings()).toEqual(['One operator alone', 'Cosmovisor', 'Containers']);
+});
