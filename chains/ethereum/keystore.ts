@@ -118,12 +118,13 @@ export const openKeystore = async (
 const formatUuid = (text: string): string =>
   `${text.slice(0, 8)}-${text.slice(8, 12)}-4${text.slice(13, 16)}-a${text.slice(17, 20)}-${text.slice(20, 32)}`;
 
-/** Encrypts a secret with a random password, for a client that accepts only keystores. */
+/** Encrypts a secret for a client that accepts only keystores. The password is random by default. */
 export const sealKeystore = async (keyPair: {
   publicKey: string;
   secret: Buffer;
+  password?: string;
 }): Promise<{ keystore: string; password: string }> => {
-  const password = randomHex(32);
+  const { password = randomHex(32) } = keyPair;
   const params = {
     dklen: keyBytes,
     c: iterations,

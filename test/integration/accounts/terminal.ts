@@ -12,6 +12,8 @@ export interface Typing {
   readonly onOutput?: (transcript: string) => void;
   /** The command is killed when this returns true. */
   readonly killWhen?: () => boolean;
+  /** The command is killed after this time; five minutes by default. */
+  readonly limitMs?: number;
 }
 
 /** What to type at the prompts that start with each key. */
@@ -33,7 +35,7 @@ export const answerPrompt = (
 export const runInShell = async (
   shell: { cwd: string; env: NodeJS.ProcessEnv },
   line: string,
-  { answer, onOutput, killWhen }: Typing = {},
+  { answer, onOutput, killWhen, limitMs = 300_000 }: Typing = {},
 ) => {
   const child = answer
     ? spawn('script', ['-qec', `stty cols 400; ${line}`, '/dev/null'], shell)
@@ -50,7 +52,7 @@ export const runInShell = async (
     answeredAt = transcript.length;
     child.stdin.write(`${typed}\n`);
   });
-  const untilMs = Date.now() + 300_000;
+  const untilMs = Date.now() + limitMs;
   const watching = setInterval(
     () => (killWhen?.() || Date.now() > untilMs) && child.kill('SIGKILL'),
     20,

@@ -24,6 +24,9 @@ interface WireVote {
     readonly target: EpochCheckpoint;
   };
 }
+interface WireRegistration {
+  readonly message: { readonly fee_recipient: string };
+}
 
 /** In SSZ, a signed block begins with an offset and its signature. */
 const beforeBlock = 4 + 96;
@@ -35,6 +38,8 @@ export class RecordingProxy {
     this.#pass(request, response).catch(() => response.destroy());
   });
   readonly published: PublishedDuty[] = [];
+  /** The fee recipients of the signed registrations for relays. */
+  readonly registered = new Set<string>();
   /** Publications in a form that it cannot read. */
   unknown = 0;
 
@@ -88,6 +93,9 @@ export class RecordingProxy {
         validator: Number(block.readBigUInt64LE(8)),
         data: block.toString('base64'),
       });
+    } else if (path === '/eth/v1/validator/register_validator' && !isSsz) {
+      const registrations = JSON.parse(body.toString('utf8')) as WireRegistration[];
+      for (const { message } of registrations) this.registered.add(message.fee_recipient);
     } else if (path.endsWith('blocks') || path.endsWith('attestations')) this.unknown += 1;
   }
 
