@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { tryParseJson } from '../../core/parse.ts';
-import { listFlagPaths, type HandOverRules } from '../hand-over.ts';
+import { listFlagPaths, type HandOverRules, type UnitLaunch } from '../hand-over.ts';
 import { parseNode } from './config.ts';
 import { checkBeaconHealth } from './health.ts';
 
@@ -11,6 +11,33 @@ const folderFlags = [
 ];
 const defaultFolders = ['.lighthouse', '.eth2validators', '.local/share/lodestar'];
 const fileFlags = ['--config-file', '--rcConfig'];
+
+const composeFlags = ['-f', '--file', '--env-file'];
+/** What Compose reads from the working directory if no flag names a file. */
+const composeFiles = [
+  'compose.yaml',
+  'compose.yml',
+  'docker-compose.yaml',
+  'docker-compose.yml',
+  '.env',
+];
+
+/** The arguments, variables and files that may point the client at a remote signer. */
+const readSettings = (launch: UnitLaunch): string[] => {
+  const isCompose = launch.configuredArgs.some((arg) => arg.endsWith('compose'));
+  const files = [
+    ...listFlagPaths(launch, isCompose ? composeFlags : fileFlags),
+    ...(isCompose ? composeFiles.map((name) => join(launch.workingDirectory, name)) : []),
+    ...listFlagPaths(launch, folderFlags).flatMap((folder) =>
+      ['', 'validators'].map((sub) => join(folder, sub, 'validator_definitions.yml')),
+    ),
+  ];
+  return [
+    ...launch.configuredArgs,
+    ...Object.values(launch.environment),
+    ...files.map((file) => launch.read(file) ?? ''),
+  ];
+};
 
 const keystore = z.object({
   crypto: z.object({}),
@@ -48,19 +75,14 @@ export const ethereumHandOver: HandOverRules = {
       const token = keymanager?.tokenFile ?? null;
       return token === null || launch.read(token) !== null
         ? []
-        : [`Turn on the client's keymanager API. Its token is not at ${token}.`];
+        : [
+            `Turn on the client's keymanager API in its unit, and write the API's bearer token to ${token}, which the guard cannot read.`,
+          ];
     }
-    const files = [
-      ...listFlagPaths(launch, fileFlags),
-      ...listFlagPaths(launch, folderFlags).flatMap((folder) =>
-        ['', 'validators'].map((sub) => join(folder, sub, 'validator_definitions.yml')),
-      ),
-    ];
-    const texts = [...launch.configuredArgs, ...files.map((file) => launch.read(file) ?? '')];
-    return texts.some((text) => text.includes(`:${String(signerPort)}`))
+    return readSettings(launch).some((text) => text.includes(`:${String(signerPort)}`))
       ? []
       : [
-          `Point the client at the remote signer http://127.0.0.1:${String(signerPort)}, and take its local keystores out of its settings.`,
+          `Point the client at the remote signer http://127.0.0.1:${String(signerPort)}, and remove its local keystores from its settings.`,
         ];
   },
 };

@@ -114,3 +114,22 @@ test.each(Object.entries(cases))('%s', async (kind, createCase) => {
 test.each(Object.keys(registry))('%s has rules for the hand-over', (kind) => {
   expect(getHandOverRules({ kind })).toBeDefined();
 });
+
+test.each([
+  ['a Compose file that a flag names', 'docker compose -p eth -f other.yaml up', 'other.yaml'],
+  ["Compose's default file", 'docker-compose up', 'docker-compose.yml'],
+])('finds the address of the Ethereum signer in %s', (_, command, file) => {
+  const workingDirectory = tempDirForTest('hand-over-');
+  const config = makeGuardConfig({
+    chain: { kind: 'ethereum', ...cases['ethereum']?.(workingDirectory).chain },
+  });
+  const listSteps = (environment = {}): string[] =>
+    getHandOverRules(config.chain).listMissingSteps(
+      config,
+      makeUnitLaunch(command, { workingDirectory, environment }),
+    );
+  expect(listSteps()).toHaveLength(1);
+  expect(listSteps({ SIGNER_URL: 'http://127.0.0.1:7450' })).toEqual([]);
+  writeFileSync(join(workingDirectory, file), '- --web3-signer-url=http://127.0.0.1:7450');
+  expect(listSteps()).toEqual([]);
+});
