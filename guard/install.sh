@@ -472,6 +472,8 @@ standby=$(fact standby)
 if [ "$standby" = yes ] && [ "$kind" != cometbft ]; then
   opened="CapabilityBoundingSet=CAP_CHOWN\nSystemCallFilter=@chown\n${writes:+ReadWritePaths=$writes\n}"
   sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
+elif [ -n "$writes" ]; then
+  sed -i "s|^\[Install\]\$|ReadWritePaths=$writes\n\n[Install]|" "$stage/installed/guard.service"
 fi
 # A command that another user owns runs as that user, and the guard must still be able to kill it.
 if [ "$(fact userCommands)" = yes ]; then

@@ -63,8 +63,11 @@ export const ethereum: Chain = {
     const { mode, feeRecipients, keymanager } = parseNode(chain);
     if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposersWarning : '';
     if (feeRecipients?.length) return '';
-    return `chain.feeRecipients lists no address, so the signer signs ${feeRecipients ? 'no' : 'any'} registration at relays. List yours.`;
+    return `chain.feeRecipients lists no address, so the guard signs ${feeRecipients ? 'no' : 'any'} MEV-Boost registration. Add your fee recipients to it.`;
   },
+  // The guard erases these folders. With `-`, systemd accepts one that the client has not created yet.
+  getWritablePaths: (chain) =>
+    (parseNode(chain).keymanager?.keystoreDirs ?? []).map((folder) => `-${folder}`),
   lanes: (chain) => buildLanes(parseConfig(chain).publicKeys),
   getPublicKey: (chain) => hashKeySet(parseConfig(chain).publicKeys),
   setup: {
