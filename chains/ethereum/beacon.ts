@@ -283,7 +283,8 @@ export const beacon = {
           : await send(endpoint, `/eth/v2/beacon/blocks/${slot}`);
       if (reply.status === 404) return null;
       const { message } = block.parse(parseJsonResponse(reply)).data;
-      if (message.slot !== slot) throw new Error(`asked for block ${slot}, got ${message.slot}`);
+      if (message.slot !== slot)
+        throw new Error(`requested block ${slot}, but received block ${message.slot}`);
       return message;
     }),
   /**

@@ -17,7 +17,7 @@ const options = {
 } as const;
 const fileFlags = ['--config-file', '--rcConfig'];
 const isOff = (value: string): boolean => /^(false|off|no|0)$/i.test(value);
-const consequence = 'the client finds the votes of the last holder, and stops';
+const consequence = "the client will find the previous holder's votes and refuse to sign";
 
 /** Teku and Nimbus also read `CLIENT_OPTION` from the environment. */
 const findVariable = ({ environment }: Launch, option: string): string | undefined => {

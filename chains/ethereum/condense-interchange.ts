@@ -46,6 +46,6 @@ export const condenseInterchange = (chunks: Iterable<string>): string => {
   }
   throw new BatonError('InputInvalid', 'the sign state is not JSON, or it was cut short', {
     field: '--state',
-    fix: 'Copy or export it again, with the signer stopped.',
+    fix: 'Stop the signer, then copy or export the file again.',
   });
 };

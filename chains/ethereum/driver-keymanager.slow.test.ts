@@ -105,8 +105,8 @@ describe('proposer settings', () => {
     });
   });
   test.each([
-    ['noBuilder', `gasLimit of ${first} is not 45000000: the client answers HTTP 500`],
-    ['forgetsSettings', `feeRecipient of ${first} is not ${usual}: the client tells another`],
+    ['noBuilder', `gasLimit of ${first} is not 45000000: the client returned HTTP 500`],
+    ['forgetsSettings', `feeRecipient of ${first} is not ${usual}: the client reports a different`],
   ] as const)(
     'that fail alert an operator, and the keys keep voting: %s',
     async (fault, reason) => {
@@ -268,7 +268,7 @@ describe('a starting watermark in a client that held the keys before', () => {
       const activation = { key: keyFile(), floor: startingWatermark, isResumed: true };
       await driver.activate(activation, restartSignal);
     };
-    await expect(restart(AbortSignal.abort())).rejects.toThrow('nobody knows what the client');
+    await expect(restart(AbortSignal.abort())).rejects.toThrow('the last signature of the client');
     await restart(signal);
     expect((await driver.health(true, signal)).distress).toBe(null);
     await close();
@@ -286,7 +286,7 @@ describe('a starting watermark in a client that held the keys before', () => {
     silent.prepare(startingWatermark);
     await expect(
       silent.activate({ key: keyFile(), floor: startingWatermark, isResumed: true }, signal),
-    ).rejects.toThrow('nobody knows what the client signed in this term');
+    ).rejects.toThrow('the last signature of the client in this term is unknown');
     const after = createDriver({ beacon: url });
     await after.demote();
     after.prepare(startingWatermark);
@@ -331,6 +331,15 @@ describe('a misbehaving client', () => {
       expect(client.signsWith).toEqual([]);
     },
   );
+  test('that is stopped when its guard starts is wiped, and the node stays ready', async () => {
+    await activatedDriver();
+    await client.unit.kill();
+    const driver = createDriver({ stopMs: 400 });
+    await driver.demote();
+    expect(readdirSync(client.keystoreDir)).toEqual([]);
+    expect(await driver.watermark()).toBe(null);
+    expect((await driver.health(false, signal)).distress).toBe(null);
+  });
   test('that keeps the keys in memory is restarted, and what it signed meanwhile counts', async () => {
     const driver = await activatedDriver();
     client.faults.keepsInMemory = true;
@@ -369,8 +378,8 @@ describe('a misbehaving client', () => {
 
 describe('an unconfirmed import', () => {
   test.each([
-    ['is refused for a key', { status: 'error' }, 'imported not all keys: error'],
-    ['was made before', { status: 'duplicate' }, 'imported not all keys: duplicate'],
+    ['is refused for a key', { status: 'error' }, 'did not import every key: error'],
+    ['was made before', { status: 'duplicate' }, 'did not import every key: duplicate'],
     ['ends in silence', { diesAtImport: true }, ''],
   ] as const)('%s: nothing signs after the demotion that follows', async (_, faults, message) => {
     const driver = createDriver();
@@ -443,7 +452,7 @@ describe('health', () => {
   test('reports a holder whose client is down', async () => {
     const driver = await activatedDriver();
     expect(formatDistress((await driver.health(true, signal)).distress)).toContain(
-      'no answer from the beacon node',
+      'the beacon node does not respond',
     );
     await client.unit.kill();
     expect(formatDistress((await driver.health(true, signal)).distress)).toBe(

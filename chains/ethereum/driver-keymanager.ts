@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { pluralize } from '../../core/format.ts';
 import type { Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
@@ -161,7 +162,9 @@ export class KeymanagerDriver implements Driver {
           (isResumed === true && (await this.#monitor.check()).hasCrashed),
       );
       if (loadedKeys.length > 0) {
-        throw new Error(`the client has ${loadedKeys[0]} already, with a record of its own`);
+        throw new Error(
+          `the client already has key ${loadedKeys[0]}, which the guard did not import`,
+        );
       }
       const request = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
       const histories = await this.#keymanager.readHistories(request);
@@ -169,7 +172,7 @@ export class KeymanagerDriver implements Driver {
         isResumed === true
           ? await this.#getResumeWatermark(toEthereumWatermark(floor), signal)
           : toEthereumWatermark(floor);
-      if (this.#isClosing()) throw new Error('closed before the keys were imported');
+      if (this.#isClosing()) throw new Error('the gate closed before the keys were imported');
       if (isHistoryInDoubt) this.#saveStartingWatermark(startingWatermark);
       await this.#keymanager.importKeys({
         ...request,
@@ -184,7 +187,9 @@ export class KeymanagerDriver implements Driver {
           (folder) => existsSync(folder) && readdirSync(folder).length > 0,
         )
       ) {
-        throw new Error('keystoreDirs are not where the client keeps its keys');
+        throw new Error(
+          'a folder in chain.keymanager.keystoreDirs is empty after the import, so the client stores its keys elsewhere',
+        );
       }
       this.#exported = null;
     } finally {
@@ -211,7 +216,7 @@ export class KeymanagerDriver implements Driver {
     });
     if (upToHead === null) {
       throw new Error(
-        'nobody knows what the client signed in this term, and the beacon node shows no head to begin above',
+        'the last signature of the client in this term is unknown, and the beacon node reports no head from which to derive a watermark',
       );
     }
     return joinWatermarks(floor, toEthereumWatermark(upToHead));
@@ -252,7 +257,13 @@ export class KeymanagerDriver implements Driver {
   }
 
   async demote(): Promise<void> {
-    const { chain } = this.#options.config;
+    const { chain, unit } = this.#options.config;
+    // The client stops with its guard, so every new guard finds it stopped. That is no fault.
+    const wasIdle =
+      !this.#open &&
+      (await this.#options.systemctl
+        .isDown(unit)
+        .catch(logAndReturn('Checking the validator client', false)));
     let result: DeleteResult;
     try {
       result = await this.#keymanager.deleteKeys({
@@ -263,6 +274,7 @@ export class KeymanagerDriver implements Driver {
       });
     } catch (cause) {
       await this.#stopAndWipe(cause);
+      if (!wasIdle) this.#wipeReason = (cause as Error).message.slice(0, 300);
       this.#open = false;
       return;
     }
@@ -302,7 +314,6 @@ export class KeymanagerDriver implements Driver {
     this.#options.state.remove();
     this.#exported = null;
     rmSync(this.#floorFile, { force: true });
-    this.#wipeReason = (cause as Error).message.slice(0, 300);
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -352,7 +363,7 @@ export class KeymanagerDriver implements Driver {
           height,
           distress: {
             code: 'KeysPresent',
-            message: `the client has ${loadedKeys.length} keys that it was not given; ${outcome}.`,
+            message: `the client has ${pluralize(loadedKeys.length, 'key')} that the guard did not import; ${outcome}.`,
           },
         };
       }
@@ -363,7 +374,7 @@ export class KeymanagerDriver implements Driver {
         height,
         distress: {
           code: 'ClientWiped',
-          message: `it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wipeReason}`,
+          message: `the client did not confirm that it deleted the keys, so the guard stopped it and erased its keystores: ${this.#wipeReason}`,
         },
       };
     }
@@ -374,7 +385,7 @@ export class KeymanagerDriver implements Driver {
     const unitFault = unitCheck ? unitCheck.distress : await this.#findStandbyDistress(listError);
     if (unitFault !== null) return { synced, height, distress: unitFault };
     if (isHolder && isReachable && this.#proposerError !== null) {
-      const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';
+      const next = 'Fix the client or chain.keymanager.proposers, then restart the guard.';
       return {
         synced,
         height,
@@ -389,7 +400,7 @@ export class KeymanagerDriver implements Driver {
       height,
       distress: isReachable
         ? null
-        : { code: 'ValidatorDown', message: 'no answer from the beacon node.' },
+        : { code: 'ValidatorDown', message: 'the beacon node does not respond.' },
     };
   }
 }

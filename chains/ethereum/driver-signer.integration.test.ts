@@ -206,7 +206,7 @@ describe('health', () => {
     expect(await driver.health(false, never)).toEqual({
       synced: false,
       height: null,
-      distress: { code: 'ValidatorDown', message: 'no answer from the beacon node.' },
+      distress: { code: 'ValidatorDown', message: 'the beacon node does not respond.' },
     });
   });
 });

@@ -143,12 +143,16 @@ describe('the watermark from a client’s export after deletion', () => {
     expect(getLastDuty(exportFor({ [first]: floor }))).toEqual(floor);
   });
   test.each([
-    ['empty', exportFor({}), 'says nothing whole'],
-    ['of one key of two', exportFor({ [first]: floor }), `says nothing whole of ${second}`],
+    ['empty', exportFor({}), 'has no complete history'],
+    [
+      'of one key of two',
+      exportFor({ [first]: floor }),
+      `has no complete history for the loaded key ${second}`,
+    ],
     [
       'below the starting watermark',
       exportFor({ [first]: floor, [second]: { ...floor, target: 1 } }),
-      'below the floor',
+      'below the starting watermark',
     ],
     ['null', 'null', 'has no valid content'],
   ])('fails if the export is %s', (_, text, message) => {
@@ -159,7 +163,7 @@ describe('the watermark from a client’s export after deletion', () => {
     (part) => {
       const text = JSON.parse(exportFor({ [first]: floor })) as typeof example;
       (text.data[0] ?? { [part]: null })[part] = [];
-      expect(() => getLastDuty(JSON.stringify(text))).toThrow('says nothing whole');
+      expect(() => getLastDuty(JSON.stringify(text))).toThrow('has no complete history');
     },
   );
   test('fails without keys', () => {
@@ -197,7 +201,7 @@ describe('an export as the first watermark', () => {
   test.each([
     ['nothing', '', 'is not JSON'],
     ['null', 'null', 'has no valid content'],
-    ['no votes', withPart(({ data }) => data.splice(0)), 'knows of no vote'],
+    ['no votes', withPart(({ data }) => data.splice(0)), 'contains no attestation or block'],
   ])('%s is rejected', (_, text, message) => {
     expect(() => getInterchangeWatermark(text)).toThrow(message);
   });

@@ -50,7 +50,7 @@ const interchange = z.looseObject({
 export const invalidExport = (message: string, cause?: unknown): BatonError =>
   new BatonError('InputInvalid', `the slashing protection export ${message}`, {
     ...(cause === undefined ? {} : { cause }),
-    fix: 'Export it again with the validator client stopped. Do not start the keys anywhere until the export is whole.',
+    fix: 'Export it again with the validator client stopped. Do not start the keys anywhere until you have a complete export.',
   });
 
 /**
@@ -119,10 +119,10 @@ export const getExportWatermark = (options: {
     const history = histories.get(key.toLowerCase());
     const keyWatermark = history === undefined ? null : getCoveringWatermark([history]);
     if (history === undefined || keyWatermark === null) {
-      throw invalidExport(`says nothing whole of ${key}, which was loaded`);
+      throw invalidExport(`has no complete history for the loaded key ${key}`);
     }
     if (!covers(keyWatermark, options.floor))
-      throw invalidExport(`is below the floor that ${key} was given`);
+      throw invalidExport(`is below the starting watermark of ${key}`);
     return history;
   });
   const watermark = getCoveringWatermark(loaded);
@@ -174,7 +174,7 @@ export const getInterchangeWatermark = (text: string): EthereumWatermark => {
       block: history.block ?? { slot: 0, signingRoot: null },
     })),
   );
-  if (watermark === null) throw invalidExport('knows of no vote');
+  if (watermark === null) throw invalidExport('contains no attestation or block');
   return watermark;
 };
 

@@ -34,7 +34,7 @@ export const ethereumKey: KeyFormat = {
       for (const secret of secrets) secret.fill(0);
       return { plaintext, publicKey: hashKeySet(publicKeys), publicKeys };
     } catch {
-      throw new UnsupportedKey('a line is no secret key of BLS12-381');
+      throw new UnsupportedKey('a line is not a valid BLS12-381 secret key');
     }
   },
   findMismatch: matchConfiguredKey(({ chain }) => hashKeySet(parseConfig(chain).publicKeys)),

@@ -62,7 +62,7 @@ export const callKeymanager = async (
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > maxReplyBytes) throw new Error(`the answer is larger than ${maxReplyBytes} bytes`);
+    if (size > maxReplyBytes) throw new Error(`the response is larger than ${maxReplyBytes} bytes`);
     chunks.push(chunk);
   }
   return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('utf8') };

@@ -55,7 +55,7 @@ export class Keymanager {
       { method, path: '/eth/v1/keystores', body },
       this.#options.clock.timeout(durationMs(timeoutMs)),
     );
-    if (code !== 200) throw new Error(`the keymanager answers ${method} with HTTP ${code}`);
+    if (code !== 200) throw new Error(`the keymanager API returned HTTP ${code} for ${method}`);
     return JSON.parse(text);
   }
 
@@ -130,7 +130,7 @@ export class Keymanager {
     const { data } = imported.parse(await this.#request('POST', body, options.timeoutMs));
     const failed = data.find((result) => result.status !== 'imported');
     if (data.length !== options.keystores.length || failed !== undefined) {
-      throw new Error(`the client imported not all keys: ${failed?.status ?? 'too few'}`);
+      throw new Error(`the client did not import every key: ${failed?.status ?? 'too few'}`);
     }
     const loaded = await this.listLoaded(options.publicKeys);
     if (loaded.length !== options.publicKeys.length) {
@@ -146,7 +146,9 @@ export class Keymanager {
   ): Promise<z.infer<typeof deleted>> {
     const reply = deleted.parse(await this.#request('DELETE', { pubkeys: publicKeys }, timeoutMs));
     if (reply.data.length !== publicKeys.length) {
-      throw new Error(`the client answers for ${reply.data.length} of ${publicKeys.length} keys`);
+      throw new Error(
+        `the client returned a status for ${reply.data.length} of ${publicKeys.length} keys`,
+      );
     }
     const failed = reply.data.find(
       (result) => !['deleted', 'not_active', 'not_found'].includes(result.status),
@@ -178,7 +180,7 @@ export class Keymanager {
       await options.restart();
       reply = await this.#delete(publicKeys);
       if (reply.data.some((result) => result.status === 'deleted')) {
-        throw new Error('a key was back after a restart');
+        throw new Error('a deleted key reappeared after the client restarted');
       }
     }
     const remaining = await this.listLoaded(publicKeys);
@@ -188,7 +190,7 @@ export class Keymanager {
     if (knownKeys.length === 0 || floor === null) return { watermark: null };
     if (knownKeys.length !== publicKeys.length) {
       throw new Error(
-        `the client knows nothing of ${publicKeys.length - knownKeys.length} keys it was given`,
+        `the client has no record of ${publicKeys.length - knownKeys.length} of the imported keys`,
       );
     }
     const text =

@@ -95,8 +95,8 @@ describe('decryption fails for', () => {
     );
   };
   const cases: [string, string, string, string][] = [
-    ['another password', standard(), 'KeyInvalid', 'the password is not that of the keystore'],
-    ['an older version', standard({ version: 3 }), 'KeyInvalid', 'it is no keystore of version 4'],
+    ['another password', standard(), 'KeyInvalid', 'the password is wrong'],
+    ['an older version', standard({ version: 3 }), 'KeyInvalid', 'it is not a version 4 keystore'],
     [
       'a keystore that names no key',
       standard({ pubkey: 'xyz' }),
@@ -131,14 +131,14 @@ describe('decryption fails for', () => {
     await refused(
       decrypt(),
       'KeyInvalid',
-      `says that its key is ${other.publicKey}, and it is ${item.publicKey}`,
+      `names the public key ${other.publicKey}, but its secret belongs to ${item.publicKey}`,
     );
   });
   test('the invalid zero key', async () => {
     const none = await sealKeystore({ publicKey: vector.publicKey, secret: Buffer.alloc(32) });
     put('keys/a.json', none.keystore);
     put('password.txt', none.password);
-    await refused(decrypt(), 'KeyInvalid', 'and it is none');
+    await refused(decrypt(), 'KeyInvalid', 'belongs to no valid key');
   });
   test('a duplicate key', async () => {
     put('keys/a.json', standard());
@@ -147,7 +147,7 @@ describe('decryption fails for', () => {
       standard({ pubkey: vector.publicKey.toUpperCase().replace('0X', '0x') }),
     );
     put('password.txt', vector.password);
-    await refused(decrypt(), 'KeyInvalid', 'are of one key');
+    await refused(decrypt(), 'KeyInvalid', 'contain the same key');
   });
   test('a key without a password, and missing paths', async () => {
     put('keys/a.json', standard());

@@ -136,7 +136,7 @@ const findKeystores = (path: string): { found: KeystoreFile[]; skipped: string[]
     }
     const duplicate = found.get(publicKey);
     if (duplicate !== undefined)
-      throw invalidKeystore(`${duplicate.file} and ${file} are of one key`);
+      throw invalidKeystore(`${duplicate.file} and ${file} contain the same key`);
     found.set(publicKey, { file, text, publicKey });
   }
   if (found.size === 0 || found.size > maxKeystores) {
@@ -179,7 +179,7 @@ export const decryptKeystores = async ({
       try {
         const { secret } = await openKeystore(text, password).catch((cause: unknown) => {
           throw invalidKeystore(
-            `${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is no keystore of version 4' : (cause as Error).message}`,
+            `${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is not a version 4 keystore' : (cause as Error).message}`,
           );
         });
         plaintext.write(secret.toString('hex'), index * (secretBytes * 2 + 1), 'latin1');
@@ -187,7 +187,7 @@ export const decryptKeystores = async ({
         secret.fill(0);
         if (derived !== publicKey) {
           throw invalidKeystore(
-            `${file} says that its key is ${publicKey}, and it is ${derived ?? 'none'}`,
+            `${file} names the public key ${publicKey}, but its secret belongs to ${derived ?? 'no valid key'}`,
           );
         }
         opened += 1;

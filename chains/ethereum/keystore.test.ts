@@ -19,7 +19,7 @@ describe('a keystore', () => {
   });
   test('is not decrypted with another password', async () => {
     await expect(openKeystore(JSON.stringify(pbkdf2), 'x')).rejects.toThrow(
-      'not that of the keystore',
+      'the password is wrong',
     );
   });
   test('that is malformed is rejected', async () => {

@@ -102,7 +102,7 @@ export const openKeystore = async (
   const key = await deriveKey(crypto.kdf, password);
   const message = Buffer.from(crypto.cipher.message, 'hex');
   if (computeChecksum(key, message) !== crypto.checksum.message.toLowerCase()) {
-    throw new Error('the password is not that of the keystore');
+    throw new Error('the password is wrong');
   }
   const cipher = createDecipheriv(
     'aes-128-ctr',

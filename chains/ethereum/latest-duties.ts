@@ -175,7 +175,7 @@ export const evaluateLatestDuties = async (
   const validUntil = head < newest.slot + inclusionSlots ? head + 1 : nextDue;
   const [newestMiss] = missed;
   if (newestMiss === undefined) {
-    const message = `The chain includes too few attestations for slot ${newest.slot} to tell.`;
+    const message = `The chain includes too few attestations for slot ${newest.slot} to show whether the duty was missed.`;
     return { state: 'undecided', message, lastSigned, validUntil };
   }
   const finding = await classifyRun(endpoint, query, { missed, lastSigned, slots });

@@ -191,7 +191,7 @@ describe('membership', () => {
     expect(await pending).toEqual({
       ok: false,
       status: 412,
-      reason: 'this node ceased to be a member while the arbiter was asked',
+      reason: 'this node stopped being a member while it waited for the arbiter',
     });
     expect(await requestSignature(await activatedDriver(birch), makeBlockRequest(20, '09'))).toBe(
       412,

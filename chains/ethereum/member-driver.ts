@@ -94,7 +94,7 @@ export class EthereumMemberDriver implements MemberDriver {
       const errorName = (outcome.cause as Error).name;
       this.#fault = {
         code: errorName === 'ArbiterWentBack' ? errorName : 'ArbiterSilent',
-        message: `no answer to the claim of a ${kind} (${errorName}), so nothing is signed.`,
+        message: `the arbiter did not respond to the claim of a ${kind} (${errorName}), so nothing is signed.`,
       };
       return refused(500, 'the arbiter does not answer');
     }
@@ -117,11 +117,11 @@ export class EthereumMemberDriver implements MemberDriver {
     }
     // BLS signatures are deterministic, so different bytes cannot be a signature of this message.
     if (outcome.claimed.signature !== hexToBase64(signed.signature)) {
-      return refused(500, 'what the arbiter holds is no signature of this message');
+      return refused(500, 'the signature stored in the arbiter does not match this message');
     }
     // The key may have been unloaded, or the machine frozen, during the claim.
     if (!this.#isGateOpen || !this.#host.signer.loaded || !maySign()) {
-      return refused(412, 'this node ceased to be a member while the arbiter was asked');
+      return refused(412, 'this node stopped being a member while it waited for the arbiter');
     }
     return signed;
   }

@@ -68,7 +68,7 @@ const observe = async (
       head,
       dueSlot,
       true,
-      `Its vote for slot ${dueSlot} did not land, but the node has seen the key at work in that epoch.`,
+      `Its vote for slot ${dueSlot} was not included, but the beacon node reports the key as live in that epoch.`,
     );
   }
   return advancedHead(

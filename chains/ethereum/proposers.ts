@@ -38,11 +38,11 @@ const setField = async (
   const path = `/eth/v1/validator/${key}/${field.route}`;
   const body = { [field.wire]: toWireValue(field, value) };
   const { status } = await callKeymanager(endpoint, { method: 'POST', path, body }, signal);
-  if (status < 200 || status > 299) throw new Error(`the client answers HTTP ${status}`);
+  if (status < 200 || status > 299) throw new Error(`the client returned HTTP ${status}`);
   const { text } = await callKeymanager(endpoint, { method: 'GET', path }, signal);
   const actual = tryParseJson(settingResponse, text)?.data[field.wire];
   if (typeof actual !== 'string' || normalize(field, actual) !== normalize(field, value)) {
-    throw new Error('the client tells another value afterwards');
+    throw new Error('the client reports a different value afterwards');
   }
 };
 

@@ -20,9 +20,9 @@ export const rules: ChainRules = {
   },
   risk: {
     downtime:
-      'A missed vote costs about what a made one earns: some 0.3 gwei per day and staked ether. Weeks of it, while the chain finalises, cost less than 1 %.',
+      'A missed attestation costs about as much as an included one earns. While the chain finalizes, weeks of downtime cost less than 1 % of the stake.',
     equivocation:
-      'Slashed: a part of the stake at once (1/4096 since Electra, 1/32 before), more the more others are slashed in the same weeks, and a forced exit. Final.',
+      'The key is slashed and forced to exit, which cannot be undone. It loses 1/4096 of its stake at once (1/32 before Electra), and more if many other keys are slashed in the same weeks.',
     sources: [
       'https://eips.ethereum.org/EIPS/eip-3076',
       'https://github.com/ethereum/consensus-specs/blob/dev/specs/electra/beacon-chain.md',

@@ -136,7 +136,7 @@ const describeBlindness = (context: CheckContext, history: MissHistory): Conditi
     severity: 'warning',
     message:
       'The vantage serves neither attestation rewards nor liveness, so failing keys go unnoticed.',
-    action: 'Put a beacon node that serves one of them first under vantages.',
+    action: 'List a beacon node that serves rewards or liveness first under vantages.',
     forMs: 3 * getEpochMs(context.spec),
   };
 };

@@ -31,7 +31,7 @@ export const loadBlstFile = (file: string): Blst => {
   const module: { exports: Partial<Blst> } = { exports: {} };
   process.dlopen(module, file);
   const { SecretKey: secretKey } = module.exports;
-  if (secretKey === undefined) throw new Error(`${file} is no blst`);
+  if (secretKey === undefined) throw new Error(`${file} is not the blst library`);
   return { SecretKey: secretKey };
 };
 

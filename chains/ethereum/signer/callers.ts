@@ -79,7 +79,7 @@ export class Callers {
     if (this.#refusedUid !== null) {
       return {
         code: 'CallerRefused',
-        message: `uid ${this.#refusedUid} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`,
+        message: `uid ${this.#refusedUid} requests signatures, but is not the user of the unit. If that is the client, set chain.clientUid.`,
       };
     }
     return this.#containerUid === null

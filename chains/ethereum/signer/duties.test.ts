@@ -192,7 +192,7 @@ describe('a request that cannot be verified is rejected', () => {
 
 describe('roots', () => {
   test('a bit list is rejected without its end bit, or if it is too long', () => {
-    expect(() => bitlistRoot('0x0100', 2048)).toThrow('without its end');
+    expect(() => bitlistRoot('0x0100', 2048)).toThrow('without its terminating bit');
     expect(() => bitlistRoot('0x0101', 7)).toThrow('8 bits');
     expect(() => merkleize([Buffer.alloc(32), Buffer.alloc(32)], 1)).toThrow('do not fit');
   });

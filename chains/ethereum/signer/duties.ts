@@ -431,7 +431,7 @@ export const computeSigningRoot = (options: {
   // EIP-7044: since Deneb an exit is signed under Capella's version, whichever fork the client names.
   if (domainType === domains.VOLUNTARY_EXIT) {
     if (options.capellaForkVersion === undefined) {
-      throw new Error('the beacon node has not told CAPELLA_FORK_VERSION');
+      throw new Error('the beacon node has not returned CAPELLA_FORK_VERSION');
     }
     forkVersion = options.capellaForkVersion;
   }

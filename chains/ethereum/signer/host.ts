@@ -111,7 +111,7 @@ export class SignerHost {
     if (duty.type === 'VOLUNTARY_EXIT') {
       const key = `0x${publicKey.slice(-96).toLowerCase()}`;
       if (this.#chain.exitKeys?.includes(key) !== true) {
-        return `${key} is not in chain.exitKeys of the guard: an exit cannot be taken back`;
+        return `${key} is not in chain.exitKeys of the guard. List it there only if it should exit, which cannot be undone`;
       }
       this.#capellaVersion ??= await beacon
         .capellaForkVersion(createBeaconEndpoint())
@@ -179,7 +179,10 @@ export class SignerHost {
       return {
         synced,
         height,
-        distress: { code: 'SignerDown', message: 'the signer does not listen.' },
+        distress: {
+          code: 'SignerDown',
+          message: 'the guard is not listening on chain.signerPort.',
+        },
       };
     }
     return {
@@ -190,7 +193,7 @@ export class SignerHost {
         this.#callers.fault ??
         (isReachable
           ? null
-          : { code: 'ValidatorDown', message: 'no answer from the beacon node.' }),
+          : { code: 'ValidatorDown', message: 'the beacon node does not respond.' }),
     };
   }
 }

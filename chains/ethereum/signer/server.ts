@@ -62,7 +62,7 @@ const handleRequest = async (
   }
   if (!(await signer.admits(request.socket))) {
     reply(response, 403, {
-      message: 'only the user of the validator client may ask (chain.clientUid)',
+      message: 'only the user of the validator client may request signatures (chain.clientUid)',
     });
     return;
   }
@@ -70,7 +70,7 @@ const handleRequest = async (
   try {
     body = await readBody(request);
   } catch {
-    reply(response, 400, { message: 'the body is no JSON of a duty' });
+    reply(response, 400, { message: 'the body is not a signing request in JSON' });
     return;
   }
   const outcome = await signer.sign(key, body);

@@ -165,7 +165,7 @@ export class EthereumSigner {
     if (!parsed.success) {
       return refused(
         400,
-        `cannot be verified: ${parsed.error.issues[0]?.path.join('.') || 'type'} is not as it must be`,
+        `cannot be verified: ${parsed.error.issues[0]?.path.join('.') || 'type'} is missing or invalid`,
       );
     }
     const root = this.#computeRoot(parsed.data);
@@ -283,7 +283,7 @@ export class EthereumSigner {
   #advance(keyId: string, next: KeyHistory, duty: SigningRequest): void {
     const previous = this.#watermark;
     const position = getSlashablePosition(duty);
-    if (previous === null || position === null) throw new Error('the mark is not loaded');
+    if (previous === null || position === null) throw new Error('the watermark is not loaded');
     if (!covers(previous, position)) {
       const raised = joinWatermarks(previous, position);
       this.#options.watermarkFile.save(raised);

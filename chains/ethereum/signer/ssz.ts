@@ -72,7 +72,7 @@ export const uint256Root = (value: string): Buffer =>
 const parseBitlist = (hex: string, limitBits: number): { chunks: Buffer[]; length: number } => {
   const bytes = fromHex(hex);
   const last = bytes.at(-1) ?? 0;
-  if (last === 0) throw new RangeError('a bit list without its end');
+  if (last === 0) throw new RangeError('a bit list without its terminating bit');
   const endBit = 31 - Math.clz32(last);
   const length = (bytes.length - 1) * 8 + endBit;
   if (length > limitBits) {

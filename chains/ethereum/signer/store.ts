@@ -66,7 +66,7 @@ const lineSchema = z.strictObject({
 const unreadableError = (file: string, cause: unknown): BatonError =>
   new BatonError('GuardRefused', `the record of what was signed, ${file}, cannot be read`, {
     cause,
-    fix: 'Do not put a copy there: it lacks the last signatures, and keys would sign twice. Switch over to another node, then remove the file.',
+    fix: 'Do not restore a copy of the file: a copy lacks the last signatures, so keys could sign twice. Switch over to another node, then remove the file.',
   });
 
 /** @throws BatonError GuardRefused if any complete line is corrupt. */
@@ -203,7 +203,7 @@ export class HistoryStore {
 
   #write(fd: number, text: string): void {
     if (this.#disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
-      throw new Error('the disk took only a part of what was signed');
+      throw new Error('only a part of the signing history was written to disk');
     }
     // Rename the tag before the sync, which on a journaling file system also persists the new name.
     this.#tag.write(toTagLabel(this.#hash));

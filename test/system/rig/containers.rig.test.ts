@@ -351,7 +351,7 @@ test("an Ethereum signer finds the user of its client's container", async () => 
   const distress = async () => (await readReport(name))?.distress;
   await expect.poll(distress, waiting).toMatch(/^ClientUnknown: .*clientUid/);
   await start(name, scenario);
-  await expect.poll(distress, waiting).toMatch(/no answer from the beacon node/);
+  await expect.poll(distress, waiting).toMatch(/the beacon node does not respond/);
   const url = `http://127.0.0.1:7450/api/v1/eth2/sign/${publicKeys[0]}`;
   const requestAs = (uid: number) =>
     sh(`setpriv --reuid ${uid} busybox wget -qO- --post-data {} ${url} 2>&1 || true`);
