@@ -58,7 +58,7 @@ test('an execution’s name is deterministic and bounded', () => {
     code: 'InputInvalid',
     message: 'execution name hub-1.t3.a b is not valid: expected 1–80 of A–Z, a–z, 0–9, _, . and -',
     field: 'episode',
-    fix: 'Shorten the episode.',
+    fix: 'Use a shorter name.',
   });
   expect(() => failoverName({ validator: v, term: t(3), episode: 'x'.repeat(80) })).toThrow(
     'is not valid',

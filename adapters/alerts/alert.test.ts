@@ -149,7 +149,7 @@ describe('a message that is neither a notice nor an alarm', () => {
   test.each([
     [null, 'First line\nsecond', 'First line'],
     ['  ', 'First line', 'First line'],
-    [null, '  ', 'baton: a message without words'],
+    [null, '  ', 'baton: an empty message'],
   ])('with the subject %j still gets a subject', (subject, message, shown) => {
     expect(toAlert(makeSnsMessage({ subject, message }), 'baton').subject).toBe(shown);
   });

@@ -200,9 +200,7 @@ const getAlarmSeverity = (name: string): 'warning' | 'critical' | 'error' => {
 /** @param stack the name of the stack that owns the topic. */
 export const toAlert = (sns: SnsMessage, stack: string): Alert => {
   const subject = truncate(
-    (sns.Subject ?? '').trim() ||
-      sns.Message.trim().split('\n')[0] ||
-      `${stack}: a message without words`,
+    (sns.Subject ?? '').trim() || sns.Message.trim().split('\n')[0] || `${stack}: an empty message`,
     maxSubjectLength,
   );
   const common = { id: sns.MessageId, at: sns.Timestamp, stack, subject };

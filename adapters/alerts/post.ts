@@ -25,7 +25,7 @@ export class NoResponseError extends Error {}
 
 class ForbiddenAddressError extends Error {}
 const forbiddenAddress = (): Error =>
-  new ForbiddenAddressError('it leads to an address that is not public');
+  new ForbiddenAddressError('the host resolves to an address that is not public');
 
 /** A DNS lookup that fails if any resolved address is not allowed. */
 export const restrictLookup =
@@ -88,7 +88,7 @@ export const post = async (
   const { reach: scope, signal } = target;
   const url = new URL(request.url);
   if (!isAllowedUrl(url, scope))
-    throw new NoResponseError('it leads to an address that is not public');
+    throw new NoResponseError('the host resolves to an address that is not public');
   const body = Buffer.from(request.body, 'utf8');
   const headers = { ...request.headers, 'content-length': String(body.length) };
   const send = url.protocol === 'https:' ? requestByHttps : requestByHttp;

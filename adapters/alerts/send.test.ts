@@ -180,7 +180,7 @@ describe('a hostile server', () => {
   test.each([301, 302, 303, 307, 308])('a redirect %i is not followed', async (status) => {
     script('webhook', { status, headers: { location: `${receivers.url}/hook/elsewhere` } });
     expect(await send(destinationFor('webhook'))).toMatchObject(
-      notTaken(`answered with a redirect, which is not followed (status ${status})`),
+      notTaken(`responded with a redirect, which is not followed (status ${status})`),
     );
     expect(receivers.received.map(({ path }) => path)).toEqual(['/hook/hookpathSECRET']);
   });
@@ -194,7 +194,7 @@ describe('a hostile server', () => {
     script('telegram', 'flood', 'flood', 'flood');
     const before = process.memoryUsage().arrayBuffers;
     expect(await send(destinationFor('telegram'))).toMatchObject(
-      notTaken('answered what it does not answer to a message that it takes (status 200)'),
+      notTaken('responded without confirming the message (status 200)'),
     );
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8_000_000);
     expect(receivers.received.length).toBe(1);
@@ -244,7 +244,7 @@ describe('allowed addresses', () => {
   test('an excluded address receives nothing', async () => {
     const request = { url: receivers.hosts().telegram, headers: {}, body: '{}' };
     await expect(post(request, { reach: 'public', signal: never })).rejects.toThrow(
-      'it leads to an address that is not public',
+      'the host resolves to an address that is not public',
     );
     expect(receivers.received).toEqual([]);
   });
@@ -263,7 +263,7 @@ describe('allowed addresses', () => {
       name: 'hook',
       kind: 'webhook',
       taken: false,
-      how: 'it leads to an address that is not public',
+      how: 'the host resolves to an address that is not public',
     });
   });
 });

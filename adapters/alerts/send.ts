@@ -36,10 +36,10 @@ const isRetryable = (status: number): boolean => status === 408 || status === 42
 
 const describeRefusal = (status: number): string => {
   if (status >= 300 && status < 400) {
-    return `answered with a redirect, which is not followed (status ${status})`;
+    return `responded with a redirect, which is not followed (status ${status})`;
   }
   if (status >= 200 && status < 300) {
-    return `answered what it does not answer to a message that it takes (status ${status})`;
+    return `responded without confirming the message (status ${status})`;
   }
   return `refused it (status ${status})`;
 };

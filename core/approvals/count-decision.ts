@@ -92,7 +92,7 @@ const checkAttestationStatement = (
   );
   return duplicate === undefined
     ? null
-    : `${getPrincipalName(duplicate.by)} has stated the same words: say what you did or saw yourself`;
+    : `${getPrincipalName(duplicate.by)} gave the same statement: describe what you did or saw yourself`;
 };
 
 /**

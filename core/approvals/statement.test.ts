@@ -28,7 +28,7 @@ describe('a statement about a node', () => {
     expect(checkStatement(statement, nodeNames)).toBe(null);
   });
   const example =
-    'the statement is only the example that Baton shows: say in your own words what you did';
+    'the statement is only the example that Baton shows: describe in your own words what you did';
   test.each([
     'what you did',
     '"what you did"',
@@ -57,13 +57,13 @@ describe('a statement about a node', () => {
     expect(checkStatement(statement, nodeNames)).toBe(example);
   });
   test.each([
-    ['amber off', 'the statement has 8 letters, at least 10 are needed: say what you did'],
-    ['x', 'the statement has 1 letters, at least 10 are needed: say what you did'],
+    ['amber off', 'the statement has 8 letters, at least 10 are needed: describe what you did'],
+    ['x', 'the statement has 1 letters, at least 10 are needed: describe what you did'],
     [
       'a......................',
-      'the statement has 1 letters, at least 10 are needed: say what you did',
+      'the statement has 1 letters, at least 10 are needed: describe what you did',
     ],
-    ['amber amber ok', 'the statement names the node and does not say what you did to it'],
+    ['amber amber ok', 'the statement names the node, but does not describe what you did to it'],
     ['I pulled both power cords.', unnamed],
     ['I cut the power of birch.', unnamed],
     ['I cut the power of amber-2.', unnamed],

@@ -83,17 +83,17 @@ export const isSameStatement = (first: string, second: string): boolean =>
  */
 export const checkStatement = (statement: string, nodeNames: readonly string[]): string | null => {
   if (isPlaceholder(statement, nodeNames)) {
-    return 'the statement is only the example that Baton shows: say in your own words what you did';
+    return 'the statement is only the example that Baton shows: describe in your own words what you did';
   }
   const [count, actionLength] = [
     statement,
     removeWords(statement, [...nodeNames, chainNotSeenPhrase]),
   ].map((text) => [...normalizeLetters(text)].length) as [number, number];
   if (count < minStatementLength) {
-    return `the statement has ${count} letters, at least ${minStatementLength} are needed: say what you did`;
+    return `the statement has ${count} letters, at least ${minStatementLength} are needed: describe what you did`;
   }
   if (actionLength < minActionLength) {
-    return 'the statement names the node and does not say what you did to it';
+    return 'the statement names the node, but does not describe what you did to it';
   }
   if (nodeNames.length > 0 && !nodeNames.some((name) => mentionsName(statement, name))) {
     return `the statement does not name the node that it is about, ${nodeNames.join(' or ')}`;

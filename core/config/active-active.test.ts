@@ -138,7 +138,8 @@ test('there is nothing to move, whatever is in the table', () => {
     ).toEqual({
       decision: 'refused',
       code: 'NothingToMove',
-      sentence: 'hub-1 has custody gate: every member signs, so there is nothing to move.',
+      sentence:
+        'hub-1 is active-active (custody: gate). Every member signs, so there is nothing to move.',
       next: 'baton gate show hub-1',
       gates: [
         { gate: 'custody', node: null, seen: 'gate', required: 'release', verdict: 'closed' },

@@ -105,7 +105,7 @@ const describeReminder = (record: DrainRecord, drain: Drain, nowMs: number): Con
     subject: `still drained: ${names}`,
     lines: [
       `${getPrincipalName(drain.by)} drained ${names} ${formatDuration(nowMs - drain.atMs)} ago: ${endWithPeriod(drain.reason)}`,
-      'A drained machine is no standby, and Baton raises no alarm about its nodes.',
+      'A drained machine is not used as a standby, and Baton raises no alarm about its nodes.',
       `If the maintenance is over: ${getRetryCommand({ ...drain, machines })} --undo`,
     ],
   };

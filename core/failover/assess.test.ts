@@ -72,7 +72,7 @@ describe('refusals', () => {
       () => ({ window: { notAfterMs: epochMs(100_000_000), cancelled: false }, request: byHand }),
       refused(
         'WindowOver',
-        'Its window ended at 1970-01-02 03:46:40 UTC.',
+        'The window of the planned move ended at 1970-01-02 03:46:40 UTC.',
         'baton switchover hub-1',
       ),
     ],
@@ -101,7 +101,7 @@ describe('refusals', () => {
       refused(
         'ChainHalted',
         'The chain has halted and waits for other validators. It already has the vote of this one, so a failover would not help.',
-        'Wait until the chain moves, then ask again.',
+        'Wait until the chain resumes, then repeat the request.',
       ),
     ],
     [
@@ -118,19 +118,27 @@ describe('refusals', () => {
       () => ({ verdict: 'unobservable' }),
       refused(
         'Unobservable',
-        'Too few vantages can tell whether it signs, so Baton treats it as alive.',
+        'Too few vantages show whether the validator signs, so Baton assumes that it does.',
         'baton status hub-1',
       ),
     ],
     [
       'healthy',
       () => ({ verdict: 'healthy' }),
-      refused('Recovered', 'A fresh probe saw it sign: nothing to do.', 'baton status hub-1'),
+      refused(
+        'Recovered',
+        'A new probe found a signature, so no failover is needed.',
+        'baton status hub-1',
+      ),
     ],
     [
       'suspect',
       () => ({ verdict: 'suspect' }),
-      refused('Recovered', 'A fresh probe saw it sign: nothing to do.', 'baton status hub-1'),
+      refused(
+        'Recovered',
+        'A new probe found a signature, so no failover is needed.',
+        'baton status hub-1',
+      ),
     ],
     [
       'a failover just under the cool-down ago, counted from the latest',
@@ -146,7 +154,7 @@ describe('refusals', () => {
       () => ({ history: ago(700, 5_000, 86_399) }),
       refused(
         'CircuitBreaker',
-        '3 failovers within a day: a person must look first.',
+        '3 failovers within a day, so Baton starts no more by itself. An operator must find the cause first.',
         'baton failover hub-1',
       ),
     ],
@@ -197,7 +205,7 @@ describe('refusals', () => {
     [
       'to the holder itself',
       () => ({ request: { ...byHand, to: amber } }),
-      refused('CandidateIsHolder', 'amber is the recorded active already.', 'baton status hub-1'),
+      refused('CandidateIsHolder', 'amber is already the holder.', 'baton status hub-1'),
     ],
     [
       'to an unknown node',
@@ -373,7 +381,7 @@ test('a dry run reports what would be done, and plans nothing', () => {
     refused(
       'DryRun',
       'Dry run: Baton would fence amber and let birch sign for hub-1; nothing was done.',
-      'Deploy the stack with DryRun=false when this is what you want.',
+      'To allow real failovers, deploy the stack with DryRun=false.',
     ),
   );
 });
@@ -496,7 +504,7 @@ describe("a standby's readiness", () => {
       '999999999 bytes of disk are free, 1000000000 needed',
     );
     expect(reason({ build: 'b2 (protocols 2-3)' })).toBe(
-      "its guard is build b2 (protocols 2-3), the active's is b1",
+      "its guard is build b2 (protocols 2-3), but the holder's is b1",
     );
   });
   test('has no reason if it is ready', () => {

@@ -57,7 +57,7 @@ export type Assessment = (
 const approvalSeconds = ({ config, window, nowMs }: AssessInput): number =>
   Math.ceil(Math.min(config.policy.approvalMs, (window?.notAfterMs ?? Infinity) - nowMs) / 1_000);
 
-const dryRunAdvice = 'Deploy the stack with DryRun=false when this is what you want.';
+const dryRunAdvice = 'To allow real failovers, deploy the stack with DryRun=false.';
 
 const toPreconditions = (results: readonly PreconditionResult[]): Precondition[] =>
   results.map(({ precondition }) => precondition);

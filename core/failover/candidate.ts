@@ -49,7 +49,7 @@ export const findOwnKeyRefusal = (
   const holder = nodeName(config, lease.holder);
   return refuse(
     'NoCandidate',
-    `The validator on ${holder} has its own key, so a move would make two signers.`,
+    `The validator on ${holder} still has its own key, so after a move two nodes would sign.`,
     `On ${holder}: install.sh --hand-over (docs/guides/hand-over.md)`,
   );
 };
@@ -122,12 +122,8 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     return noCandidate(
       'candidate',
       to,
-      'not the recorded active',
-      refuse(
-        'CandidateIsHolder',
-        `${nodeName(config, to)} is the recorded active already.`,
-        statusCommand,
-      ),
+      'not the holder',
+      refuse('CandidateIsHolder', `${nodeName(config, to)} is already the holder.`, statusCommand),
     );
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
@@ -139,7 +135,7 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       'candidate',
       'all were tried',
       'one that was not tried',
-      refuse('NoCandidate', 'Every node has had the key once.', statusCommand),
+      refuse('NoCandidate', 'Baton has already tried every node.', statusCommand),
     );
   }
   const considered =
@@ -244,7 +240,7 @@ export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
       refuse('FloorStays', message, advice?.command ?? statusCommand),
     );
   };
-  if (request.cause.kind !== 'operator') return refuseLowering('only a person may ask for this');
+  if (request.cause.kind !== 'operator') return refuseLowering('only an operator may request this');
   // The previous holder's last vote is known only after a release.
   if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
     return refuseLowering(`term ${lease.term} is ${lease.phase}; fail over first`);

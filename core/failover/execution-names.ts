@@ -20,7 +20,7 @@ export const failoverName = (options: {
       `execution name ${name} is not valid: expected 1–80 of A–Z, a–z, 0–9, _, . and -`,
       {
         field: 'episode',
-        fix: 'Shorten the episode.',
+        fix: 'Use a shorter name.',
       },
     );
   }

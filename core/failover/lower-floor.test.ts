@@ -202,7 +202,7 @@ test('the warning states the risk and both watermarks', () => {
     [
       'The previous holder may have signed one more vote that nobody has seen.',
       'If it did, this can cause a double signature and put the stake at risk.',
-      'The floor falls from height 102, round 2147483647, step 3 to height 101, round 0, step 1.',
+      'The watermark falls from height 102, round 2147483647, step 3 to height 101, round 0, step 1.',
     ].join(' '),
   );
 });

@@ -82,15 +82,17 @@ export const planLowering = (input: LoweringInput): Lowering => {
     return { why: 'the vantages do not agree on a duty that the chain waits for' };
   }
   if (from?.kind !== awaited.kind) {
-    return { why: 'the floor of its term is of another kind than the duties of the chain' };
+    return { why: 'the watermark of its term does not have the format of this chain' };
   }
   const to = getWatermarkBelow(awaited);
   if (to === null) {
-    return { why: `no floor lies just below ${formatDuty(awaited)}, for which the chain waits` };
+    return {
+      why: `there is no watermark just below ${formatDuty(awaited)}, for which the chain waits`,
+    };
   }
   if (!covers(from, awaited)) {
     return {
-      why: `the floor of its term does not forbid ${formatDuty(awaited)}, for which the chain waits`,
+      why: `the watermark of its term does not forbid ${formatDuty(awaited)}, for which the chain waits`,
     };
   }
   const vote = findBlockingVote(input);
@@ -139,7 +141,7 @@ export const describeLoweringRisk = ({ from, to }: LoweredWatermark): string =>
   [
     'The previous holder may have signed one more vote that nobody has seen.',
     'If it did, this can cause a double signature and put the stake at risk.',
-    `The floor falls from ${formatDuty(from)} to ${formatDuty(to)}.`,
+    `The watermark falls from ${formatDuty(from)} to ${formatDuty(to)}.`,
   ].join(' ');
 
 /**

@@ -57,7 +57,7 @@ describe('after a new holder did not sign', () => {
       const found = assess({}, { cause: cause(kind) });
       expect(found).toMatchObject({ plan: { holder: birch, candidate: cedar } });
       expect(found.gates.find(({ gate }) => gate === 'cool-down')?.required).toContain(
-        'the same failover goes on',
+        'the same failover continues',
       );
     },
   );
@@ -70,7 +70,7 @@ describe('after a new holder did not sign', () => {
     const found = assess({}, { onward: { first: amber, tried: [cedar, amber, birch] } });
     expect(found).toMatchObject({
       code: 'NoCandidate',
-      sentence: 'Every node has had the key once.',
+      sentence: 'Baton has already tried every node.',
     });
     expect(found.gates).toContainEqual({
       gate: 'candidate',

@@ -56,6 +56,13 @@ export const checkReleaseFailure = (
   const reason = parseFailureMessage(failure.cause) || 'no reason given';
   if (code !== undefined) return new BatonError(code, reason, { fix });
   if (scope !== 'planned') return null;
+  if (failure.error === 'LeaseUnreachable') {
+    return new BatonError(
+      'KeyServiceFailed',
+      `Baton could not check the release, because DynamoDB failed before KMS was called: ${reason}`,
+      { fix },
+    );
+  }
   const message = `the function ReleaseKey failed with ${failure.error}: ${reason}`;
   return new BatonError('KeyServiceFailed', message, { fix });
 };

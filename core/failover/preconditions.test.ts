@@ -45,11 +45,11 @@ const findRow = (gate: string, options: Partial<AssessInput> = {}): string | und
 
 test('lists every precondition of a request from Watch', () => {
   expect(rows()).toEqual([
-    'window | - | 1970-01-02 03:46:40 UTC | any time (waived: no window was asked for) | waived',
+    'window | - | 1970-01-02 03:46:40 UTC | any time (waived: no window was requested) | waived',
     'pause | - | not paused | not paused | open',
     'breaker | - | closed | closed | open',
     'table | - | every node uses this table | every node uses this table | open',
-    'mode | - | approve | approve or auto, or a person who asks | open',
+    'mode | - | approve | mode approve or auto, or a request by an operator | open',
     'claim | - | term 1 is HELD | no other failover running | open',
     'chain | - | failing | not halted, or it waits for this validator | open',
     'quiet | - | failing, term 1 is HELD | healthy and HELD (waived: no drill) | waived',
@@ -111,7 +111,7 @@ describe('the request', () => {
     [
       'mode',
       { config: makeConfig({ policy: { mode: 'watch' } }) },
-      'watch | approve or auto, or a person who asks | closed',
+      'watch | mode approve or auto, or a request by an operator | closed',
     ],
     [
       'claim',
@@ -142,7 +142,7 @@ describe('the request', () => {
     [
       'chain',
       { verdict: 'halted', request: byHand },
-      'halted; cause unknown | not halted, or it waits for this validator (waived: a person asks) | waived',
+      'halted; cause unknown | not halted, or it waits for this validator (waived: an operator requested it) | waived',
     ],
     ['verdict', { verdict: 'unobservable' }, 'unobservable | failing | closed'],
     ['verdict', { verdict: 'healthy' }, 'healthy | failing | closed'],
@@ -150,7 +150,7 @@ describe('the request', () => {
     [
       'verdict',
       { verdict: 'healthy', request: byHand },
-      'healthy | failing (waived: a person asks) | waived',
+      'healthy | failing (waived: an operator requested it) | waived',
     ],
     [
       'verdict',
@@ -175,7 +175,7 @@ describe('the request', () => {
     [
       'circuit-breaker',
       { lease: fencing({ phase: 'RELEASED', evidence: proof() }), request: byHand },
-      '0 within a day; 1 in a row without a signature | fewer than 3; fewer than 3 in a row without a signature (waived: a person asks) | waived',
+      '0 within a day; 1 in a row without a signature | fewer than 3; fewer than 3 in a row without a signature (waived: an operator requested it) | waived',
     ],
     [
       'cool-down',
@@ -218,7 +218,7 @@ describe('a standby', () => {
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['reported', { reports: {} }, 'no report | a report | closed'],
-    ['quarantine', { quarantined: [birch] }, 'fenced, and not brought back | none | closed'],
+    ['quarantine', { quarantined: [birch] }, 'fenced, and not readmitted | none | closed'],
     ['distress', birchIs({ distress: 'DiskFull' }), 'DiskFull | none | closed'],
     ['synced', birchIs({ synced: false }), 'false | true | closed'],
     ['height', birchIs({ height: null }), 'null | a height | closed'],
@@ -258,11 +258,7 @@ describe('a standby', () => {
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['not ready', { silent: [birch] }, 'none is ready | one that is ready | closed'],
-    [
-      'the holder',
-      { request: { ...byHand, to: amber } },
-      `${amber} | not the recorded active | closed`,
-    ],
+    ['the holder', { request: { ...byHand, to: amber } }, `${amber} | not the holder | closed`],
     [
       'an unknown node',
       { request: { ...byHand, to: cedar } },
@@ -343,9 +339,7 @@ describe('a holder that has relinquished its term', () => {
       lease: makeLease({ term: t(2) }),
       request: { ...byHand, to: amber },
     };
-    expect(findRow('candidate', input)).toBe(
-      `candidate | - | ${amber} | not the recorded active | closed`,
-    );
+    expect(findRow('candidate', input)).toBe(`candidate | - | ${amber} | not the holder | closed`);
   });
 });
 
@@ -392,7 +386,7 @@ describe('lowering the starting watermark', () => {
     [
       'Watch requests it',
       { request: { ...byWatch, lowerFloor: true } },
-      'only a person may ask for this',
+      'only an operator may request this',
     ],
     [
       'another is to take over',

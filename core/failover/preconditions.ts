@@ -41,7 +41,7 @@ const describeClaim = ({ term, phase, claim }: Lease, running: boolean): string 
 const checkWindow = ({ window, nowMs, config }: AssessInput): PreconditionResult => {
   if (!window) {
     return waiveIf(
-      'no window was asked for',
+      'no window was requested',
       toResult('window', formatUtc(nowMs), 'any time', null),
     );
   }
@@ -50,7 +50,11 @@ const checkWindow = ({ window, nowMs, config }: AssessInput): PreconditionResult
   const end = formatUtc(notAfterMs);
   const late =
     nowMs >= notAfterMs
-      ? refuse('WindowOver', `Its window ended at ${end}.`, `baton switchover ${config.id}`)
+      ? refuse(
+          'WindowOver',
+          `The window of the planned move ended at ${end}.`,
+          `baton switchover ${config.id}`,
+        )
       : null;
   const refusal = cancelled
     ? refuse(
@@ -106,7 +110,7 @@ const refuseIfJustEnrolled = (
   if (duty?.kind !== 'eip3076' || lease.term !== 1 || agoMs >= maxEpochWaitMs) return null;
   return refuse(
     'CoolDown',
-    `It was enrolled ${Math.round(agoMs / 1_000)} s ago. Its first attestation can take ${maxEpochWaitMs / 60_000} minutes, and Baton does not move it before.`,
+    `It was enrolled ${Math.round(agoMs / 1_000)} s ago. A first attestation can take ${maxEpochWaitMs / 60_000} minutes, and Baton does not move the validator before then.`,
     `baton status ${config.id}`,
   );
 };
@@ -135,12 +139,12 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
   const unobservable = refuse(
     'Unobservable',
-    'Too few vantages can tell whether it signs, so Baton treats it as alive.',
+    'Too few vantages show whether the validator signs, so Baton assumes that it does.',
     `baton status ${config.id}`,
   );
   const alive = refuse(
     'Recovered',
-    'A fresh probe saw it sign: nothing to do.',
+    'A new probe found a signature, so no failover is needed.',
     `baton status ${config.id}`,
   );
   const coolingDown = refuse(
@@ -153,11 +157,11 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
   const unsigned = `${inARow} in a row without a signature`;
   const seen = `${recent.length} within a day${inARow === 0 ? '' : `; ${unsigned}`}`;
   const breakerReason = isFutile
-    ? `${inARow} failovers in a row brought no signature`
+    ? `${inARow} failovers in a row did not restore signing`
     : `${recent.length} failovers within a day`;
   const tooOften = refuse(
     'CircuitBreaker',
-    `${breakerReason}: a person must look first.`,
+    `${breakerReason}, so Baton starts no more by itself. An operator must find the cause first.`,
     `baton failover ${config.id}`,
   );
   const isUnconfirmed = verdict === 'unobservable' || verdict === 'inactive';
@@ -187,7 +191,7 @@ const findWaiver = (input: AssessInput, lease: Lease): string | null => {
   if (request.kind === 'switchover') return 'a planned move';
   if (lease.phase === 'FENCING' || lease.phase === 'FENCED') return alreadyBegun;
   if (needsSettling(input, lease)) return 'the key does not move';
-  return request.cause.kind === 'operator' ? 'a person asks' : null;
+  return request.cause.kind === 'operator' ? 'an operator requested it' : null;
 };
 
 const waitsForLabels = {
@@ -213,7 +217,7 @@ const checkChain = ({
   const others = refuse(
     'ChainHalted',
     'The chain has halted and waits for other validators. It already has the vote of this one, so a failover would not help.',
-    'Wait until the chain moves, then ask again.',
+    'Wait until the chain resumes, then repeat the request.',
   );
   const unknown = refuse(
     'ChainHalted',
@@ -237,7 +241,7 @@ const checkChain = ({
     'not halted, or it waits for this validator',
     refusals[`${waitsFor}`],
   );
-  return waiveIf(operatorOverrides ? 'a person asks' : null, result);
+  return waiveIf(operatorOverrides ? 'an operator requested it' : null, result);
 };
 
 /** The preconditions of the request itself, in the order in which they refuse it. */
@@ -280,7 +284,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     : null;
   // Whoever the original requester was, a new holder is fenced only if the chain shows it failing.
   const findWaiverFor = ({ gate: name }: Precondition): string | null => {
-    const goesOn = 'the same failover goes on';
+    const goesOn = 'the same failover continues';
     if (input.request.onward) return name === 'verdict' ? null : goesOn;
     if (name === 'cool-down' && isOnwardMoveDue(input, lease)) return goesOn;
     return findWaiver(input, lease);
@@ -308,7 +312,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
       toResult(
         'mode',
         mode,
-        'approve or auto, or a person who asks',
+        'mode approve or auto, or a request by an operator',
         mode === 'watch' && !isManual ? watching : null,
       ),
     ),
@@ -356,7 +360,7 @@ export const refuseNothingToMove = ({ config: { id } }: AssessInput): Preconditi
     'release',
     refuse(
       'NothingToMove',
-      `${id} has custody gate: every member signs, so there is nothing to move.`,
+      `${id} is active-active (custody: gate). Every member signs, so there is nothing to move.`,
       `baton gate show ${id}`,
     ),
   );

@@ -83,7 +83,7 @@ export const checkStandby = ({
     { gate: 'reported', seen: `report ${report.sequence}`, required: 'a report', why: null },
     {
       gate: 'quarantine',
-      seen: quarantined ? 'fenced, and not brought back' : 'none',
+      seen: quarantined ? 'fenced, and not readmitted' : 'none',
       required: 'none',
       why: quarantined ? 'it was fenced and has not been readmitted (baton readmit)' : null,
     },
@@ -136,7 +136,7 @@ export const checkStandby = ({
       required: build === undefined ? 'any' : `works with ${formatBuild(build)}`,
       why:
         build !== undefined && !areBuildsCompatible([report.build, build])
-          ? `its guard is build ${formatBuild(report.build)}, the active's is ${formatBuild(build)}`
+          ? `its guard is build ${formatBuild(report.build)}, but the holder's is ${formatBuild(build)}`
           : null,
     },
     {

@@ -72,13 +72,13 @@ const there = {
   validator: 'hub-1',
   way: 'there',
   execution: 'hub-1.t1.drill-there-20260304',
-  reason: 'Drill: not moved for 30 days.',
+  reason: 'Scheduled drill: the validator has not moved for 30 days.',
 };
 const back = {
   validator: 'hub-1',
   way: 'back',
   execution: 'hub-1.t4.drill-back-20260304',
-  reason: `Drill: the way back to ${amber}.`,
+  reason: `Scheduled drill: the move back to ${amber}.`,
   to: amber,
 };
 const noDrill = (sentence: string) => ({ starts: [], sentence });

@@ -94,8 +94,8 @@ const planStart = (
   if (window === null || window.leftMs <= config.policy.approvalMs) return [];
   const reason =
     way === 'there'
-      ? `Drill: not moved for ${drill.everyDays} days.`
-      : `Drill: the way back to ${String(to)}.`;
+      ? `Scheduled drill: the validator has not moved for ${drill.everyDays} days.`
+      : `Scheduled drill: the move back to ${String(to)}.`;
   const day = formatUtc(window.sinceMs).slice(0, 10).replaceAll('-', '');
   const execution = drillName({ validator: config.id, term: lease.term, way, suffix: day });
   return [{ validator: config.id, way, execution, reason, ...(to === undefined ? {} : { to }) }];

@@ -120,7 +120,10 @@ export const checkInspectOutput = (options: {
     return { code: 'CommandUnusable', how: 'The inspect document ran but printed no result.' };
   }
   if (parsed.data.validator !== options.validator || parsed.data.nonce !== options.nonce) {
-    return { code: 'CommandUnusable', how: 'The inspect document answered a different request.' };
+    return {
+      code: 'CommandUnusable',
+      how: 'The inspect document returned the result of a different request.',
+    };
   }
   if (parsed.data.unitLoad !== 'loaded' && parsed.data.unitLoad !== 'masked') {
     return { code: 'UnitMissing', how: 'The configured systemd unit does not exist on the node.' };
@@ -268,9 +271,16 @@ export const describeFences = (
   if (hours >= neverHours) {
     return {
       ok: false,
-      sentence: `At least one of its ${required.length} fences has never passed a test.`,
+      sentence:
+        required.length === 1
+          ? 'Its fence has never passed a test.'
+          : `At least one of its ${required.length} fences has never passed a test.`,
     };
   }
-  const sentence = `All ${required.length} fences worked when they were tested, the oldest ${hours === 0 ? 'less than an hour' : `${hours} h`} ago.`;
+  const age = hours === 0 ? 'less than an hour' : `${hours} h`;
+  const sentence =
+    required.length === 1
+      ? `Its fence worked when it was tested ${age} ago.`
+      : `All ${required.length} fences worked when they were tested, the oldest ${age} ago.`;
   return { ok: hours < overdueHours, sentence };
 };

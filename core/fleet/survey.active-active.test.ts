@@ -85,7 +85,7 @@ describe('custody gate', () => {
     const help = { birch: { distress: 'ArbiterSilent: no answer' } };
     expect(activeActive([makeBothSigning(1), makeBothSigning(2, help)])).toEqual({
       ...noFindings,
-      needsPerson: `birch (${birch}) asks for help: ArbiterSilent: no answer`,
+      needsPerson: `birch (${birch}) reports a fault: ArbiterSilent: no answer`,
     });
     expect(activeActive([makeBothSigning(1, help), makeBothSigning(1, help)]).needsPerson).toBe(
       null,

@@ -380,7 +380,7 @@ describe('an operator', () => {
     const distress = 'DiskFull: no space.';
     expect(
       evaluate({ polls: [makeReports(1), makeReports(2, { amber: { distress } })] }).needsPerson,
-    ).toBe(`${amber} asks for help: DiskFull: no space.`);
+    ).toBe(`${amber} reports a fault: DiskFull: no space.`);
     expect(
       evaluate({ polls: [makeReports(1, { amber: { distress } }), makeReports(2)] }).needsPerson,
     ).toBe(null);

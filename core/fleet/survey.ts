@@ -227,7 +227,7 @@ const findOperatorNeed = (surveyed: SurveyedValidator): string | null => {
     return `term ${lease.term} is ${lease.phase} and ${lease.claim} has ended`;
   }
   const distress = polls.at(-1)?.[lease.holder]?.distress ?? null;
-  return distress === null ? null : `${lease.holder} asks for help: ${distress}`;
+  return distress === null ? null : `${lease.holder} reports a fault: ${distress}`;
 };
 
 /**
@@ -270,7 +270,7 @@ const findMemberDistress = (
 ): string | null => {
   const problems = config.nodes.flatMap(({ id, name }) => {
     const distress = ignored.includes(id) ? null : (last?.[id]?.distress ?? null);
-    return distress === null ? [] : [`${name} (${id}) asks for help: ${distress}`];
+    return distress === null ? [] : [`${name} (${id}) reports a fault: ${distress}`];
   });
   return problems[0] ?? null;
 };

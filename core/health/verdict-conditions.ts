@@ -22,7 +22,7 @@ const describeFailing = ({ details, vantages }: ProbeState): Condition => {
     severity: 'critical',
     message: `The validator has stopped signing. ${details}\nBaton only watches this validator. With a standby, it would have started a failover${caveat}.`,
     action:
-      'Check the node and its signer now. Start no second node while this one may still sign.',
+      'Check the node and its signer now. Do not start a second node while this one may still sign.',
   };
 };
 

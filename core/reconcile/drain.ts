@@ -179,7 +179,7 @@ const decideTurn = ({ drain, nowMs }: ObservedDrain, progress: DrainProgress): D
 const describeObstacles = (obstacles: readonly DrainObstacle[]): string => {
   const listed = obstacles.slice(0, maxListed).map(({ message }) => message);
   const more = obstacles.length - listed.length;
-  return [...listed, ...(more > 0 ? [`${more} more are in the way.`] : [])].join(' ');
+  return [...listed, ...(more > 0 ? [`${more} more obstacles remain.`] : [])].join(' ');
 };
 
 /** True if only the search for contenders stands between the drain and "safe to reboot". */

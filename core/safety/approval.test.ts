@@ -34,7 +34,7 @@ const attestation = (options: Partial<ApprovalRecord> = {}): ApprovalRecord =>
   });
 const example = refused(
   'ApprovalInvalid',
-  'the statement is only the example that Baton shows: say in your own words what you did',
+  'the statement is only the example that Baton shows: describe in your own words what you did',
 );
 const countedAs = (state: string) => ({ outcome: 'counted', record: { state } });
 
@@ -142,7 +142,7 @@ describe('counting a decision', () => {
       approvalBy(alex, { statement: 'amber off' }),
       refused(
         'ApprovalInvalid',
-        'the statement has 8 letters, at least 10 are needed: say what you did',
+        'the statement has 8 letters, at least 10 are needed: describe what you did',
       ),
     ],
     [
@@ -162,7 +162,10 @@ describe('counting a decision', () => {
           decisions: [approvalBy(sam, { statement: 'I cut the power of amber.' })],
         }),
       approvalBy(alex, { statement: '"I cut the power of AMBER"' }),
-      refused('ApprovalInvalid', 'sam has stated the same words: say what you did or saw yourself'),
+      refused(
+        'ApprovalInvalid',
+        'sam gave the same statement: describe what you did or saw yourself',
+      ),
     ],
   ])('%s is refused', (_, record, decision, expected) => {
     expect(countDecision(record(), decision)).toStrictEqual(expected);

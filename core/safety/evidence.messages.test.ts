@@ -70,14 +70,10 @@ describe('relinquished', () => {
     );
     expect(
       proveRelinquished(lease, makeReport({ node: birch, relinquished }), { atMs: 5 }),
-    ).toStrictEqual(
-      noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
-    );
+    ).toStrictEqual(noProof(`the report is about ${birch}, not about the holder ${amber}`));
     expect(
       proveRelinquished(otherValidator, makeReport({ relinquished }), { atMs: 5 }),
-    ).toStrictEqual(
-      noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
-    );
+    ).toStrictEqual(noProof(`the report is about ${amber}, not about the holder ${amber}`));
     expect(
       proveRelinquished(lease, makeReport({ relinquished: { ...relinquished, term: t(1) } }), {
         atMs: 5,
@@ -113,7 +109,7 @@ describe('stopped', () => {
     const unverified = "the command's output does not show a verified stop: ";
     expect(proveStopped(fenced, input, deriveFenceNonce)).toStrictEqual(notFencing);
     expect(proveStopped(lease, { ...input, instance: birch }, deriveFenceNonce)).toStrictEqual(
-      noProof(`the command ran on ${birch}, not on the recorded active ${amber}`),
+      noProof(`the command ran on ${birch}, not on the holder ${amber}`),
     );
     expect(proveStopped(lease, { ...input, nonce: 'x' }, deriveFenceNonce)).toStrictEqual(
       noProof('the command was not sent for this term of this execution'),
@@ -165,13 +161,13 @@ describe('lapsed', () => {
   test('explains why there is no proof', () => {
     expect(proveLapsed(fenced, makeReport(), input)).toStrictEqual(notFencing);
     expect(proveLapsed(lease, undefined, input)).toStrictEqual(
-      noProof('the recorded active never reported'),
+      noProof('the holder has never reported'),
     );
     expect(proveLapsed(lease, makeReport({ node: birch }), input)).toStrictEqual(
-      noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
+      noProof(`the report is about ${birch}, not about the holder ${amber}`),
     );
     expect(proveLapsed(otherValidator, makeReport(), input)).toStrictEqual(
-      noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
+      noProof(`the report is about ${amber}, not about the holder ${amber}`),
     );
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
       expect(proveLapsed(lease, makeReport(wrong), input)).toStrictEqual(

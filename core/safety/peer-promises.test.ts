@@ -398,7 +398,7 @@ describe('a lapse under policy ask', () => {
   });
   test("needs a candidate that is one of the holder's peers", () => {
     const refusal = (node: string) =>
-      `${node} is none of the nodes that the recorded active asks in term 1: its word says nothing about it`;
+      `${node} is not among the peers that the holder queries in term 1, so its report proves nothing`;
     expect(reason(candidateReport(), fencing(), makeReport({ asks: [cedar] }))).toBe(
       refusal(birch),
     );
@@ -408,7 +408,7 @@ describe('a lapse under policy ask', () => {
   });
   test('needs a report from the candidate itself', () => {
     expect(reason(undefined)).toBe(
-      `${birch} never reported: it may have promised the recorded active not to take over`,
+      `${birch} never reported: it may have promised the holder not to take over`,
     );
     expect(reason(candidateReport({ node: cedar }))).toBe(
       `the report is about ${cedar}, not about the candidate ${birch}`,
@@ -419,9 +419,9 @@ describe('a lapse under policy ask', () => {
   });
   test('needs a candidate that has read this term and has no live promise', () => {
     expect(reason(candidateReport({ floor: 1 }))).toBe(
-      `the guard of ${birch} has not read term 2 yet, and may promise the recorded active more time`,
+      `the guard of ${birch} has not read term 2 yet, and may promise the holder more time`,
     );
-    const live = `the guard of ${birch} says that a promise to the recorded active may be live: it may sign until that is over`;
+    const live = `the guard of ${birch} reports that a promise to the holder may still be valid, so the holder may sign until it expires`;
     expect(reason(candidateReport({ promised: true }))).toBe(live);
     expect(reason(makeReport({ node: birch, floor: 2 }))).toBe(live);
   });

@@ -135,10 +135,7 @@ describe('a reading that the power is off', () => {
         `the system behind 10.0.0.9 has another UUID than ${uuid}`,
       ],
       [{ ...redfishReading, system: '2' }, 'the answer is of system 2, not of 1'],
-      [
-        { ...redfishReading, node: amber },
-        `the state is of ${amber}, not of the recorded active ${cedar}`,
-      ],
+      [{ ...redfishReading, node: amber }, `the state is of ${amber}, not of the holder ${cedar}`],
       [{ ...webhookReading, received: { ...response, node: amber } }, another],
       [{ ...webhookReading, received: { ...response, validator: 'hub-2' } }, another],
       [{ ...webhookReading, received: { ...response, term: 1 } }, another],
@@ -158,9 +155,7 @@ describe('a reading that the power is off', () => {
   test("is not proof if the request was not about this term's holder", () => {
     for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
       expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual(
-        noProof(
-          `${change.node ?? cedar} was asked about, not the recorded active ${cedar} in this term`,
-        ),
+        noProof(`${change.node ?? cedar} was asked about, not the holder ${cedar} in this term`),
       );
     }
   });
@@ -260,7 +255,7 @@ describe('EC2', () => {
   });
   test('the state of another instance is not proof', () => {
     expect(proveByEc2({}, 'stopped', amber)).toEqual(
-      noProof(`the state is of ${amber}, not of the recorded active ${cedar}`),
+      noProof(`the state is of ${amber}, not of the holder ${cedar}`),
     );
   });
 });

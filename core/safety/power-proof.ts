@@ -244,9 +244,7 @@ export const provePoweredOff = (
     request.validator !== lease.validator ||
     request.term !== lease.term
   ) {
-    return noProof(
-      `${request.node} was asked about, not the recorded active ${lease.holder} in this term`,
-    );
+    return noProof(`${request.node} was asked about, not the holder ${lease.holder} in this term`);
   }
   const sharedOrder = findOrderedTerm(options.orderedTerms ?? [], request);
   if (!options.ordered && !sharedOrder) {
@@ -260,7 +258,7 @@ export const provePoweredOff = (
     reading.kind === 'ec2' ? checkEc2Reading(reading) : checkControllerReading(request, reading);
   if (typeof observed === 'string') return noProof(observed);
   if (observed.node !== lease.holder) {
-    return noProof(`the state is of ${observed.node}, not of the recorded active ${lease.holder}`);
+    return noProof(`the state is of ${observed.node}, not of the holder ${lease.holder}`);
   }
   if (reading.kind !== 'ec2') {
     if (observed.state !== offStates[reading.kind]) {

@@ -47,9 +47,7 @@ export const proveRelinquished = (
   if (wrongPhase !== null) return noProof(wrongPhase);
   if (!report?.relinquished) return noProof('the guard has not relinquished');
   if (report.validator !== lease.validator || report.node !== lease.holder) {
-    return noProof(
-      `the report is about ${report.node}, not about the recorded active ${lease.holder}`,
-    );
+    return noProof(`the report is about ${report.node}, not about the holder ${lease.holder}`);
   }
   if (report.relinquished.term !== lease.term) {
     return noProof(`it relinquished term ${report.relinquished.term}, not term ${lease.term}`);
@@ -121,9 +119,7 @@ export const proveStopped = (
   const wrongPhase = checkFencing(lease);
   if (wrongPhase !== null) return noProof(wrongPhase);
   if (command.instance !== lease.holder) {
-    return noProof(
-      `the command ran on ${command.instance}, not on the recorded active ${lease.holder}`,
-    );
+    return noProof(`the command ran on ${command.instance}, not on the holder ${lease.holder}`);
   }
   if (command.nonce !== deriveNonce(lease, command.attempt)) {
     return noProof('the command was not sent for this term of this execution');
@@ -176,19 +172,19 @@ const checkPromisesExpired = (
   candidate: NodeReport | undefined,
 ): string | null => {
   if (lease.candidate === lease.holder || !peers.includes(lease.candidate)) {
-    return `${lease.candidate} is none of the nodes that the recorded active asks in term ${lease.releasedTerm}: its word says nothing about it`;
+    return `${lease.candidate} is not among the peers that the holder queries in term ${lease.releasedTerm}, so its report proves nothing`;
   }
   if (!candidate) {
-    return `${lease.candidate} never reported: it may have promised the recorded active not to take over`;
+    return `${lease.candidate} never reported: it may have promised the holder not to take over`;
   }
   if (candidate.validator !== lease.validator || candidate.node !== lease.candidate) {
     return `the report is about ${candidate.node}, not about the candidate ${lease.candidate}`;
   }
   if (candidate.floor < lease.term) {
-    return `the guard of ${lease.candidate} has not read term ${lease.term} yet, and may promise the recorded active more time`;
+    return `the guard of ${lease.candidate} has not read term ${lease.term} yet, and may promise the holder more time`;
   }
   if (candidate.promised !== false) {
-    return `the guard of ${lease.candidate} says that a promise to the recorded active may be live: it may sign until that is over`;
+    return `the guard of ${lease.candidate} reports that a promise to the holder may still be valid, so the holder may sign until it expires`;
   }
   return null;
 };
@@ -211,11 +207,9 @@ export const proveLapsed = (
 ): Proof => {
   const wrongPhase = checkFencing(lease);
   if (wrongPhase !== null) return noProof(wrongPhase);
-  if (!report) return noProof('the recorded active never reported');
+  if (!report) return noProof('the holder has never reported');
   if (report.validator !== lease.validator || report.node !== lease.holder) {
-    return noProof(
-      `the report is about ${report.node}, not about the recorded active ${lease.holder}`,
-    );
+    return noProof(`the report is about ${report.node}, not about the holder ${lease.holder}`);
   }
   if (!report.armed || report.armedTerm !== lease.releasedTerm) {
     return noProof(`its guard did not declare itself armed for term ${lease.releasedTerm}`);

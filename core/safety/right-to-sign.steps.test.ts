@@ -131,7 +131,7 @@ describe('onRead', () => {
       step(
         { ...idle, relinquished: 3, highestTermSeen: 3 },
         'stay-closed',
-        `May not sign: ${amber} is the recorded active of term 3 (FENCING).`,
+        `May not sign: ${amber} is the holder of term 3 (FENCING).`,
       ),
     ],
     [
@@ -141,14 +141,14 @@ describe('onRead', () => {
       step(
         { ...idle, highestTermSeen: 3 },
         'stay-closed',
-        `May not sign: ${birch} is the recorded active of term 3 (FENCING).`,
+        `May not sign: ${birch} is the holder of term 3 (FENCING).`,
       ),
     ],
     [
       'another holder, while holding: closes',
       holding,
       makeLease({ term: t(2), holder: birch }),
-      step(idle, 'close', `May not sign: ${birch} is the recorded active of term 2 (HELD).`),
+      step(idle, 'close', `May not sign: ${birch} is the holder of term 2 (HELD).`),
     ],
     [
       'its own term, given up: stays closed and relinquishes nothing',
@@ -157,7 +157,7 @@ describe('onRead', () => {
       step(
         { ...idle, relinquished: 2 },
         'stay-closed',
-        `May not sign: ${amber} is the recorded active of term 2 (HELD).`,
+        `May not sign: ${amber} is the holder of term 2 (HELD).`,
       ),
     ],
   ])('%s', (_, state, lease, expected) => {

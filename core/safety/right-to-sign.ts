@@ -104,7 +104,7 @@ export const onRead = (
     const relinquish = namesThisNode ? lease.term : null;
     const reason =
       relinquish === null
-        ? `${lease.holder} is the recorded active of term ${lease.term} (${lease.phase})`
+        ? `${lease.holder} is the holder of term ${lease.term} (${lease.phase})`
         : `term ${lease.term} fences this node`;
     return {
       state: dropTerm(state, lease.term),

@@ -430,14 +430,14 @@ describe('validateForm', () => {
       { statement: 'off' },
       {
         statement:
-          'Not counted: the statement has 8 letters, at least 10 are needed: say what you did.',
+          'Not counted: the statement has 8 letters, at least 10 are needed: describe what you did.',
       },
     ],
     [
       { statement: 'what you did' },
       {
         statement:
-          'Not counted: the statement is only the example that Baton shows: say in your own words what you did.',
+          'Not counted: the statement is only the example that Baton shows: describe in your own words what you did.',
       },
     ],
     [{ node: 'birch' }, name],

@@ -156,7 +156,7 @@ const excuseAtUpgrade = (
     ...view,
     observation: view.observation === 'failing' ? waiting : view.observation,
     waitsFor: 'network',
-    sentence: `The chain stands at the upgrade height ${height}${plan}. ${reason}`,
+    sentence: `The chain has stopped at the upgrade height ${height}${plan}. ${reason}`,
   };
 };
 

@@ -78,7 +78,7 @@ describe('whether a validator signs now', () => {
   test.each<[VantageView[], string]>([
     [
       [view('east', 'failing'), view('west', 'failing')],
-      'The chain has gone on without its signature.',
+      'The chain has advanced without its signature.',
     ],
     [[view('east', 'failing', { since: null })], 'It has not been silent for long enough to tell.'],
     [

@@ -91,7 +91,7 @@ export const checkStillSigning = (
     ({ since }) => since !== null && since.blocks >= required.blocks && since.ms >= required.ms,
   );
   if (isMajority(stopped, views)) {
-    return { state: 'stopped', sentence: 'The chain has gone on without its signature.' };
+    return { state: 'stopped', sentence: 'The chain has advanced without its signature.' };
   }
   // A vantage that reports the same head as before has simply not advanced yet. Outside the
   // active set no duty will come, so waiting would decide nothing.

@@ -77,7 +77,7 @@ describe('computeVerdict', () => {
     [
       'ff uu',
       'suspect',
-      'Too few vantages can tell whether it signs, so Baton treats it as alive.',
+      'Too few vantages show whether the validator signs, so Baton assumes that it does.',
     ],
     ['ss', 'healthy', 'Its signatures land on the chain.'],
     [

@@ -101,7 +101,7 @@ export const computeVerdict = (
   if (last === 'unobservable') {
     return {
       state: 'unobservable',
-      sentence: 'Too few vantages can tell whether it signs, so Baton treats it as alive.',
+      sentence: 'Too few vantages show whether the validator signs, so Baton assumes that it does.',
     };
   }
   if (

@@ -29,13 +29,17 @@ describe('a drill', () => {
     const name = `hub-1.t1.drill-there-${getNameSuffix(world)}`;
     expect(await runDrill(world)).toEqual({
       execution: name,
-      sentence: `Started ${name}. Drill: not moved for 30 days.`,
+      sentence: `Started ${name}. Scheduled drill: the validator has not moved for 30 days.`,
     });
     expect(world.started).toEqual([name]);
     const input = {
       validator: 'hub-1',
       kind: 'switchover',
-      cause: { kind: 'drill', by: 'schedule', reason: 'Drill: not moved for 30 days.' },
+      cause: {
+        kind: 'drill',
+        by: 'schedule',
+        reason: 'Scheduled drill: the validator has not moved for 30 days.',
+      },
     };
     expect(world.inputs).toEqual([input]);
     expect(contract.executionInput.parse(input)).toEqual(input);
@@ -62,14 +66,18 @@ describe('a drill', () => {
     const name = `hub-1.t2.drill-back-${getNameSuffix(world)}`;
     expect(await runDrill(world)).toEqual({
       execution: name,
-      sentence: `Started ${name}. Drill: the way back to ${amber}.`,
+      sentence: `Started ${name}. Scheduled drill: the move back to ${amber}.`,
     });
     expect(world.inputs).toEqual([
       {
         validator: 'hub-1',
         kind: 'switchover',
         to: amber,
-        cause: { kind: 'drill', by: 'schedule', reason: `Drill: the way back to ${amber}.` },
+        cause: {
+          kind: 'drill',
+          by: 'schedule',
+          reason: `Scheduled drill: the move back to ${amber}.`,
+        },
       },
     ]);
   });
@@ -89,7 +97,7 @@ describe('nothing is started', () => {
     const world = dueWorld({ drill: undefined });
     expect(await runDrill(world)).toEqual({
       execution: null,
-      sentence: 'No validator asks for drills.',
+      sentence: 'No validator has scheduled drills.',
     });
     expect(world.clock.monotonicMs()).toBe(0);
   });

@@ -58,7 +58,7 @@ export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, 
     readValidator(deps, { validator, vantage: 'home' }, signal),
   );
   if (!readings.some(({ config }) => config?.policy.drill)) {
-    return { execution: null, sentence: 'No validator asks for drills.' };
+    return { execution: null, sentence: 'No validator has scheduled drills.' };
   }
   await pollGuards(deps, { readings, remainingMs, spareMs }, signal);
   const drains = await records.drains.readExcluded(signal);

@@ -28,7 +28,7 @@ const formatSummary = (
       ? ''
       : ` ${label}: ${names.slice(0, maxListed).join(', ')}${names.length > maxListed ? ` and ${names.length - maxListed} more` : ''}.`;
   const worked = `${all.length - failed.length} of ${all.length} work`;
-  return `Tried the fences of ${records.length} validators: ${worked}.${formatList('Failed', failed)}${formatList('Not tried', untested)}`;
+  return `Tested the fences of ${records.length} validators: ${worked}.${formatList('Failed', failed)}${formatList('Not tried', untested)}`;
 };
 
 /**

@@ -47,7 +47,8 @@ test('Assess refuses with a specific code, because there is nothing to move', as
   expect(await world.clock.run(assessment)).toEqual({
     decision: 'refused',
     code: 'NothingToMove',
-    sentence: 'hub-1 has custody gate: every member signs, so there is nothing to move.',
+    sentence:
+      'hub-1 is active-active (custody: gate). Every member signs, so there is nothing to move.',
     next: 'baton gate show hub-1',
     gates: [{ gate: 'custody', node: null, seen: 'gate', required: 'release', verdict: 'closed' }],
   });
@@ -63,7 +64,8 @@ test('an alarm starts nothing and is not an error', async () => {
   } as unknown as Parameters<typeof startOnAlarm>[0];
   expect(await startOnAlarm(event, world.deps(), never, () => 10_000)).toEqual({
     execution: null,
-    sentence: 'hub-1 has custody gate: every member signs, so there is nothing to move.',
+    sentence:
+      'hub-1 is active-active (custody: gate). Every member signs, so there is nothing to move.',
   });
   expect(world.started).toEqual([]);
 });

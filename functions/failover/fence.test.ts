@@ -208,7 +208,7 @@ describe('fence', () => {
     const late = { ...input, waitedMs: 18_579 };
     expect(await call(world, fence, late)).toMatchObject({
       state: 'pending',
-      sentence: `No proof yet. lapsed: the guard of ${birch} says that a promise to the recorded active may be live: it may sign until that is over`,
+      sentence: `No proof yet. lapsed: the guard of ${birch} reports that a promise to the holder may still be valid, so the holder may sign until it expires`,
     });
     world.reports.set(birch, makeReport({ node: birch, floor: 2, promised: false }));
     const deps = world.deps();

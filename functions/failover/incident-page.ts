@@ -59,7 +59,7 @@ const findPaging = async (
   // The incident's page may be resolved at any moment, and must not be opened again after that.
   if (isBack || incident.closedMs !== undefined) return {};
   const subject = `Baton: ${reason}, ${formatIncidentTitle(incident)}`.slice(0, 100);
-  const intro = `${describeLoss(incident)} The failover of ${config.id} is the first that ends like this, and Baton does not report the others.`;
+  const intro = `${describeLoss(incident)} The failover of ${config.id} is the first to end this way. Baton sends no further alert for others that end the same way.`;
   return { incident: { page: incident.page, subject, intro } };
 };
 

@@ -62,7 +62,7 @@ const replaceRequest = async (
       : deps.taskCanceller.sendReplaced(open.token, execution, signal),
     isAnnounced(open) &&
       deps.notify.send(
-        buildClosingNotice(open, `The question of ${execution} replaces it.`),
+        buildClosingNotice(open, `The request of ${execution} replaces it.`),
         signal,
       ),
   ]);
@@ -95,8 +95,12 @@ export const openApprovalRequest = async (
     if (open && !(await replaceRequest(deps, open, plan.execution, signal))) continue;
     if (await approvals.setLatest(record, newestId, signal)) return true;
   }
-  throw new BatonError('LeaseUnreachable', `${maxAttempts} other questions came in between`, {
-    reason: 'WriteContention',
-    fix,
-  });
+  throw new BatonError(
+    'LeaseUnreachable',
+    `${maxAttempts} other requests were written at the same time`,
+    {
+      reason: 'WriteContention',
+      fix,
+    },
+  );
 };

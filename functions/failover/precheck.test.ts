@@ -236,6 +236,11 @@ describe('the dry run of the release', () => {
       switchover,
       'KeyServiceFailed: the function ReleaseKey failed with Lambda.Unknown: why',
     ],
+    [
+      'LeaseUnreachable',
+      switchover,
+      'KeyServiceFailed: Baton could not check the release, because DynamoDB failed before KMS was called: why',
+    ],
     ['Lambda.Unknown', automatic, 'taken'],
   ])('that failed with %s decides about the move %o', async (error, plan, outcome) => {
     const world = makeWorld();

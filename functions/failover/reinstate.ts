@@ -134,11 +134,9 @@ export const reinstate: Task<
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const vault = await deps.records.readVault(input.validator, signal);
   if (lease.holder !== input.holder || !node) {
-    throw new BatonError(
-      'StaleTerm',
-      `${input.holder} is not the recorded active of term ${lease.term}`,
-      { fix: `baton status ${input.validator}` },
-    );
+    throw new BatonError('StaleTerm', `${input.holder} is not the holder of term ${lease.term}`, {
+      fix: `baton status ${input.validator}`,
+    });
   }
   if (!vault) {
     throw new BatonError('KeyMissing', `no key of ${config.id} is sealed`, {

@@ -38,7 +38,7 @@ export const rejoin: Task<typeof contract, RejoinNeed> = async (
     deps.records.readQuarantine(validator, node, signal),
   ]);
   if (!config.nodes.some(({ id }) => id === node)) {
-    return quarantined('it is not a node of this validator any more');
+    return quarantined('it is no longer a node of this validator');
   }
   if (record && record.term > lease.term) return quarantined('it was fenced again in a later term');
 

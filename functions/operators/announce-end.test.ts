@@ -66,7 +66,7 @@ describe('a failover that ended', () => {
     const shown = getPostedBlocks(world);
     for (const line of [
       '*Who may sign now* birch, in term 2',
-      '*What proved the fence* powered-off',
+      '*Proof of the fence* powered-off',
       '*Downtime* 1 min 1 s',
       '*Next* baton status hub-1',
       link,
@@ -114,7 +114,7 @@ describe('a failover that ended', () => {
     for (const line of [
       '"No &lt;proof&gt;."',
       '*Who may sign now* nobody new; i-0a must stop',
-      '*What proved the fence* nothing',
+      '*Proof of the fence* nothing',
       '*Next* Stop i-0a, then: baton failover hub-1',
     ]) {
       expect(shown).toContain(line);

@@ -93,7 +93,7 @@ export const announceNotice = async (
   const execution = executionName.safeParse(sns.MessageAttributes['execution']?.Value).data;
   const validator = sns.MessageAttributes['validator']?.Value;
   if (kind === 'waiting') {
-    return { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' };
+    return { posted: 0, edited: 0, sentence: 'RequestApproval posts open requests.' };
   }
   if (kind === 'answered') {
     const edited = execution === undefined ? 0 : await refreshMessages(execution, deps, signal);

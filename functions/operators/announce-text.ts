@@ -1,3 +1,4 @@
+import type { SectionBlock } from '@slack/types';
 import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { findEvidenceKind } from '../../core/failover/history.ts';
 import { formatDuration } from '../../core/format.ts';
@@ -16,6 +17,19 @@ import { signerLabel, findEnding } from '../../core/view/signing-status.ts';
 const maxHeaderLength = 150;
 const maxTextLength = 3_000;
 
+/** Keeps the lines of an alert apart. Its untrusted values were reduced to one line at their source. */
+const buildTextBlock = (text: string): SectionBlock => {
+  const lines: string[] = [];
+  let spaceLeft = maxTextLength;
+  for (const line of text.split('\n').filter((part) => part.trim() !== '')) {
+    if (spaceLeft <= 1) break;
+    const escaped = escapeSlackText(line, spaceLeft);
+    lines.push(escaped);
+    spaceLeft -= escaped.length + 1;
+  }
+  return { type: 'section', text: { type: 'plain_text', text: lines.join('\n'), emoji: false } };
+};
+
 const buildMessage = (
   header: string,
   text: string,
@@ -25,9 +39,7 @@ const buildMessage = (
   text: escapeSlackText(header, maxHeaderLength),
   blocks: [
     { type: 'header', text: plainText(header, maxHeaderLength) },
-    ...(text.trim() === ''
-      ? []
-      : [{ type: 'section' as const, text: plainText(text, maxTextLength) }]),
+    ...(text.trim() === '' ? [] : [buildTextBlock(text)]),
     ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
     ...(footer === undefined
       ? []
@@ -58,7 +70,7 @@ export const buildDigestMessage = ({ subject, text }: NoticeContent): SlackMessa
     paragraphs.slice(maxParagraphs).join(' '),
   ]
     .filter((paragraph) => paragraph !== '')
-    .map((paragraph) => ({ type: 'section' as const, text: plainText(paragraph, maxTextLength) }));
+    .map(buildTextBlock);
   const message = buildNoticeMessage({ subject, text: '' });
   return { ...message, blocks: [...message.blocks, ...sections] };
 };
@@ -88,9 +100,9 @@ export const buildEndMessage = ({
     `${validator}: ${isDone ? done : `${found.status} ${found.error ?? ''}`.trim()}`,
     what,
     [
-      line(signerLabel, who ?? `ask: ${statusCommand}`),
+      line(signerLabel, who ?? `not known; run ${statusCommand}`),
       line(
-        'What proved the fence',
+        'Proof of the fence',
         evidence ?? (isDone && !unmoved ? 'not in its history' : 'nothing'),
       ),
       ...(downMs === undefined ? [] : [line(downtimeLabel, formatDuration(downMs))]),

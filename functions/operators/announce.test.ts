@@ -71,7 +71,7 @@ describe('a message published to the topic', () => {
       makeNoticeEvent({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
     );
     expect([result, listPosts(world), listEdits(world)]).toEqual([
-      { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' },
+      { posted: 0, edited: 0, sentence: 'RequestApproval posts open requests.' },
       [],
       [],
     ]);

@@ -220,7 +220,7 @@ describe('refused decisions', () => {
     const world = withOpenRequest();
     await expect(
       recordDecision({ by: alex, request: approval, id: 'b'.repeat(32) }, world.deps(), never),
-    ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: 'this question is closed' });
+    ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: 'this request is closed' });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
     expect(
       await recordDecision({ by: alex, request: approval, id }, world.deps(), never),
@@ -400,7 +400,7 @@ describe('an attestation is checked against the chain', () => {
       });
       expect(refusal.message).toContain(stake);
       expect(refusal.fix).toBe(
-        'Only if you have seen yourself that it is off: baton attest hub-1, and add the words "chain not seen" to what you did.',
+        'Only if you have checked yourself that the node is off: baton attest hub-1, and add the words "chain not seen" to what you did.',
       );
       expect(world.approvals.get(id)?.decisions).toEqual([]);
       expect(

@@ -51,8 +51,10 @@ const requireOpenRecord = async (
 ): Promise<ApprovalRecord> => {
   const record = await approvals.findOpen(request.validator, signal);
   if (record && id !== undefined && record.id !== id) {
-    const hint = isPending(record, clock.epochMs()) ? 'The open one is below. Or type: ' : '';
-    throw new BatonError('ApprovalUnknown', 'this question is closed', {
+    const hint = isPending(record, clock.epochMs())
+      ? 'The open request is in a later message. Or run: '
+      : '';
+    throw new BatonError('ApprovalUnknown', 'this request is closed', {
       fix: `${hint}baton status ${request.validator}`,
     });
   }

@@ -160,8 +160,8 @@ describe('a destination that rejects an alert', () => {
     receivers.scripts['pagerduty'] = [{ status: 400, body: everySecret.join() }];
     expect(await deliver(ended)).toMatchObject({
       message:
-        'not taken by on-call (pagerduty): refused it (status 400); hook (webhook): answered with a redirect, which is not followed (status 302)',
-      fix: 'Correct that destination in the parameter as docs/guides/alerts.md says, then: baton alert-test --wait',
+        'not taken by on-call (pagerduty): refused it (status 400); hook (webhook): responded with a redirect, which is not followed (status 302)',
+      fix: 'Fix that destination in the relay parameter (see docs/guides/alerts.md), then run: baton alert-test --wait',
     });
   });
   test("delays nothing beyond the invocation's time limit", async () => {

@@ -151,14 +151,14 @@ export const relay: Task<typeof contract, keyof RelayDeps> = async (
   if (failures.length === 0) {
     return {
       sentence:
-        `Passed on to ${outcomes.map(({ name }) => name).join(', ') || 'no destination, as none takes its severity'}.`.slice(
+        `Passed on to ${outcomes.map(({ name }) => name).join(', ') || 'no destination, because none accepts its severity'}.`.slice(
           0,
           2_000,
         ),
     };
   }
   throw new BatonError('AlertFailed', `not taken by ${failures.join('; ')}`.slice(0, 2_000), {
-    fix: 'Correct that destination in the parameter as docs/guides/alerts.md says, then: baton alert-test --wait',
+    fix: 'Fix that destination in the relay parameter (see docs/guides/alerts.md), then run: baton alert-test --wait',
   });
 };
 

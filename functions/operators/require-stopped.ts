@@ -100,7 +100,7 @@ export const requireStopped = async (
     {
       fix: ranOutOfTime
         ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
-        : `Only if you have seen yourself that it is off: ${command}, and add the words "${chainNotSeenPhrase}" to what you did.`,
+        : `Only if you have checked yourself that the node is off: ${command}, and add the words "${chainNotSeenPhrase}" to what you did.`,
     },
   );
 };

@@ -273,7 +273,7 @@ describe('a submitted dialog', () => {
       { statement: 'Off.    \n  ' },
       {
         statement:
-          'Not counted: the statement has 8 letters, at least 10 are needed: say what you did.',
+          'Not counted: the statement has 8 letters, at least 10 are needed: describe what you did.',
       },
     ],
     [

@@ -426,7 +426,10 @@ describe('an unauthorized or late click is explained to the user and not counted
       [],
     ]);
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
-      not('this question is closed', 'The open one is below. Or type: baton status hub-1'),
+      not(
+        'this request is closed',
+        'The open request is in a later message. Or run: baton status hub-1',
+      ),
     ]);
   });
   test('a closed request is shown as closed, and an unauthorized user changes no message', async () => {

@@ -43,7 +43,7 @@ export const freezeFleet = async (
     offences,
   } as const;
   if (!(await deps.records.suspect(suspicion, signal))) return;
-  const message = `${evidence} No failover starts and no key is released for any validator until a person has looked. Next: baton breaker`;
+  const message = `${evidence}\nBaton starts no failover and releases no key for any validator until an operator has investigated.\nNext: baton breaker`;
   await deps.notify.send(
     {
       kind: 'trouble',

@@ -84,7 +84,7 @@ describe('two vantages with the same fault', () => {
     const moved = chain.world.started.map((item) => item.split('.')[0]).join(', ');
     expect(message.split('\n')).toEqual([
       `300 of 300 validators of ${hub} fail at once. Baton started 5 failovers within an hour (${moved}).`,
-      'It holds the rest back: at most 5 may start automatically on one chain.',
+      'Baton holds the rest back: at most 5 may start automatically on one chain.',
       'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
       'If a validator that was moved signs now, the vantages were right.',
       'Next: baton breaker',
@@ -205,7 +205,7 @@ describe('a page without a failover', () => {
       `Baton: 300 validators of ${hub} are ${state}`,
     ]);
     expect(chain.notices[0]?.message).toMatch(
-      /^300 validators of .*: hub-1, .* and 280 more\.\nSeen of hub-1: .*\nNext: baton status$/,
+      /^300 validators of .*: hub-1, .* and 280 more\.\nFor example, hub-1: .*\nNext: baton status$/,
     );
   });
   test('that could not be sent is sent in the next round', async () => {
@@ -385,7 +385,7 @@ test('refusals that page operators expire with the hour, and the message says so
   await clock.run(runWatch(chain, 42_000));
   expect(chain.world.started).toEqual([]);
   expect(chain.notices[0]?.message).toContain(
-    'Baton started 0 failovers within an hour. It refused 20 others, and a person was told of each.\n',
+    'Baton started 0 failovers within an hour. It refused 20 others, and notified operators of each.\n',
   );
 });
 

@@ -131,7 +131,7 @@ const describeStarts = (started: readonly Start[]): string => {
   const moved = started.filter((entry) => !entry.refused);
   const others =
     started.length > moved.length
-      ? ` It refused ${started.length - moved.length} others, and a person was told of each.`
+      ? ` It refused ${started.length - moved.length} others, and notified operators of each.`
       : '';
   const names = moved
     .slice(0, maxListed)
@@ -160,7 +160,7 @@ const formatHeldBack = (
     subject: `Baton: failovers of ${isFleet ? fleetScope : chain} are held back`,
     lines: [
       `${isFleet ? 'Many validators of the fleet fail at once.' : failing} ${describeStarts(started)}`,
-      `It holds the rest back: at most ${max} may start automatically ${isFleet ? 'in the whole fleet' : 'on one chain'}.`,
+      `Baton holds the rest back: at most ${max} may start automatically ${isFleet ? 'in the whole fleet' : 'on one chain'}.`,
       'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
       'If a validator that was moved signs now, the vantages were right.',
       'Next: baton breaker',

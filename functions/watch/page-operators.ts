@@ -39,7 +39,7 @@ const buildSingleNotice = ({ config, state, details, status }: PageReason): Noti
   return {
     kind: 'trouble',
     subject: `Baton: ${id} is ${state}`,
-    message: `${status ?? `${id} is ${state}.`} ${details} Next: ${next}`,
+    message: [status ?? `${id} is ${state}.`, details, `Next: ${next}`].join('\n'),
     validator: id,
   };
 };
@@ -55,7 +55,7 @@ const buildGroupNotice = (
     subject: `Baton: ${summary}`,
     message: [
       `${summary}: ${names}.`,
-      `Seen of ${config.id}: ${details}`,
+      `For example, ${config.id}: ${details}`,
       'Next: baton status',
     ].join('\n'),
   };

@@ -28,7 +28,7 @@ const unexplainedAbsence: Condition = {
   severity: 'critical',
   message: 'It is not in the active set, and no vantage shows why. It may be jailed.',
   action:
-    'Look it up on the chain. Then check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
+    'Check its status in a block explorer. Then check that a vantage allows the queries of duty health: see docs/guides/watch.md.',
   forMs: 5 * 60_000,
 };
 

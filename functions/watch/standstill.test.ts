@@ -36,7 +36,7 @@ describe('Watch', () => {
     const world = halted(distressed('ValidatorDown: it is down.'));
     expect(await startedIn(world)).toHaveLength(1);
     expect(JSON.stringify(world.inputs)).toContain(
-      'The guard of the recorded active reports: ValidatorDown: it is down.',
+      'The guard of the holder reports: ValidatorDown: it is down.',
     );
   });
   test('starts one when that guard is silent', async () => {

@@ -48,8 +48,8 @@ export const readHolderStatus = async (
 /** Explains to operators why the holder is considered down. */
 export const describeDownHolder = ({ report }: HolderStatus): string =>
   report?.distress
-    ? `The guard of the recorded active reports: ${report.distress}`
-    : 'The guard of the recorded active is silent, or reports that it does not sign.';
+    ? `The guard of the holder reports: ${report.distress}`
+    : 'The guard of the holder is silent, or reports that it does not sign.';
 
 /**
  * Determines whom a halted chain is waiting for. If the vantages cannot tell, the holder's guard

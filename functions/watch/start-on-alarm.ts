@@ -42,7 +42,7 @@ export const startOnAlarm: Task<
   if (config.custody === 'gate') {
     return {
       execution: null,
-      sentence: `${config.id} has custody gate: every member signs, so there is nothing to move.`,
+      sentence: `${config.id} is active-active (custody: gate). Every member signs, so there is nothing to move.`,
     };
   }
   const lease = await deps.lease.read(config.id, signal);

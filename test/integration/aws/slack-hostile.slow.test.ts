@@ -439,7 +439,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
   const name = { validator: `This is about the node amber, ${amber}. Type exactly that name.` };
   const example = {
     statement:
-      'Not counted: the statement is only the example that Baton shows: say in your own words what you did.',
+      'Not counted: the statement is only the example that Baton shows: describe in your own words what you did.',
   };
   test.each<[string, RawRequest, Record<string, string>]>([
     ['another node', dialog({ node: 'birch' }), name],
@@ -451,7 +451,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       dialog({ statement: 'Off.' }),
       {
         statement:
-          'Not counted: the statement has 8 letters, at least 10 are needed: say what you did.',
+          'Not counted: the statement has 8 letters, at least 10 are needed: describe what you did.',
       },
     ],
     ['a statement of spaces', dialog({ statement: ' '.repeat(500) }), example],

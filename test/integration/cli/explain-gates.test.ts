@@ -72,7 +72,7 @@ describe('explain gates', () => {
       gate: 'mode',
       node: null,
       seen: 'watch',
-      required: 'approve or auto, or a person who asks',
+      required: 'mode approve or auto, or a request by an operator',
       verdicts: ['closed', 'open', 'open'],
     });
   });

@@ -91,7 +91,7 @@ test('from the alert to the summary', async () => {
   const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
   const pageErrors = collectPageErrors(page);
   await page.goto(await drill.url);
-  await page.getByText('Nothing was said here yet.').waitFor();
+  await page.getByText('No messages yet.').waitFor();
   expect(await findViolations(page)).toEqual([]);
 
   const request = findMessage(page, 'Approve or deny: drill');
@@ -173,7 +173,7 @@ test('from the alert to the summary', async () => {
   const summary = findMessage(page, 'drill: failed over');
   await summary.waitFor({ timeout: 90_000 });
   expect(await summary.textContent()).toMatch(
-    /Who may sign now birch, in term 2.*What proved the fence attested/s,
+    /Who may sign now birch, in term 2.*Proof of the fence attested/s,
   );
   await saveScreenshot(page, 'incident-10-summary');
   expect(await findViolations(page)).toEqual([]);

@@ -23,7 +23,7 @@ beforeEach(async () => {
   page = await browser.newPage({ viewport: { width: 390, height: 844 } });
   pageErrors = collectPageErrors(page);
   await page.goto(harness.slack.url);
-  await page.getByText('Nothing was said here yet.').waitFor();
+  await page.getByText('No messages yet.').waitFor();
 });
 afterEach(async () => {
   expect(pageErrors).toEqual([]);
