@@ -131,7 +131,7 @@ describe('a failover that ended', () => {
         [[message, 'Withdrawn: hub-1']],
         [`hub-1: ${status}`],
       ]);
-      expect(getPostedBlocks(world)).toContain('*Who may sign now* ask: baton status hub-1');
+      expect(getPostedBlocks(world)).toContain('*Who may sign now* not known; run baton status hub-1');
       expect(world.slack.threads.get(execution)?.messages).toEqual(makeThread(id, true).messages);
     },
   );

@@ -363,7 +363,7 @@ describe('an attestation is checked against the chain', () => {
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
       message: expect.stringMatching(
-        /^hub-1 is still signing, so amber may be running\. The chain shows its signature at \d+, seen from west\. If it can/,
+        /^hub-1 is still signing, so amber may be running\. The chain shows its signature at \d+, seen from west\. If that node can/,
       ) as string,
       fix: 'Make sure that amber is off. Answer again in 15 s: baton attest hub-1',
     });
