@@ -50,17 +50,17 @@ describe('a starting watermark above the duty that the chain waits for', () => {
     [
       'without a starting watermark',
       { lease: { ...held, watermark: undefined }, awaited, head: 100 },
-      'of another kind',
+      'does not have the format',
     ],
     [
       'of another kind',
       { lease: held, awaited: { kind: 'slot', slot: 5 }, head: 100 },
-      'of another kind',
+      'does not have the format',
     ],
     [
       'of slots where heights are due',
       { lease: makeLease({ watermark: { kind: 'slot', slot: 5 } }), awaited, head: 100 },
-      'of another kind',
+      'does not have the format',
     ],
     [
       'if no watermark is just below the duty',

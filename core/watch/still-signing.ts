@@ -7,7 +7,7 @@ import type { NoDuty, Observation } from './verdict.ts';
  */
 
 export const falseAttestationWarning =
-  'If that node can still sign, the validator will double-sign, and may be slashed and permanently banned.';
+  'If the old node can still sign, the validator will double-sign, and may be slashed and permanently banned.';
 
 const count = z.number().int().min(0);
 

@@ -346,7 +346,7 @@ describe('an attestation is checked against the chain', () => {
   const attest = (world: FakeWorld, options: Partial<DecisionRequest> = {}) =>
     world.clock.run(submit(world, alex, { ...input, ...options }));
   const stake =
-    'If that node can still sign, the validator will double-sign, and may be slashed and permanently banned.';
+    'If the old node can still sign, the validator will double-sign, and may be slashed and permanently banned.';
   /** One block per second. */
   const moving = (world: FakeWorld, observe: FakeWorld['observe']): FakeWorld => {
     Object.defineProperty(world, 'head', {
@@ -363,7 +363,7 @@ describe('an attestation is checked against the chain', () => {
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
       message: expect.stringMatching(
-        /^hub-1 is still signing, so amber may be running\. The chain shows its signature at \d+, seen from west\. If that node can/,
+        /^hub-1 is still signing, so amber may be running\. The chain shows its signature at \d+, seen from west\. If the old node can/,
       ) as string,
       fix: 'Make sure that amber is off. Answer again in 15 s: baton attest hub-1',
     });

@@ -43,15 +43,15 @@ const reports = (report: Partial<NodeReport>) => (world: FakeWorld) => {
 };
 
 test.each<[string, (world: FakeWorld) => void, number, string]>([
-  ['is silent', () => undefined, 3_450, 'does not answer'],
+  ['is silent', () => undefined, 3_450, 'did not respond'],
   [
     'knows its node dead',
     reports({ distress: formatDistress(unitDead) }),
     250,
     'systemd cannot keep',
   ],
-  ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150, 'reports: DiskFull'],
-  ['does not sign', reports({ signing: false }), 1_150, 'it does not sign'],
+  ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150, 'reported a fault: DiskFull'],
+  ['is not signing', reports({ signing: false }), 1_150, 'it is not signing'],
   ['is well', reports({}), 14_900, '3 of the last 4'],
   ['has a node that is not synced', reports({ synced: false }), 14_900, '3 of the last 4'],
   ['is held by its floor', reports({ distress: 'FloorHolds: x' }), 14_900, '3 of the last 4'],
@@ -65,7 +65,7 @@ test.each<[string, (world: FakeWorld) => void, number, string]>([
       { cause: { reason: expect.stringContaining(reason) as string } },
     ]);
     expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
-    expect(world.journal.silence?.node).toBe(reason === 'does not answer' ? amber : undefined);
+    expect(world.journal.silence?.node).toBe(reason === 'did not respond' ? amber : undefined);
   },
 );
 

@@ -77,7 +77,7 @@ test('an outage alerts once, resolves, and is recorded as a failover that Baton 
     `270 critical Baton: resolved, ${id}: not signing`,
   ]);
   expect(sent[0]?.message).toMatch(
-    /stopped signing: 3 of the last .* would have started a failover\./s,
+    /stopped signing\. .*3 .*probes found no signature.* would have started a failover\./s,
   );
   expect(record?.shadowFailovers).toEqual([
     { atMs: startMs + 40_000, head: 40, endedMs: startMs + 210_000 },

@@ -193,7 +193,7 @@ describe('attest', () => {
     await approvals().saveBaselines(id, makeBaselines());
     typed.lines = ['I pulled both cords.', 'birch'];
     expect(await batonText('attest', 'hub-1')).toBe(2);
-    expect(text).toContain('If that node can still sign, the validator will double-sign');
+    expect(text).toContain('If the old node can still sign, the validator will double-sign');
     expect(text).toContain(`you typed birch; the node that was fenced is amber, ${amber}`);
     typed.lines = ['I pulled both cords.', 'Amber'];
     expect(await batonText('attest', 'hub-1')).toBe(0);

@@ -67,7 +67,7 @@ describe('an enrolment', () => {
     expectError({
       code: 'HolderSigns',
       message: expect.stringMatching(
-        /^somebody signs for hub-1 now; nothing was written\. The chain shows its signature at \d+, seen from east\. If it can still sign, two nodes sign/,
+        /^somebody signs for hub-1 now; nothing was written\. The chain shows its signature at \d+, seen from east\. If the old node can still sign/,
       ) as string,
       fix: 'Stop the old signer and take its key away, then run the same command again.',
     });
