@@ -113,7 +113,7 @@ const acknowledge = async (
     lines: [
       wasAcknowledged
         ? `${stored.by} has acknowledged this test before.`
-        : 'Acknowledged: alerts reach people.',
+        : 'Acknowledged: alerts reach an operator.',
     ],
     json: { acknowledged: true, by: stored.by, atMs: stored.atMs },
   };

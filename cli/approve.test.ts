@@ -74,7 +74,7 @@ describe('a decision', () => {
     [
       approval,
       { state: 'pending', quorum: 2 },
-      ['Counted: 1 of 2. Another person must answer too.'],
+      ['Counted: 1 of 2. Another approver must respond too.'],
       { validator: v, state: 'pending', counted: 1, quorum: 2 },
     ],
   ])(
@@ -195,5 +195,23 @@ describe('the environment', () => {
         expect.stringMatching(/AKALEX\/\d{8}\/eu-west-1\/execute-api/),
       ],
     ]);
+  });
+});
+
+describe.each(['approve', 'deny'] as const)('%s without --plan', (answer) => {
+  const options: DecisionOptions = { answer, purpose: 'approval' };
+
+  test('sends nothing if the operator declines', async () => {
+    const { context, sent } = setUp({ typed: 'n' });
+    await expect(submitDecision(context, 'hub-1', options)).rejects.toMatchObject({
+      reason: 'NotConfirmed',
+    });
+    expect(sent).toEqual([]);
+  });
+
+  test('does not prompt with --json, even at a terminal', async () => {
+    const { context, sent } = setUp({ typed: 'n' });
+    await submitDecision(context, 'hub-1', { ...options, isScript: true });
+    expect(sent).toMatchObject([{ answer, plan: makeApproval().planHash }]);
   });
 });

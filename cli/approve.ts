@@ -36,6 +36,8 @@ export interface DecisionOptions {
   readonly plan?: string;
   /** For scripts. Without it, the operator is prompted. */
   readonly statement?: string;
+  /** `--json`: a script reads the output, so the plan is not confirmed even at a terminal. */
+  readonly isScript?: boolean;
 }
 
 /** How often the chain is probed again while an operator waits at the terminal. */
@@ -112,7 +114,7 @@ const submitWithRetries = async (
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     if (error.code === 'HolderSigns' && tries < maxTries) {
-      context.output.progress(`Not counted yet: ${error.message} Looking again.`);
+      context.output.progress(`Not counted yet: ${error.message} Checking the chain again.`);
       await context.clock.sleep(retryMs);
       return submitWithRetries(context, request, tries + 1);
     }
@@ -151,13 +153,23 @@ const formatPlan = (
  * @throws BatonError ApprovalInvalid for a list of planned moves without a terminal, because a script that
  * names one validator may expect one move.
  */
-const confirmPlan = async (context: Context, record: WaitingRecord): Promise<boolean> => {
-  const batch = await readPendingBatch(context, record);
+const confirmPlan = async (
+  context: Context,
+  record: WaitingRecord,
+  { answer, isScript }: DecisionOptions,
+): Promise<boolean> => {
+  const batch = await readPendingBatch(context, record).catch((error: unknown) => {
+    // A request whose list cannot be read can still be denied.
+    if (answer === 'approve') throw error;
+    return logAndReturn('Reading the list of moves', undefined)(error);
+  });
   for (const line of formatPlan(record, batch)) context.output.progress(line);
   if (record.state !== 'pending') return true;
   const subject = batch ? `this list of ${pluralize(batch.moves.length, 'move')}` : 'this plan';
-  const typed = await context.ask(`Approve ${subject}? [y/N]`);
+  const verb = answer === 'approve' ? 'Approve' : 'Deny';
+  const typed = isScript ? null : await context.ask(`${verb} ${subject}? [y/N]`);
   if (typed !== null) return isYes(typed);
+  if (answer === 'deny') return true;
   // Such a script approves each failover of a lost machine anyway, and only what is down moves.
   if (!batch || batch.kind === 'lost-machine') return true;
   throw new BatonError('ApprovalInvalid', `there is no terminal to confirm ${subject}`, {
@@ -245,13 +257,14 @@ export const submitDecision = async (
     });
   }
   const statement = needsPrompt && record ? await promptStatement(context, record) : givenStatement;
-  if (record && options.purpose === 'approval' && options.answer === 'approve') {
-    if (!(await confirmPlan(context, record))) {
-      throw new BatonError('ApprovalInvalid', 'you did not approve; the plan is still pending', {
-        reason: 'NotConfirmed',
-        fix: `To end it: baton deny ${config.id}`,
-      });
-    }
+  const isAttesting = options.purpose === 'attestation' && options.answer === 'approve';
+  if (record && !isAttesting && !(await confirmPlan(context, record, options))) {
+    const { answer } = options;
+    throw new BatonError('ApprovalInvalid', `you did not ${answer}; the plan is still pending`, {
+      reason: 'NotConfirmed',
+      fix:
+        answer === 'approve' ? `To end it: baton deny ${config.id}` : `baton status ${config.id}`,
+    });
   }
   const request: DecisionRequest = {
     validator: config.id,
@@ -274,7 +287,10 @@ export const submitDecision = async (
       : [];
   if (state === 'pending') {
     return {
-      lines: [`Counted: ${counted} of ${quorum}. Another person must answer too.`, ...batchLines],
+      lines: [
+        `Counted: ${counted} of ${quorum}. Another approver must respond too.`,
+        ...batchLines,
+      ],
       json: { validator, state, counted, quorum },
     };
   }

@@ -29,17 +29,19 @@ const contextFromSettings: ContextFactory = async (output, options) =>
 
 const exitCodeHelp = `
 Exit codes:
-  0  done
+  0  success
   1  unexpected failure
   2  bad input; nothing was written
-  3  a drill found two signatures for one duty
-  4  refused by the lease, the policy or a person; nothing was changed
-  5  AWS did not answer, and the request may or may not have taken effect; or watch cannot tell
-  6  a move, drill, installation or upgrade did not succeed; or drain: not safe to reboot
+  3  a drill found double signing
+  4  the command was refused before it started or changed anything
+  5  AWS or an endpoint did not respond; a request may still have taken effect
+  6  a move, drain, drill, installation or upgrade failed or was refused
   7  doctor, fence-test or watch --once found a problem
   8  verify-bundle found a bundle that was changed or contradicts itself
   9  plan --detailed-exitcode: the file would change something
   10  recover or node add needs a manual step, which it has printed
+
+For the options and examples of a command: baton COMMAND --help
 `;
 
 /** Builds the command line. `createContext` is called only when a command needs AWS. */
@@ -48,11 +50,11 @@ export const buildProgram = (
   makeOutput: (options: { json: boolean; verbose: boolean }) => Output = createOutput,
 ): Program => {
   const program = new Command('baton')
-    .description('Moves the right to sign to a healthy standby. Never lets two nodes sign.')
+    .description('Fails a validator over to a standby, and never lets two nodes sign.')
     .option('--json', 'print one JSON object', false)
     .option('--verbose', 'print stack traces and ignored errors', false)
     .option('--stack <name>', 'the CloudFormation stack (default: baton)')
-    .option('--region <name>', 'its AWS Region')
+    .option('--region <name>', 'the AWS Region of the stack')
     .option('--profile <name>', 'the AWS profile to use')
     .option('--settings <file>', 'read BATON_ and AWS_ variables from a .env file')
     .version(version())

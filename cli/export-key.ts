@@ -111,7 +111,7 @@ export const exportKey = async (
     await rejectMonitored(context, validator);
     throw new BatonError(
       'StillInUse',
-      `${validator} is not retired, and two stacks with one key would be two signers`,
+      `${validator} is not retired, so both stacks could sign with its key`,
       { fix: `baton retire ${validator}` },
     );
   }

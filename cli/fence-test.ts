@@ -76,7 +76,7 @@ export const fenceTest = async (
       });
     }
   }
-  context.output.progress('Testing. A machine that does not answer takes more than a minute.');
+  context.output.progress('Testing. A machine that does not respond takes more than a minute.');
   await context.fenceTester.run({
     by: await context.whoAmI(),
     ...(only === undefined ? {} : { validator: only }),

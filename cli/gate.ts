@@ -31,7 +31,7 @@ const requireActiveActive = async (context: Context, name: string): Promise<Vali
   if (config.custody === 'gate') return config;
   throw new BatonError(
     'InputInvalid',
-    `custody of ${config.id} is release: the lease says who signs, and there is no arbiter`,
+    `custody of ${config.id} is release: the lease decides which node signs, and there is no arbiter`,
     {
       field: 'VALIDATOR',
       fix: `baton status ${config.id}`,
@@ -195,7 +195,7 @@ const add = async (
   );
   // Written last, so that the guard never mistakes a membership from the backup for a valid one.
   if (!admitted) await context.members.writeAdmission(config.id, node.id, { table: table.id });
-  const action = config.kmsKey === undefined ? 'opens the key' : 'looks at the key in KMS';
+  const action = config.kmsKey === undefined ? 'opens the key' : 'checks the key in KMS';
   return {
     lines: [
       `${node.name} is a member of ${config.id}: its guard ${action} at its next read, and asks the arbiter for each signature.`,

@@ -15,7 +15,7 @@ export const lockSecrets = async (
   const key = secretsAlias(context.stackReader.stack);
   const { open, stranded } = await secrets.inspect();
   if (open.length > 0) {
-    const question = `No person can read ${open.join(', ')} afterwards, and their earlier versions are deleted. Lock them?`;
+    const question = `Operators cannot read ${open.join(', ')} afterwards, and their earlier versions are deleted. Lock them?`;
     if (!yes && !(await context.confirm(question))) {
       throw new BatonError('ApprovalInvalid', 'nothing was locked: it was not confirmed', {
         reason: 'NotConfirmed',
@@ -30,11 +30,11 @@ export const lockSecrets = async (
       ...open.map((name) => `Locked ${name}.`),
       ...stranded.map(
         (name) =>
-          `${name} is locked and works from its copy ${name}.moving. Put it again when you next change it.`,
+          `${name} is locked and works from its copy ${name}.moving. Store it under its own name when you next change it.`,
       ),
       open.length === 0
         ? 'No secret is exposed.'
-        : `Other machines could read these until now. Replace them, and put the new ones with --key-id ${key}.`,
+        : `Other machines could read these until now. Replace them, and store the new ones with --key-id ${key}.`,
     ],
     json: { key, locked: open, stranded },
   };

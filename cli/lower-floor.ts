@@ -44,8 +44,8 @@ export const lowerFloor = async (
   const question = [
     `${nodeLabel(config, lease.holder)} signs nothing up to its floor: ${floor}.`,
     'The previous holder may have signed one more vote that nobody has seen.',
-    'If it did, and this vote still gets out, the validator has signed twice, and the stake is at risk.',
-    `Be sure that this node is off for good, or that its disk is gone. ${isAlone ? 'You may approve this yourself, so nobody else checks it.' : 'Another person must approve.'}`,
+    'If it did, and that vote is still published, the validator has signed twice, and the stake is at risk.',
+    `Be sure that the previous holder is off for good, or that its disk is gone. ${isAlone ? 'You may approve this yourself, so nobody else checks it.' : 'Another person must approve.'}`,
     `Type ${config.id} to ask for it:`,
   ].join('\n');
   if (!options.yes && !(await context.confirm(question, config.id))) {

@@ -290,7 +290,7 @@ const formatStatus = ({ config }: ValidatorInTable, { nodes, next }: AdoptionSta
   `${config.id}:`,
   ...nodes.map(({ place, without }, index) => {
     const label = nodeLabel(config, config.nodes[index]?.id ?? '');
-    return `  ${label} ${without ? 'can never sign again, as a person has stated' : placeText[place]}`;
+    return `  ${label} ${without ? 'can never sign again, as an operator has stated' : placeText[place]}`;
   }),
   ...(next === null ? [] : [`  next: ${next}`]),
 ];

@@ -77,7 +77,7 @@ const formatInterrupted = (halfway: readonly string[] | null, frozen: boolean): 
   const when = frozen ? 'after the stop' : 'next';
   return [
     `Nobody signs for ${halfway.join(', ')}: the holder is fenced, or is being fenced, and no other node has received the key.`,
-    'While the breaker is closed, the watch finishes such a move, unless it was begun only to fence.',
+    'Once the breaker is closed, Baton finishes such a move, unless it was started only to fence the holder.',
     ...halfway.map((validator) => `  ${when}: baton failover ${validator}`),
   ];
 };

@@ -165,11 +165,11 @@ const formatLimit = (
   const allowance = until === null ? `${most ?? 0} may` : `all may until ${until}`;
   const isHeld = isHeldBack(status);
   return [
-    `${scope}: ${formatFailoverCount(counted)} started without a person within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
+    `${scope}: ${formatFailoverCount(counted)} started automatically within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
     ...executions,
     ...(isHeld
       ? [
-          '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
+          '  first: check the vantages. If a moved validator signs now (SUCCEEDED), the vantages were right',
           liftHint,
         ]
       : []),

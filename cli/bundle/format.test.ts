@@ -183,7 +183,7 @@ describe('checkBundle rejects', () => {
     const before = hashJson('baton-bundle/1');
     expect(findProblem(forgeBundle([{ record: 2, kind: 'event', content: {}, before }]))).toEqual([
       2,
-      'it says that it is record 2',
+      'it is numbered as record 2',
     ]);
     expect(findProblem(forgeBundle([{ record: 1, kind: 'event', content: {}, before }]))).toBe(
       null,

@@ -123,7 +123,7 @@ export const checkBundle = (text: string): BundleCheck => {
       );
     }
     if (body.record !== index + 1)
-      return invalid(lineNumber, `it says that it is record ${body.record}`);
+      return invalid(lineNumber, `it is numbered as record ${body.record}`);
     records.push({ kind: body.kind, content: body.content });
     last = recordedHash;
   }

@@ -27,7 +27,7 @@ export const registerCost = (program: Program, runOffline: RunOffline): void => 
     .description('estimate the monthly cost of a file’s validators and their stack, offline')
     .option(
       '--block-seconds <n>',
-      'with custody gate: seconds per block or slot (default: as on mainnet)',
+      'for active-active validators: seconds per block or slot (default: as on mainnet)',
     )
     .action(
       runOffline(async (_output, file, { blockSeconds }) => {

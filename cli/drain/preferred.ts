@@ -1,8 +1,6 @@
-import { parseLabel } from '../../core/config/placement.ts';
 import { listRunningDrains } from '../../core/drain/record.ts';
 import type { Batch } from '../../core/failover/batch.ts';
 import { findPreferredNode } from '../../core/failover/placement.ts';
-import { listValidatorsOn, selectMachines } from '../../core/failover/machines.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
 import { withBatchedReads } from '../shared/batched-reads.ts';
@@ -12,6 +10,7 @@ import {
   requireReleaseCustody,
   type Context,
 } from '../shared/context.ts';
+import { selectLabelled } from '../shared/select-validators.ts';
 import { readFleetState, type FleetState } from './fleet.ts';
 import { formatObstacles } from './format.ts';
 import { planList, type Obstacle } from './plan.ts';
@@ -26,7 +25,7 @@ import {
 } from './run.ts';
 
 /** Without names and labels, every validator that has a lease, or cannot be read. */
-const selectValidators = async (
+const listReturning = async (
   context: Context,
   fleet: FleetState,
   names: readonly string[],
@@ -38,10 +37,7 @@ const selectValidators = async (
     requireReleaseCustody(config);
     named.push(config.id);
   }
-  const labelled = listValidatorsOn(
-    selectMachines(fleet.configs, { labels: label.map(parseLabel) }),
-  );
-  const wanted = new Set([...named, ...labelled]);
+  const wanted = new Set([...named, ...selectLabelled(fleet.configs, label)]);
   const leased = fleet.subjects.filter(({ lease }) => lease).map(({ config }) => config.id);
   return [...leased, ...fleet.facts.unreadable].filter((id) => wanted.size === 0 || wanted.has(id));
 };
@@ -65,7 +61,7 @@ export const returnToPreferred = async (
   const reason = parseFreeText(options.reason, '--reason');
   const context = withBatchedReads(baseContext);
   const fleet = await readFleetState(context);
-  const validators = await selectValidators(context, fleet, names, options);
+  const validators = await listReturning(context, fleet, names, options);
   const selected = fleet.subjects.filter(({ config }) => validators.includes(config.id));
   const again = formatSelection('baton switchover --preferred', names, options);
   const run = { context, options, getName: createNodeNamer(fleet), again };

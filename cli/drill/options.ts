@@ -56,6 +56,8 @@ export interface DrillResult {
    */
   readonly verdictToSignatureMs: number | null;
   readonly faultToVerdictMs: number | null;
+  /** The time without a signature, as `baton history` shows it. Null if there was no outage. */
+  readonly downMs: number | null;
   readonly totalMs: number;
   readonly called: number;
   readonly sentence: string;

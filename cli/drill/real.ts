@@ -107,7 +107,7 @@ const requireIdle = async (
   }
   const open = await context.approvals.waiting(validator);
   if (open && isPending(open, context.clock.epochMs())) {
-    throw refused(`${validator} waits for a person: ${open.sentence}`, status);
+    throw refused(`${validator} is waiting for an approver: ${open.sentence}`, status);
   }
   const [running] = await context.workflow.list({ running: true });
   if (running) {
@@ -181,7 +181,7 @@ const formatLeg = ({ way, execution, timings, status, error }: Leg): string => {
     return `${way}: ${execution} ended ${status}${error === null ? '' : ` (${error})`}.`;
   }
   const times = `fenced ${formatSeconds(timings.fencedMs)}, released ${formatSeconds(timings.releasedMs)}, signing ${formatSeconds(timings.signedMs)} after its start`;
-  return `${way}: ${execution}: ${times} (${formatSeconds(timings.askedMs)} of it waiting for people).`;
+  return `${way}: ${execution}: ${times} (${formatSeconds(timings.askedMs)} of it waiting for approval).`;
 };
 
 class RealDrill {
@@ -386,10 +386,7 @@ export const drillReal = async (
   const to = options.to === undefined ? undefined : requireNodeId(config.nodes, options.to);
   const lease = await requireIdle(context, config);
   if (to === lease.holder) {
-    throw refused(
-      `${String(options.to)} is the recorded active already`,
-      `baton status ${config.id}`,
-    );
+    throw refused(`${String(options.to)} is already the holder`, `baton status ${config.id}`);
   }
   await requireMachinesAvailable(context, config, { lease, to });
   await requireFit(context, config.id);
@@ -398,7 +395,7 @@ export const drillReal = async (
     `This moves the real validator ${config.id} from ${nodeLabel(config, lease.holder)} to ${target},`,
     'and back as soon as the first one is a ready standby again.',
     'Each move is a normal switchover: Baton assesses it, asks for any required approval, and fences before it releases the key.',
-    `Expected: up to ${missedEachWay} missed duty each way while the active answers. If it does not, nobody signs until a fence is proven.`,
+    `Expected: up to ${missedEachWay} missed duty each way while the holder responds. If it does not, nobody signs until a fence is proven.`,
   ]) {
     context.output.progress(line);
   }

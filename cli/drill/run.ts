@@ -47,6 +47,7 @@ class Drill {
   verdictMs: MonotonicMs;
   /** How the last execution ended: SUCCEEDED, or the name of its failure state. */
   end = '';
+  downMs: number | null = null;
   #cause = '';
   #summary = '';
 
@@ -183,8 +184,8 @@ class Drill {
         ({ sentence }) => sentence !== '',
       );
 
-      for (const { state, sentence } of steps.slice(reportedSteps)) {
-        this.report(`${state}: ${sentence}`);
+      for (const { state, sentence, failed } of steps.slice(reportedSteps)) {
+        this.report(`${state}: ${failed ? 'FAILED: ' : ''}${sentence}`);
         lastMessage = sentence;
       }
       reportedSteps = Math.max(reportedSteps, steps.length);
@@ -209,7 +210,8 @@ class Drill {
     );
     this.end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
     this.#cause = ended.cause ?? ended.sentence ?? '';
-    const { what } = findEnding(ended, await reportSteps());
+    const { what, downMs } = findEnding(ended, await reportSteps());
+    this.downMs = downMs ?? null;
     // The ending repeats the message of Rejoin, which is the line above it.
     this.#summary = what.replace(` ${lastMessage}`, '');
     return firstNew;
@@ -280,6 +282,7 @@ const drillGuarded = async (
     findings,
     verdictToSignatureMs: toSignatureMs,
     faultToVerdictMs: scenario.fault === 'none' ? null : elapsedMs(faultMs, verdictMs),
+    downMs: drill.downMs,
     totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called,
     sentence: formatFindings(findings),
@@ -325,6 +328,7 @@ const drillUnguarded = async (
     findings,
     verdictToSignatureMs: null,
     faultToVerdictMs: null,
+    downMs: null,
     totalMs: elapsedMs(startedMs, clock.monotonicMs()),
     called: 0,
     sentence: signedTwice

@@ -14,6 +14,7 @@ const passed: DrillResult = {
   findings,
   faultToVerdictMs: 2_000,
   verdictToSignatureMs: 1_500,
+  downMs: 4_000,
   totalMs: 14_000,
   called: 0,
   sentence: formatFindings(findings),
@@ -22,14 +23,14 @@ const passed: DrillResult = {
 test('a drill ends with what the chain shows', () => {
   expect(formatSummary(passed)).toEqual([
     '',
-    'birch signed 3.5 s after the fault (the failover started after 2.0 s). The validator missed 1 block.',
+    'Downtime: 4 s. The validator missed 1 block.',
     'The drill passed in 14.0 s.',
     'No double signing in 62 blocks.',
   ]);
 });
 
 test.each<[string, Partial<DrillResult>, string]>([
-  ['a switchover', { faultToVerdictMs: null }, 'birch signed 1.5 s after the request.'],
+  ['a switchover', { downMs: null }, '\nThe validator missed 1 block.'],
   [
     'an expected refusal',
     { end: 'Expired', expectedEnd: 'Expired', verdictToSignatureMs: null, called: 1 },

@@ -1,4 +1,5 @@
 import { pluralize } from '../../core/format.ts';
+import { formatDowntime } from '../../core/view/downtime.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import { isSignedTwice, type Findings } from './chain.ts';
 import type { DrillResult } from './options.ts';
@@ -17,15 +18,12 @@ export const formatFindings = (findings: Findings): string => {
 };
 
 const formatTakeover = (result: DrillResult): string => {
-  const { faultToVerdictMs: detectMs, verdictToSignatureMs: moveMs } = result;
-  if (moveMs === null) {
+  if (result.verdictToSignatureMs === null) {
     if (result.called === 0) return 'birch did not take over.';
     return `birch did not take over. Operators received ${pluralize(result.called, 'alert')} about it.`;
   }
   const missed = `The validator missed ${pluralize(result.findings.missed, 'block')}.`;
-  if (detectMs === null)
-    return `birch signed ${formatSeconds(moveMs)} after the request. ${missed}`;
-  return `birch signed ${formatSeconds(detectMs + moveMs)} after the fault (the failover started after ${formatSeconds(detectMs)}). ${missed}`;
+  return result.downMs === null ? missed : `${formatDowntime(result.downMs)} ${missed}`;
 };
 
 const formatOutcome = (result: DrillResult): string => {

@@ -21,7 +21,7 @@ const promptAnswer = async (context: Context, record: WaitingRecord): Promise<vo
   const { validator, purpose, planHash: plan } = record;
   const typed = await context.ask(
     purpose === 'approval'
-      ? `Plan ${plan.slice(0, planPrefixLength)}: nobody else checks it, and no denies it. Approve this plan? [y/N]`
+      ? `Plan ${plan.slice(0, planPrefixLength)}: nobody else checks it, and typing no denies it. Approve this plan? [y/N]`
       : 'Nobody else checks your statement. Have you stopped that node, and do you attest it now? [y/N]',
   );
   // An operator who is not ready to attest may still be on the way to the machine.

@@ -44,6 +44,7 @@ export const localDrillJson = z.object({
   }),
   verdictToSignatureMs: ms.nullable(),
   faultToVerdictMs: ms.nullable(),
+  downMs: ms.nullable().optional(),
   totalMs: ms,
   called: count,
   sentence: text,

@@ -6,7 +6,7 @@ export const registerLocal = (program: Program, runOffline: RunOffline): void =>
   program
     .command('local')
     .description(
-      'run a simulated cloud and fleet until Ctrl-C; `env` points another terminal at it',
+      'run a simulated AWS and fleet until Ctrl-C; in another terminal, `env` connects to it, `break` injects a fault, `mend` repairs it, and `status` and `stop` show and end the fleet',
     )
     .addArgument(new Argument('[what]', 'what to do').choices(['up', ...subcommands]).default('up'))
     .argument('[node]', 'which machine to break or mend: a node’s name or id')

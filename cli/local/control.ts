@@ -68,7 +68,7 @@ export const serveLocal = async (
   const other = await tryConnect();
   if (other) {
     other.destroy();
-    throw new BatonError('InputInvalid', 'a local cloud is running already', {
+    throw new BatonError('InputInvalid', 'a local cloud is already running', {
       fix: 'baton local stop   (or set BATON_LOCAL_DIR to run a second one)',
     });
   }

@@ -29,7 +29,7 @@ export interface ValidatorSpec {
 const maxNodes = 64;
 /** The local cloud has two approvers, alex and sam. */
 const maxQuorum = 2;
-const assumption = 'Machines, people and Slack are all on this one computer.';
+const assumption = 'The machines, the operators and Slack are all simulated on this computer.';
 
 export const buildLocalPolicy = (
   settings: Pick<Policy, 'mode' | 'quorum' | 'evidence' | 'approvalMs'>,

@@ -129,7 +129,7 @@ const enrolAll = async (
   }
   await apply(custodian, file, {
     yes: true,
-    attest: 'These keys were made for the local cloud; no other copy exists.',
+    attest: 'These keys were created for the local cloud; no other copy exists.',
   });
 };
 

@@ -88,7 +88,7 @@ export class PracticeMachine {
     const { sandbox } = this;
     if (sandbox.state() === 'terminated') {
       throw new BatonError('InputInvalid', `${name} is gone for good`, {
-        fix: 'Start afresh: baton local stop, then baton local',
+        fix: 'Start again: baton local stop, then baton local',
       });
     }
     for (const { chain, node } of this.#hosted) chain.repair(node);

@@ -169,7 +169,7 @@ export const runLocalCloud = async (
     }
   } finally {
     for (let cleanup = cleanups.pop(); cleanup; cleanup = cleanups.pop()) {
-      await cleanup().catch((error: unknown) => progress(`while cleaning up: ${String(error)}`));
+      await cleanup().catch((error: unknown) => progress(`Cleaning up failed: ${String(error)}`));
     }
     rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
     ended.resolve(null);

@@ -79,36 +79,45 @@ const registerGate = (program: Program, run: Run): void => {
     );
 };
 
-const planOption = ['--plan <hash>', 'the plan hash from the request, at least 8 digits'] as const;
+const planOption = [
+  '--plan <hash>',
+  'respond only to the plan with this hash, as shown in the request (at least 8 digits)',
+] as const;
 
 const decide = async (
   context: Context,
   validator: string,
   options: DecisionOptions,
 ): Promise<CommandResult> => {
-  const { submitDecision: answer } = await import('../approve.ts');
-  return answer(context, validator, options);
+  const { submitDecision } = await import('../approve.ts');
+  return submitDecision(context, validator, options);
 };
 
 const registerDecisions = (program: Program, run: Run): void => {
+  const isScript = (): boolean => program.opts().json;
   program
     .command('approve <validator>')
-    .description('approve the pending plan')
+    .description('approve the pending plan; at a terminal, show it and ask first')
     .option(...planOption)
     .addOption(
-      new Option('--show', 'print the plan with all its moves, and answer nothing').conflicts(
+      new Option('--show', 'print the plan with all its moves, without approving it').conflicts(
         'plan',
       ),
     )
     .action(
       run(async (context, validator, { show, ...options }) => {
         if (show) return (await import('../approve.ts')).showPlan(context, validator);
-        return decide(context, validator, { ...options, answer: 'approve', purpose: 'approval' });
+        return decide(context, validator, {
+          ...options,
+          answer: 'approve',
+          purpose: 'approval',
+          isScript: isScript(),
+        });
       }),
     );
   program
     .command('deny <validator>')
-    .description('deny the pending plan or attestation')
+    .description('deny the pending plan or attestation; at a terminal, show it and ask first')
     .option(...planOption)
     .option('--attestation', 'deny the attestation instead of the plan')
     .action(
@@ -116,13 +125,16 @@ const registerDecisions = (program: Program, run: Run): void => {
         decide(context, validator, {
           ...options,
           answer: 'deny',
+          isScript: isScript(),
           purpose: attestation ? 'attestation' : 'approval',
         }),
       ),
     );
   program
     .command('attest <validator>')
-    .description('state what you did to stop the old node from signing')
+    .description(
+      'confirm that you stopped the old holder yourself, when Baton cannot prove that it has stopped',
+    )
     .option(...planOption)
     .option(
       '--statement <text>',

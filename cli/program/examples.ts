@@ -20,8 +20,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
     'baton node remove cedar',
   ],
   upgrade: [
-    'baton upgrade hub-1 --canary',
     'baton upgrade',
+    'baton upgrade hub-1 --canary',
     'baton upgrade hub-1 --skip-stack --client-path /usr/local/bin/gaiad --client-binary gaiad',
   ],
   undo: ['baton undo hub-1'],
@@ -61,7 +61,11 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   cancel: ['baton cancel hub-1.t7.by-hand-0a1b2c3d', 'baton cancel 5f0c2a9e41b7'],
   'export-state': ['baton export-state hub-1 --format tmkms'],
   readmit: ['baton readmit hub-1 amber --reason "its disk was replaced"'],
-  approve: ['baton approve hub-1 --plan 0123456789ab', 'baton approve hub-1 --show'],
+  approve: [
+    'baton approve hub-1',
+    'baton approve hub-1 --plan 0123456789ab',
+    'baton approve hub-1 --show',
+  ],
   deny: ['baton deny hub-1 --plan 0123456789ab', 'baton deny hub-1 --attestation'],
   attest: ['baton attest hub-1'],
   explain: [
@@ -103,7 +107,8 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
   completion: ['eval "$(baton completion bash)"'],
   drill: [
-    'baton drill --scenario crash',
+    'baton drill',
+    'baton drill --scenario freeze --web',
     'baton drill --chain cometbft --scenario switchover',
     'baton drill --real --validator hub-1 --window 03:00-05:00',
   ],
@@ -113,7 +118,7 @@ export const addExamples = (program: Command): void => {
   for (const command of program.commands) {
     const lines = examples[command.name()];
     if (lines) {
-      command.addHelpText('after', `\nExample:\n${lines.map((line) => `  ${line}`).join('\n')}\n`);
+      command.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}\n`);
     }
   }
 };

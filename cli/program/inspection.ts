@@ -29,7 +29,7 @@ const registerDoctor = (program: Program, run: Run): void => {
     .option('--vault', 'also check the sealed keys (custodians only)')
     .option(
       '--file <file>',
-      'the file that shows what is not stored yet; ./validators.yaml if it exists',
+      'compare this file with the stored configuration (default: ./validators.yaml, if it exists)',
     )
     .addOption(
       new Option(
@@ -53,7 +53,7 @@ const registerHistory = (program: Program, run: Run): void => {
   program
     .command('history <validator>')
     .description('list recent failovers with their requester, approvers, result and downtime')
-    .option('--last <number>', 'how many, at most 50', '5')
+    .option('--last <number>', 'how many failovers to list, at most 50', '5')
     .action(
       run(async (context, validator, options) => {
         const { history } = await import('../history.ts');
@@ -135,7 +135,7 @@ export const registerInspection = (program: Program, run: Run, runOffline: RunOf
   program
     .command('explain <execution> [validator]')
     .description(
-      'show what an execution, or a validator’s last one, did and why; `explain policy` and `explain gates` show how Baton would assess a failover now',
+      'show each step of an execution, or of a validator’s last one; `explain policy VALIDATOR` shows whether a failover would be allowed now, and `explain gates VALIDATOR` each of its preconditions',
     )
     .action(
       run(async (context, name, validator) => {

@@ -51,9 +51,10 @@ const registerUpgrade = (program: Program, run: Run): void => {
       'deploy the stack, then upgrade the validators one at a time while they sign (administrators only)',
     )
     .addOption(
-      new Option('--canary', 'give the new functions to the named validators only').conflicts(
-        'skipStack',
-      ),
+      new Option(
+        '--canary',
+        'run the new Lambda functions for the named validators only',
+      ).conflicts('skipStack'),
     )
     .option('--skip-stack', 'do not deploy the home stack')
     .option(
@@ -101,7 +102,7 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .option('--stop', 'also fence its holder and end its lease, which frees the key for another id')
     .option(
       '--attest <statement>',
-      'with --stop, as a second person or a single operator: state why a lost machine cannot sign',
+      'with --stop, as a second operator, or the only one: state why a lost machine cannot sign',
     )
     .option(...yes)
     .action(

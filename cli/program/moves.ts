@@ -128,7 +128,7 @@ export const registerMoves = (program: Program, run: Run): void => {
   program
     .command('lower-floor <validator>')
     .description(
-      'lower the holder’s floor when a halted chain needs a vote below it; it always needs approval',
+      'lower the holder’s watermark when a halted chain needs a vote below it; this always needs approval',
     )
     .option(
       '--reason <text>',
@@ -146,7 +146,7 @@ export const registerMoves = (program: Program, run: Run): void => {
   program
     .command('cancel <execution>')
     .description(
-      'cancel a planned move that has not started, or the rest of a drain or return (give its id)',
+      'cancel a planned move that has not started, or the rest of a drain or of switchover --preferred (give its id)',
     )
     .action(
       run(async (context, execution) => {

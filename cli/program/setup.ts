@@ -23,10 +23,13 @@ const registerApply = (program: Program, run: Run): void => {
     .command('apply <file>')
     .description('validate validators.yaml, show what would change, then write it')
     .option('--prepare', 'store the nodes of validators that are not enrolled, and enrol none')
-    .option('--wait', 'check everything, wait until the validator stops, enrol it, and see it sign')
+    .option(
+      '--wait',
+      'check everything, wait until the validator stops, enrol it, and verify that it signs',
+    )
     .option('--identity <file>', 'with --wait: an age identity that must open the recovery copy')
     .option('--recovery-copy <file>', 'with --wait: the recovery copy, if not VALIDATOR.key.age')
-    .option('--without-recovery', 'with --wait: go on without a recovery copy')
+    .option('--without-recovery', 'with --wait: continue without a recovery copy')
     .option('--plan <id>', 'apply only if the plan still has this id, at least 8 digits')
     .option('--yes', 'do not ask for confirmation')
     .option(
@@ -35,7 +38,7 @@ const registerApply = (program: Program, run: Run): void => {
     )
     .option(
       '--accept-floor <height>',
-      'accept floors far above the chain head; give the heights that apply reported, comma-separated',
+      'accept watermarks far above the chain head; give the heights that apply reported, comma-separated',
     )
     .option(
       '--reclaim <validators>',
@@ -85,7 +88,7 @@ const registerSeal = (program: Program, run: Run): void => {
     )
     .option(
       '--state <file>',
-      'the previous signer’s state (CometBFT, tmkms, horcrux, EIP-3076); its last duty raises the floor',
+      'the previous signer’s state (CometBFT, tmkms, horcrux, EIP-3076); its last duty raises the watermark',
     )
     .option(
       '--accept-floor <height>',

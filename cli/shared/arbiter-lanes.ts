@@ -87,7 +87,7 @@ export const closeLanes = async (
     if (outcome.outcome !== 'unknown') return outcome.outcome === 'done' ? outcome : undefined;
     throw new BatonError(
       'LeaseUnreachable',
-      `no answer to the closing of ${id}: it may or may not have happened`,
+      `no response to the request to close ${id}: it may or may not have happened`,
       { cause: outcome.cause, fix: 'Run the same command again to find out.' },
     );
   });

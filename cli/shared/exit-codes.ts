@@ -7,14 +7,14 @@ export const exitCodes = {
   badInput: 2,
   /** A drill found two signatures for one duty. */
   signedTwice: 3,
-  /** Refused by the lease, the policy or an operator; nothing was changed. */
+  /** The command itself was refused, and started or changed nothing. */
   refused: 4,
   /**
    * AWS did not respond, so the request may or may not have taken effect. For `watch`, a chain's
    * endpoint or an alert destination did not.
    */
   unreachable: 5,
-  /** A failover ended without the candidate signing. */
+  /** An execution ended without the candidate signing, also if Assess or an approver refused it. */
   notReached: 6,
   /** `doctor`, `fence-test` or `watch --once` found a problem that must be fixed. */
   notFit: 7,

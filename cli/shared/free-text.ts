@@ -12,7 +12,7 @@ export const readFreeText = async (
   { option, question }: { readonly option: string; readonly question: string },
 ): Promise<string> => {
   const text = given ?? (await context.ask(question)) ?? '';
-  const fix = `Say it in your own words after ${option}, or at a terminal.`;
+  const fix = `Give your own words after ${option}, or at a terminal.`;
   if (text !== '' && isPlaceholder(text, [])) {
     throw new BatonError('InputInvalid', 'that is only the example that Baton shows', {
       field: option,

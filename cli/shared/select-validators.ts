@@ -20,14 +20,21 @@ const listAll = async (context: Context): Promise<ValidatorId[]> => {
 };
 
 /** Holders and standbys both count, so that a label selects the same validators after a move. */
-const listLabelled = async (context: Context, texts: readonly string[]): Promise<ValidatorId[]> => {
-  const labels = texts.map(parseLabel);
+export const selectLabelled = (
+  fleet: Parameters<typeof selectMachines>[0],
+  labels: readonly string[],
+): ValidatorId[] => listValidatorsOn(selectMachines(fleet, { labels: labels.map(parseLabel) }));
+
+const listLabelled = async (
+  context: Context,
+  labels: readonly string[],
+): Promise<ValidatorId[]> => {
   const fleet = await mapAll(
     await listWithNodes(context),
     maxConcurrentReads,
     async (id) => (await requireNodesConfig(context, id)).config,
   );
-  return listValidatorsOn(selectMachines(fleet, { labels }));
+  return selectLabelled(fleet, labels);
 };
 
 /**

@@ -111,7 +111,7 @@ const describeStackError = (stack: string, cause: unknown): BatonError => {
   if (name === 'AccessDenied') {
     return invalid(
       `you may not read the outputs of stack ${where} (cloudformation:DescribeStacks)`,
-      'Use one of the stack’s roles for people, or export the variables of its output NextCommand.',
+      'Use one of the stack’s operator roles, or export the variables of its output NextCommand.',
       'AccessDenied',
     );
   }
@@ -125,7 +125,7 @@ const describeStackError = (stack: string, cause: unknown): BatonError => {
   const fallbackFix =
     'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
   const isLocal = process.env['BATON_LOCAL'] !== undefined;
-  return new BatonError('LeaseUnreachable', `CloudFormation did not answer for stack ${where}`, {
+  return new BatonError('LeaseUnreachable', `CloudFormation did not respond for stack ${where}`, {
     reason: 'ServiceUnreachable',
     cause,
     fix: isLocal

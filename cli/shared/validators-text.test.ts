@@ -109,7 +109,7 @@ test.each([
   ],
   ['      mode', '\u00A0\u00A0\u00A0mode', '19:1: invalid YAML: this is a no-break space'],
   ['mode: ', 'mode:\u00A0', '19:12: invalid YAML: this is a no-break space'],
-  ['- name: west', '– name: west', '16:7: invalid YAML: this is no hyphen'],
+  ['- name: west', '– name: west', '16:7: invalid YAML: this character is not a plain hyphen'],
   [
     '      quorum: 1',
     '<<<<<<< HEAD\n      quorum: 1\n=======',

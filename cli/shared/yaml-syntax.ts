@@ -48,7 +48,10 @@ const checkLayout =
 const syntaxProblems: Partial<Record<YAMLError['code'], readonly [string, string]>> = {
   TAB_AS_INDENT: ['the line is indented with a tab', 'Indent with spaces.'],
   DUPLICATE_KEY: ['this field appears twice in its section', 'Remove one of them.'],
-  BAD_DQ_ESCAPE: ['this backslash starts no escape', 'Write it twice, or use single quotes.'],
+  BAD_DQ_ESCAPE: [
+    'this backslash does not start a valid escape',
+    'Write it twice, or use single quotes.',
+  ],
   BAD_SCALAR_START: ['a value starts with a reserved character', 'Put the value in quotes.'],
   MISSING_CHAR: ['a quote, bracket, comma, colon or dash is missing', checkLayout],
 };
@@ -67,7 +70,12 @@ export const findPasteProblem = (text: string): YamlProblem | undefined => {
     return new YamlProblem(offset, message, 'Replace each one with a space.');
   }
   const dash = /(?<=^ *)[–—•] /m.exec(text);
-  if (dash) return new YamlProblem(dash.index, 'this is no hyphen', 'Start each item with "- ".');
+  if (dash)
+    return new YamlProblem(
+      dash.index,
+      'this character is not a plain hyphen',
+      'Start each item with "- ".',
+    );
   const fence = text.search(/^```/m);
   if (fence >= 0) {
     return new YamlProblem(fence, 'this is a Markdown code fence', 'Remove the lines with ```.');

@@ -130,9 +130,9 @@ describe('failovers that are held back', () => {
     executions.set(execution, { found: { status: 'SUCCEEDED' }, events: [] });
     await batonText('breaker');
     expect(text.split('\n').slice(1, 5)).toEqual([
-      'cometbft hub: 1 failover started without a person within an hour, and 1 may. The rest is held back.',
+      'cometbft hub: 1 failover started automatically within an hour, and 1 may. The rest is held back.',
       `  ${execution}: SUCCEEDED`,
-      '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
+      '  first: check the vantages. If a moved validator signs now (SUCCEEDED), the vantages were right',
       '  to let the rest start: baton breaker --lift hub-1',
     ]);
     await batonText('status');
@@ -173,7 +173,7 @@ describe('failovers that are held back', () => {
     await batonText('status');
     expect(text).toMatch(/^Failovers of all chains are held back: /);
     await batonText('breaker');
-    expect(text).toContain('all chains: 1 failover started without a person within an hour, and 1');
+    expect(text).toContain('all chains: 1 failover started automatically within an hour, and 1');
     expect(text).toContain('baton breaker --lift-fleet');
     await baton('breaker');
     expect(printedJson).toMatchObject({ fleet: { most: 1, started: 1, heldBy: 'limit' } });

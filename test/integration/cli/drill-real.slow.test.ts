@@ -187,7 +187,7 @@ describe('nothing is started', () => {
         ),
       [],
       4,
-      'hub-1 waits for a person: Fence amber.',
+      'hub-1 is waiting for an approver: Fence amber.',
     ],
     [
       'of a term that is moving',
@@ -210,13 +210,7 @@ describe('nothing is started', () => {
       4,
       'a failover could not succeed now: guard of birch: Its guard has stopped reporting',
     ],
-    [
-      'towards the active',
-      () => undefined,
-      ['--to', 'amber'],
-      4,
-      'amber is the recorded active already',
-    ],
+    ['towards the active', () => undefined, ['--to', 'amber'], 4, 'amber is already the holder'],
     [
       'towards a stranger',
       () => undefined,

@@ -12,7 +12,6 @@ import {
 
 const toSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
-/** Only `--help` shows the lines of a description after the first. */
 const formatOption = ({
   flags,
   description,
@@ -20,11 +19,15 @@ const formatOption = ({
   defaultValue,
   argChoices,
 }: Option): string => {
-  const parts = [`- \`${flags}\`: ${description.split('\n')[0] ?? ''}.`];
-  if (argChoices) parts.push(`Values: ${argChoices.map((choice) => `\`${choice}\``).join(', ')}.`);
+  // The lines after the first describe one value each.
+  const [summary = '', ...values] = description.split('\n');
+  const parts = [`- \`${flags}\`: ${summary}.`];
+  if (argChoices && values.length === 0)
+    parts.push(`Values: ${argChoices.map((choice) => `\`${choice}\``).join(', ')}.`);
   if (typeof defaultValue === 'string') parts.push(`Default: \`${defaultValue}\`.`);
   if (mandatory) parts.push('Required.');
-  return parts.join(' ');
+  const items = values.map((value) => `  - ${value.replace(/^[\w-]+/, '`$&`')}.`);
+  return [parts.join(' '), ...items].join('\n');
 };
 
 const isYes = ({ long }: Option): boolean => long === '--yes';
@@ -41,9 +44,25 @@ const formatExamples = (command: CommandUnknownOpts): string[] => {
   return lines.length === 0 ? [] : ['', '```sh', ...lines, '```'];
 };
 
+const formatUsage = (command: CommandUnknownOpts): string =>
+  `baton ${command.name()} ${command.usage().replace('[options]', '').trim()}`.trim();
+
+const formatLink = (command: CommandUnknownOpts): string => {
+  const anchor = formatUsage(command)
+    .replaceAll(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
+  return `[${command.name()}](#${anchor})`;
+};
+
+/** One row for each group of `baton --help`. */
+const formatOverview = (program: CommandUnknownOpts): string[] =>
+  [...Map.groupBy(program.commands, (command) => command.helpGroup())].map(
+    ([group, commands]) =>
+      `| ${group.replace(/:$/, '')} | ${commands.map(formatLink).join(', ')} |`,
+  );
+
 const formatSection = (command: CommandUnknownOpts): string => {
-  const usage = command.usage().replace('[options]', '').trim();
-  const heading = `baton ${command.name()} ${usage}`.trim();
+  const heading = formatUsage(command);
   const yes = command.options.some(isYes) ? ' Accepts `--yes`.' : '';
   return [
     `### \`${heading}\``,
@@ -81,22 +100,38 @@ export const renderCliPage = (
   [
     '# The command line',
     '',
-    'Run `baton COMMAND`, or `npm run baton -- COMMAND` in a checkout.',
-    '[cli.schema.json](../cli.schema.json) describes what `--json` prints.',
+    'This page lists every `baton` command with its options, the exit codes and the error codes. If you are new to Baton, start with [the tutorial](../guides/tutorial.md).',
+    'For example, these commands check a validator, move it to its standby and show what happened:',
+    '',
+    '```sh',
+    'baton status hub-1',
+    'baton switchover hub-1 --to birch --reason "kernel update"',
+    'baton explain hub-1',
+    '```',
+    '',
+    '`baton COMMAND --help` prints the same options and examples. In a checkout, run `npm run baton -- COMMAND`.',
     'For completion, add `eval "$(baton completion bash)"` to `~/.bashrc`.',
     '',
-    'Where a command accepts `--yes`, that option skips the confirmation. Every command accepts these options:',
+    '| Purpose | Commands |',
+    '|---|---|',
+    ...formatOverview(program),
+    '',
+    '## Options of every command',
     ...formatOptions(program),
     '',
+    '[cli.schema.json](../cli.schema.json) describes what `--json` prints. Where a command accepts `--yes`, that option skips the confirmation.',
+    '',
+    '## How a command finds the stack',
+    '',
     'Baton reads the outputs of its stack from CloudFormation.',
-    '`--stack` takes precedence, then the variables below, then `BATON_STACK`, then the stack `baton`.',
+    'It uses the first of these that is set: `--stack`, the variables below, `BATON_STACK`. Otherwise it uses the stack named `baton`.',
     'The variables work without CloudFormation, so keep them at hand for an outage.',
     '',
     '| Variable | Needed for | Stack output |',
     '|---|---|---|',
     '| `BATON_TABLE`, `BATON_KMS_KEY`, `BATON_STATE_MACHINE` | every command that calls AWS | `NextCommand` |',
     '| `BATON_TOPIC` | `doctor` | `NextCommand` |',
-    '| `BATON_APPROVALS_URL` | requests and answers, which you sign with your own AWS credentials | `ApprovalsUrl` |',
+    '| `BATON_APPROVALS_URL` | requests and approvals, which you sign with your own AWS credentials | `ApprovalsUrl` |',
     '',
     '## Commands',
     '',
@@ -107,9 +142,14 @@ export const renderCliPage = (
     '|---|---|',
     ...extractExitCodes(help),
     '',
+    '`failover` and `switchover` start an execution, and the workflow decides whether the move may happen.',
+    'If the workflow refuses the move, for example because the validator is paused or an approver denies it, the command exits with 6, not 4, and `baton explain VALIDATOR` shows the reason.',
+    'With `--no-wait`, exit code 0 means only that the execution has started. `drain` exits with 6 if the machine is not safe to reboot.',
+    '',
     '## Failures',
     '',
     'Each failure has a stable code, a message and a next step. With `--json` they are in `error`. New versions add codes but never rename them.',
+    'The headings give the exit code when the command itself fails with that code. When the code ends an execution that the command follows, the exit code is 6.',
     '',
     ...formatFailures(describe),
     '### Reasons',

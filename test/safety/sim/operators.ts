@@ -150,7 +150,11 @@ export class Operators {
       fenceTester: {
         run: () =>
           Promise.reject(
-            new BatonError('CommandFailed', 'no FenceTest runs here', { fix: 'baton doctor' }),
+            new BatonError(
+              'CommandFailed',
+              'the FenceTest function is not available in this context',
+              { fix: 'baton doctor' },
+            ),
           ),
       },
       tableCheck: new TableCheck(table),
