@@ -126,7 +126,7 @@ describe('members', () => {
     await apply();
     expect(await batonText('gate', 'add', 'hub-1', 'amber')).toBe(0);
     expect(text).toContain(
-      'amber is a member of hub-1: its guard looks at the key in KMS at its next read',
+      'amber is a member of hub-1: its guard checks the key in KMS at its next read',
     );
     expect(await members().read(hub, amber)).toEqual({
       validator: hub,
