@@ -95,7 +95,8 @@ describe('a decision', () => {
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
     expect(observed.shown).toEqual([
-      `Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`,
+      `Plan ${'ab'.repeat(6)} of hub-1:`,
+      '  Request: Fence amber.',
       `Execution: ${makeApproval().execution}`,
     ]);
   });

@@ -12,6 +12,7 @@ import {
   type DecisionRequest,
 } from '../core/approvals/decision.ts';
 import { describeMissingApprovals } from '../core/approvals/missing.ts';
+import { formatRequestLine, listRequestLines } from '../core/approvals/request-lines.ts';
 import { chainNotSeenPhrase, prefixNodeName } from '../core/approvals/statement.ts';
 import { parseAttestedNode } from '../core/compat/legacy-text.ts';
 import type { Batch } from '../core/failover/batch.ts';
@@ -138,13 +139,11 @@ const submitWithRetries = async (
   }
 };
 
-const formatPlan = (
-  { planHash, validator, sentence, execution }: WaitingRecord,
-  batch: Batch | undefined,
-): string[] => [
-  `Plan ${planHash.slice(0, planPrefixLength)} of ${validator}: ${sentence}`,
+const formatPlan = (record: WaitingRecord, batch: Batch | undefined): string[] => [
+  `Plan ${record.planHash.slice(0, planPrefixLength)} of ${record.validator}:`,
+  ...listRequestLines(record).map((line) => `  ${formatRequestLine(line)}`),
   ...(batch ? formatWholeBatch(batch) : []),
-  `Execution: ${execution}`,
+  `Execution: ${record.execution}`,
 ];
 
 /**
