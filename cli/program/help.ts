@@ -9,7 +9,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     local: 'run a simulated fleet to practise on',
   },
   'Check your validators:': {
-    status: 'show which node may sign, and what needs attention',
+    status: 'show who may sign, and what needs attention',
     doctor: 'check that a failover could succeed now',
     explain: 'show why a failover succeeded, failed or was refused',
     history: 'list a validator’s recent failovers',
