@@ -9,6 +9,7 @@ import {
   unlinkSync,
   writeSync,
   constants,
+  type Stats,
 } from 'node:fs';
 import { join } from 'node:path';
 
@@ -16,8 +17,9 @@ import { join } from 'node:path';
 
 const maxDepth = 8;
 
-const wipeFile = (file: string, size: number): void => {
-  chmodSync(file, 0o600);
+const wipeFile = (file: string, { size, uid }: Stats): void => {
+  // The guard may write to another user's file, but not change its mode.
+  if (uid === process.getuid?.()) chmodSync(file, 0o600);
   const fd = openSync(file, constants.O_RDWR | constants.O_NOFOLLOW);
   try {
     const zeros = Buffer.alloc(Math.min(size, 65_536));
@@ -45,7 +47,7 @@ export const wipe = (folder: string, depth = 0): void => {
       rmdirSync(path);
       continue;
     }
-    if (stats.isFile()) wipeFile(path, stats.size);
+    if (stats.isFile()) wipeFile(path, stats);
     unlinkSync(path);
   }
 };
