@@ -59,7 +59,7 @@ describe('how many watchers a fleet needs', () => {
       `warn: ${fleet(500, 5, 2)}: 1 would be enough, and each costs $8.76 a month or more. sam deploy --save-params --parameter-overrides WatchShards=1`,
     );
     expect(diagnoseFleet(900, 100, 2)).toMatch(/^ok: /);
-    expect(diagnoseFleet(1_000, 100, 10)).toMatch(/^warn: .* 1 would do/);
+    expect(diagnoseFleet(1_000, 100, 10)).toMatch(/^warn: .* 1 would be enough/);
     expect(diagnoseFleet(4_000, 100, 10)).toMatch(/^ok: /);
   });
   test('the monthly cost of a watcher matches the price list', () => {
