@@ -331,14 +331,15 @@ describe('a misbehaving client', () => {
       expect(client.signsWith).toEqual([]);
     },
   );
-  test('that is stopped when its guard starts is wiped, and the node stays ready', async () => {
+  test('that is stopped when its guard starts is wiped, which is not reported as a fault', async () => {
     await activatedDriver();
     await client.unit.kill();
     const driver = createDriver({ stopMs: 400 });
     await driver.demote();
     expect(readdirSync(client.keystoreDir)).toEqual([]);
     expect(await driver.watermark()).toBe(null);
-    expect((await driver.health(false, signal)).distress).toBe(null);
+    // This test has no beacon node.
+    expect((await driver.health(false, signal)).distress?.code).toBe('ValidatorDown');
   });
   test('that keeps the keys in memory is restarted, and what it signed meanwhile counts', async () => {
     const driver = await activatedDriver();
@@ -426,7 +427,7 @@ describe('an unconfirmed import', () => {
     driver.prepare(startingWatermark);
     await expect(
       driver.activate({ key: keyFile(), floor: startingWatermark }, signal),
-    ).rejects.toThrow('not where the client keeps its keys');
+    ).rejects.toThrow('the client stores its keys elsewhere');
     await driver.demote();
     expect(client.signsWith).toEqual([]);
   });
