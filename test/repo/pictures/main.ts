@@ -1,0 +1,33 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { root } from '../../../adapters/os/installation.ts';
+import { launch } from '../../system/browser/chromium.ts';
+import { renderDiagrams } from './diagrams.ts';
+import { photographWatch } from './terminal.ts';
+
+/** `npm run pictures` writes the manual's diagrams and screenshots to docs/img. */
+
+const { values } = parseArgs({
+  options: {
+    diagrams: { type: 'boolean', default: false },
+    out: { type: 'string', default: join(root, 'docs', 'img') },
+  },
+});
+
+const save = (pictures: Readonly<Record<string, string | Buffer>>): void => {
+  for (const [name, content] of Object.entries(pictures)) {
+    writeFileSync(join(values.out, name), content);
+    console.log(`wrote ${name}`);
+  }
+};
+
+save(await renderDiagrams());
+if (!values.diagrams) {
+  const browser = await launch();
+  try {
+    save({ 'terminal-watch.png': await photographWatch(browser) });
+  } finally {
+    await browser.close();
+  }
+}
