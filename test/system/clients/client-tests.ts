@@ -64,7 +64,7 @@ const runAsCheck = async (file: string, ...args: string[]): Promise<string[]> =>
   return [`${child.exitCode === 0 ? 'ok' : 'failed'} test/${file}: ${printed}`];
 };
 
-const moves = 'planned move, crash, power cut, old home, control';
+const moves = 'planned, after a crash, after a power cut, with stale state';
 const quickNode = 'v1.0.1';
 
 const cometbft = (version: string): ClientTest => {
@@ -75,8 +75,10 @@ const cometbft = (version: string): ClientTest => {
     chain: 'cometbft',
     client: 'CometBFT',
     version,
-    real: hasFullNode ? `privval client; whole nodes: ${moves}, probe` : 'privval client',
-    recorded: hasFullNode ? 'probe, node health' : 'nothing',
+    real: hasFullNode
+      ? `Watching, and moves between full nodes (${moves})`
+      : 'The remote signer protocol only',
+    recorded: hasFullNode ? 'Probe, node health' : 'None',
     isQuick: ['v0.38.26', quickNode].includes(version),
     build: async (options) => {
       await privvalProgram(version);
@@ -98,8 +100,8 @@ const fakeClientTest = (
   chain,
   client: options.client,
   version: options.version,
-  real: 'nothing: only a stand-in, written from its sources',
-  recorded: 'nothing',
+  real: 'Nothing. The tests use a fake, written from the sources of this version',
+  recorded: 'None',
   standIn: true,
   run: () => runAsCheck('system/chains/run.ts', '--only', chain),
 });
@@ -113,8 +115,8 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'cosmos',
     client: 'Cosmos SDK',
     version: cosmosSdkVersion,
-    real: 'a test app under `baton watch`: time to jail, jail, unjail, upgrade',
-    recorded: 'duty health, names, upgrade height',
+    real: 'Watching a test app: time to jail, jailing, unjailing, an upgrade',
+    recorded: 'Duty health, names, upgrade height',
     runsAlone: true,
     build: ({ say: log }) => buildCosmosApp(log),
     run: cosmosChecks,
@@ -123,8 +125,8 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'ethereum',
     client: 'Prysm',
     version: prysmVersion,
-    real: `Electra with ${executionClient}, signer and keymanager: ${moves}, probe`,
-    recorded: 'probe, keymanager API',
+    real: `Watching, and moves in modes signer and keymanager (${moves}), on Electra with ${executionClient}`,
+    recorded: 'Probe, keymanager API',
     build: ({ say: log }) => installEthereum(log),
     run: ({ record, slotSeconds }) =>
       runAsCheck(
@@ -137,8 +139,8 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'lightning',
     client: 'lnd',
     version: lnd.version,
-    real: `on etcd, with a channel and payments: ${moves}`,
-    recorded: 'nothing',
+    real: `Moves (${moves}), on etcd with a channel and payments`,
+    recorded: 'None',
     build: ({ say: log }) => lightningPrograms(log),
     run: ({ say: log }) => lightningChecks(log),
   },
@@ -146,8 +148,8 @@ export const clientTests: readonly ClientTest[] = [
     chain: 'solana',
     client: 'agave',
     version: agave.version,
-    real: 'its test validator, with a tower and under Alpenglow: probe, readers, and duty health of a healthy, a delinquent and an unadmitted validator; no move',
-    recorded: 'probe, readers, duty health, tower',
+    real: 'Watching a healthy, a delinquent and an unadmitted validator on its test validator, with a tower and under Alpenglow. No moves',
+    recorded: 'Probe, RPC parsers, duty health, tower',
     isBuilt: () => existsSync(join(root, '.cache', 'clients', `agave-${agave.version}`, 'bin')),
     runsAlone: true,
     build: ({ say: log }) => testValidator(log),

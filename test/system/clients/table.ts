@@ -14,7 +14,7 @@ const formatRowStart = ({ chain, client, version, real, recorded }: ClientTest):
 
 export const formatTable = (results: Results): string =>
   [
-    '| chain | client | version | met for real | met by a recording | result |\n',
+    '| Chain | Client | Version | Tested with the real client | Also tested with its recorded responses | Last result |\n',
     '|---|---|---|---|---|---|\n',
     ...[...results].map(([clientTest, result]) => `${formatRowStart(clientTest)}${result} |\n`),
   ].join('');
