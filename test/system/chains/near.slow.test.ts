@@ -87,7 +87,7 @@ describe('activation', () => {
       'KeyInvalid: public_key does not belong to secret_key',
     ],
     ['without a secret', () => key({ secret_key: undefined }), 'KeyInvalid: secret_key'],
-    ['that is none', () => Buffer.from('{}'), 'no validator_key.json'],
+    ['that is none', () => Buffer.from('{}'), 'not a validator_key.json'],
     ['that is no JSON', () => Buffer.from('x'), 'not JSON'],
   ])('a key %s is not written', async (_, bad, message) => {
     const { driver, keyDir } = await harness.side('amber');

@@ -168,7 +168,9 @@ describe('a node that voted in this term before a power cut', () => {
   test('without a witness, waits two minutes', async () => {
     const { driver, stand, units } = boot('distinct-keys', { clock: fast });
     await driver.demote(harness.never);
-    await expect(harness.activate(driver, { floor, isResumed: true })).rejects.toThrow('rests for');
+    await expect(harness.activate(driver, { floor, isResumed: true })).rejects.toThrow(
+      'stays down for',
+    );
     expect([stand.up, units.starts]).toEqual([false, 0]);
     await systemClock.sleep(durationMs(1_200));
     await harness.activate(driver, { floor, isResumed: true });
@@ -200,7 +202,7 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     await driver.demote(harness.never);
     await systemClock.sleep(durationMs(1_300));
     const activation = { key: harness.key(), floor: harness.floor(10), isResumed: false };
-    await expect(driver.activate(activation, harness.never)).rejects.toThrow('rests for');
+    await expect(driver.activate(activation, harness.never)).rejects.toThrow('stays down for');
     expect(units.starts).toBe(0);
     await systemClock.sleep(durationMs(1_200));
     await harness.until(() => harness.chain.height > activation.floor.slot);
@@ -213,10 +215,10 @@ describe('a node with distinct keys that gets a new term after a power cut', () 
     await driver.demote(harness.never);
     const activate = (): Promise<void> =>
       harness.activate(driver, { floor: { kind: 'slot', slot: 1e6 } });
-    await expect(activate()).rejects.toThrow('rests for');
+    await expect(activate()).rejects.toThrow('stays down for');
     await systemClock.sleep(durationMs(1_200));
     await expect(activate()).rejects.toThrow('the chain has not passed 1000000');
-    await expect(activate()).rejects.toThrow('rests for');
+    await expect(activate()).rejects.toThrow('stays down for');
     expect([stand.up, units.starts]).toEqual([false, 1]);
   });
   test('is stopped until the starting watermark has passed, if systemd started it at boot', async () => {

@@ -280,7 +280,7 @@ describe('the tower of this node', () => {
   test('nothing is activated without a term, and a declared term that was never activated is not lost', async () => {
     const amber = await harness.side('amber');
     await expect(harness.activate(amber.driver)).rejects.toThrow(
-      'GuardRefused: votes are recorded by term',
+      'GuardRefused: the activation names no term',
     );
     expect(amber.driver.lostWatermark()).toBe(true);
     amber.driver.prepare(low, t(4));
@@ -288,7 +288,7 @@ describe('the tower of this node', () => {
     amber.stand.deaf = true;
     const activating = harness.activate(amber.driver, { term: t(4) });
     setTimeout(() => amber.driver.closeGate(), 1_000);
-    await expect(activating).rejects.toThrow('closed while');
+    await expect(activating).rejects.toThrow('the gate closed');
     expect(amber.driver.lostWatermark()).toBe(true);
   });
 });
