@@ -41,7 +41,7 @@ test.each([
   ['"leaseMs"', '"leasMs"', 'timing has no field "leasMs"'],
   ['"leaseMs": 15000', '"leaseMs": 5000', 'unsafe timing'],
   ['"onControlPlaneLoss"', '"onControlplaneLoss"', 'the file has no field "onControlplaneLoss"'],
-  ['gaiad.service', 'NAME.service', 'it still holds NAME.service'],
+  ['gaiad.service', 'NAME.service', 'it still contains the placeholder NAME.service'],
   ['gaiad.service', 'gaiad', 'unit is "gaiad"'],
 ])('%s written as %s is refused before any machine is touched', (from, to, expected) => {
   expect(() => read(written.replace(from, to))).toThrow(

@@ -186,7 +186,7 @@ describe('the fence test', () => {
     });
     expect(await power.test(amber)).toMatchObject({
       works: true,
-      how: expect.stringContaining('Its Auto Scaling group validators terminates it') as string,
+      how: expect.stringContaining('Its Auto Scaling group validators would terminate') as string,
     });
   });
 });
