@@ -197,9 +197,12 @@ export const fullParts: readonly CiPart[] = [
   },
   {
     name: 'browser',
-    description: 'the pages in Chromium',
+    description: "the pages in Chromium, and the manual's screenshots",
     needs: ['chromium'],
-    jobs: [{ ...alone(npm('test:browser')), vitest: true }],
+    jobs: [
+      { ...alone(npm('test:browser')), vitest: true },
+      alone(npm('pictures', '--out .cache/ci/screens')),
+    ],
   },
   {
     name: 'prometheus',
