@@ -30,6 +30,7 @@ import {
   alex,
   makeConfig,
   makeApproval,
+  makeKeyFromSeed,
   makeReport,
   robin,
   yaml,
@@ -70,6 +71,11 @@ const files: Readonly<Record<string, () => string>> = {
   'validators.yaml': () => stringify(fleet()),
   'priv_validator_key.json': () => hubKey.file,
   validator_keys: () => JSON.stringify(pbkdf2Keystore),
+  'validator-keypair.json': () =>
+    JSON.stringify([
+      ...Buffer.alloc(32, 1),
+      ...Buffer.from(makeKeyFromSeed(Buffer.alloc(32, 1)).publicKey, 'base64'),
+    ]),
   'password.txt': () => vector.password,
   'slashing_protection.json': () => interchange,
   'priv_validator_state.json': () => JSON.stringify({ height: '90', round: 0, step: 3 }),
@@ -281,7 +287,10 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
     const copy = args.includes('--recovery')
       ? ['--recovery-out', join(dir, `${(sequence += 1)}.age`)]
       : [];
-    const given = args.map(substitute);
+    // Of the Solana guide's commands, only `seal` depends on the chain.
+    const given = args.map((word) =>
+      word === 'sol-1' && args[0] !== 'seal' ? 'hub-1' : substitute(word),
+    );
     if (args.includes('pool-1') && args.includes('--file'))
       file('validators.yaml', stringify(pool()));
     const code = await batonText(...given, ...copy, ...(extraOptions[args[0] ?? '']?.() ?? []));

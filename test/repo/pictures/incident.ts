@@ -53,9 +53,13 @@ export const photographIncident = async (browser: Browser): Promise<Record<strin
     await world.chain.breakProcess(world.amber);
     const approve = phone.getByRole('button', { name: 'Approve' });
     await approve.waitFor(patience);
+    await phone
+      .getByRole('heading', { name: /^Approve or deny/ })
+      .evaluate((heading: { scrollIntoView(): void }) => heading.scrollIntoView());
+    await phone.evaluate('scrollBy(0, -document.querySelector("header").offsetHeight - 40)');
     return {
       'console-fleet.png': fleet,
-      'slack-approval.png': await phone.locator('li.message', { has: approve }).last().screenshot(),
+      'slack-approval.png': await phone.screenshot(),
       'console-incident.png': await photographFleet(/What will happen/),
     };
   } finally {
