@@ -1,4 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
+import { hasSameHeartbeat } from '../failover/fence-progress.ts';
 import { findUnavailability, type DrainState } from '../failover/placement.ts';
 import { explainNotReady } from '../failover/standby.ts';
 import { formatBuild } from '../guard/builds.ts';
@@ -42,7 +43,7 @@ const evaluateReport = (
   if (!report) {
     return { guard: 'never reported', current: null, text: 'no report from its guard' };
   }
-  const { lease } = snapshot;
+  const { lease, silence } = snapshot;
   const age = estimateReportAge(report, snapshot.notes, snapshot.atMs);
   const guard = getGuardLiveness(age, report.signing && lease !== undefined);
   const last = `(last: ${formatReport(report)})`;
@@ -56,6 +57,10 @@ const evaluateReport = (
       current: null,
       text: `its report is from before its fence ${last}`,
     };
+  }
+  // Watch finds a holder's guard silent well before the age of its report shows it.
+  if (report.node === lease?.holder && silence && hasSameHeartbeat(silence, report)) {
+    return { guard: 'silent', current: null, text: `its guard does not respond ${last}` };
   }
   if (guard === 'unknown') {
     return { guard, current: null, text: `report of unknown age ${last}` };

@@ -10,6 +10,7 @@ import type { StoredHealth } from '../health/stored.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId, ExecutionName } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
+import type { Silence } from '../watch/holder-health.ts';
 import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { CompanionSnapshot } from '../guard/companions.ts';
@@ -35,6 +36,8 @@ export interface ValidatorSnapshot extends PlacementFacts {
   /** Whether Watch is running, or null if its item does not show that. */
   readonly watchAlive: boolean | null;
   readonly outage: Outage | undefined;
+  /** Watch's last note that a holder's guard did not respond. It stays after the guard returns. */
+  readonly silence?: Silence | undefined;
   /** Newest first. In a fleet view they are read only for validators with a problem. */
   readonly attempts: readonly Attempt[];
   /** The executions that are working on the validator or waiting for operators. */

@@ -139,6 +139,11 @@ export const buildSnapshot = async (
             .readOutage(validator, homeVantage, signal)
             .catch(logAndReturn(`Reading the outage of ${validator}`, undefined)),
         ]);
+  const silence = isQuiet
+    ? undefined
+    : await journal
+        .readSilence(validator, homeVantage, signal)
+        .catch(logAndReturn(`Reading whether the guard of ${validator} responds`, undefined));
   const note = facts.notes?.get(validator);
   return {
     ...reading,
@@ -149,6 +154,7 @@ export const buildSnapshot = async (
     restored: facts.table.next !== undefined,
     attempts,
     outage,
+    silence,
     rejoinObstacles: await readRejoinObstacles(sources, validator, quarantined, signal),
     running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.polls[0] ?? {},
