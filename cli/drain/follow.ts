@@ -10,7 +10,7 @@ import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { BatchId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { pluralize } from '../../core/format.ts';
-import { describePendingRequest } from '../../core/view/pending-request.ts';
+import { describePendingRequest, formatPendingRequest } from '../../core/view/pending-request.ts';
 import { readDrainFacts } from '../../functions/queries/drain.ts';
 import { maxWatchShards, readWatchers } from '../../functions/queries/snapshot.ts';
 import { findOpenQuestion } from '../failover/failover.ts';
@@ -86,8 +86,10 @@ const reportQuestion = async (
 ): Promise<void> => {
   const question = describePendingRequest({ config: undefined }, open, context.clock.epochMs());
   // The list itself has just been printed.
-  const subject = isForList ? 'Waiting for approval.' : `${open.validator}: ${question.sentence}`;
-  const line = `${subject} ${question.deadline}\n  an approver types: ${getDecisionCommands(open).yes}`;
+  const subject = isForList
+    ? `Waiting for approval. ${question.deadline}`
+    : [`${open.validator}:`, ...formatPendingRequest(question)].join('\n  ');
+  const line = `${subject}\n  an approver types: ${getDecisionCommands(open).yes}`;
   if (printOnce(`${open.execution} ${open.purpose} ${open.expiresAtMs}`, line)) {
     await offerAnswer(context, open, signal);
   }

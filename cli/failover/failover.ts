@@ -16,7 +16,7 @@ import {
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
-import { describePendingRequest } from '../../core/view/pending-request.ts';
+import { describePendingRequest, formatPendingRequest } from '../../core/view/pending-request.ts';
 import { formatEnding, findEnding } from '../../core/view/signing-status.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { requireConfig } from '../../functions/queries/validator.ts';
@@ -166,7 +166,7 @@ export const followExecution = async (
       promptedExpiryMs = open.expiresAtMs;
       const question = describePendingRequest({ config: undefined }, open, context.clock.epochMs());
       context.output.progress(
-        `${question.sentence} ${question.deadline}\n  an approver types: ${question.command}`,
+        [...formatPendingRequest(question), `  an approver types: ${question.command}`].join('\n'),
       );
       await offerAnswer(context, open, signal);
     }

@@ -14,6 +14,7 @@ import {
 import { runbookByConcern } from '../../core/view/findings.ts';
 import type { MonitoredSnapshot } from '../../core/view/monitored-status.ts';
 import type { NodeView } from '../../core/view/nodes.ts';
+import { formatPendingRequest } from '../../core/view/pending-request.ts';
 import { describeAway, returnCommand, summarizeAway } from '../../core/view/preferred.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
@@ -63,7 +64,9 @@ const formatSummary = ({
         `  last checks: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
       ]),
   ...remarks.flatMap(({ text, command, concern }, index) => [
-    `  ${text}`,
+    ...(waits && concern === 'waiting for an answer' ? formatPendingRequest(waits) : [text]).map(
+      (line) => `  ${line}`,
+    ),
     ...(command === null
       ? []
       : [`    next: ${command}${command === waits?.command ? `   (or: ${waits.deny})` : ''}`]),

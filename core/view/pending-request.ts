@@ -24,6 +24,7 @@ export interface PendingRequest {
   readonly deny: string;
 }
 
+const deadlineLabel = 'Deadline';
 const agreed = { approval: 'Approved', attestation: 'Attested' } as const;
 
 export const describePendingRequest = (
@@ -39,7 +40,7 @@ export const describePendingRequest = (
     text: endWithPeriod(purpose === 'approval' ? replaceIdsWithNames(named, text) : text),
   }));
   const deadline = {
-    label: 'Deadline',
+    label: deadlineLabel,
     text: `${formatUtc(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`,
   };
   const details = [
@@ -59,3 +60,9 @@ export const describePendingRequest = (
     deny: no,
   };
 };
+
+/** The request for a terminal. The deadline comes last, above the command that decides it. */
+export const formatPendingRequest = ({ lines, deadline }: PendingRequest): string[] => [
+  ...lines.filter(({ label }) => label !== deadlineLabel).map(formatRequestLine),
+  deadline,
+];
