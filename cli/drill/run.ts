@@ -185,7 +185,11 @@ class Drill {
       );
 
       for (const { state, sentence, failed } of steps.slice(reportedSteps)) {
-        this.report(`${state}: ${failed ? 'FAILED: ' : ''}${sentence}`);
+        // A node that the scenario has broken is expected to stay in quarantine.
+        const isExpected = state === 'Rejoin' && this.#scenario.fault !== 'none';
+        const line = `${state}: ${failed && !isExpected ? 'FAILED: ' : ''}${sentence}`;
+        for (const part of state === 'Assess' ? line.split(/ (?=Reason: )/) : [line])
+          this.report(part);
         lastMessage = sentence;
       }
       reportedSteps = Math.max(reportedSteps, steps.length);
