@@ -2540,7 +2540,7 @@ Resources:
         Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-reinstate
-      Description: Gives a new term to the recorded active itself.
+      Description: Gives the current holder a new term.
       Handler: reinstate.handler
       Role: !GetAtt ReinstateRole.Arn
       VpcConfig: !If

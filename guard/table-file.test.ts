@@ -161,7 +161,7 @@ describe('a table that is restored while a guard runs', () => {
         expect(harness.rollbackExits).toBe(1);
         expect(harness.rivalMarks).toEqual([]);
         expect(harness.logLines.join(' ')).toContain(
-          'TableReplaced: the table was put back to an earlier state',
+          'TableReplaced: the table was rolled back to an earlier state',
         );
         expect(harness.logLines.join(' ')).not.toContain('NodeCloned');
       });

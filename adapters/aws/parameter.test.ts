@@ -7,7 +7,7 @@ import { Refusal, someSignal, createWire, type FakeResponse } from '../../test/s
 import { SecretParameter } from './parameter.ts';
 
 const name = '/baton/relay';
-const fix = 'Put the parameter again as docs/guides/alerts.md says.';
+const fix = 'Store the SSM parameter again as described in docs/guides/alerts.md.';
 const schema = z.strictObject({ all: z.array(z.strictObject({ key: z.string().length(8) })) });
 const good = { all: [{ key: 'SECRET00' }] };
 const holding = (value: unknown): FakeResponse => ({

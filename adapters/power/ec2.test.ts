@@ -136,7 +136,9 @@ describe('the state stopped', () => {
     await ec2Switch(power, clock).off(request, signal);
     for (nowMs = 0; nowMs < 3_000; nowMs += 250) {
       expect(await pollProof(power)).toEqual(
-        noProof('EC2 shows the instance as stopped, but answered the order with stopping'),
+        noProof(
+          'EC2 shows the instance as stopped, but its response to the stop request was stopping',
+        ),
       );
     }
     // One per second, plus the first confirmation.
@@ -155,7 +157,7 @@ describe('the state stopped', () => {
     await ec2Switch(power, clock).off(request, signal);
     nowMs = 2_000;
     expect(await pollProof(power)).toEqual(
-      noProof('EC2 shows the instance as stopped, but refused the order to stop it'),
+      noProof('EC2 shows the instance as stopped, but refused the request to stop it'),
     );
   });
   test('stays proof for its term, even if the instance was started since', async () => {

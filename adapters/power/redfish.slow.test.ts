@@ -164,7 +164,7 @@ describe('a fence', () => {
       for (const status of [204, 409]) {
         bmc.resetStatus = status;
         expect(await pass(client())).toEqual(
-          noProof('Redfish said Off before the power was cut, and its chassis is On'),
+          noProof('Redfish reported Off before the power was cut, and its chassis is On'),
         );
       }
     });
@@ -191,7 +191,7 @@ describe('a fence', () => {
       change();
       expect(await pass(client())).toEqual(
         noProof(
-          'Redfish said Off before the power was cut, and its chassis is not known to be off',
+          'Redfish reported Off before the power was cut, and its chassis is not known to be off',
         ),
       );
     });

@@ -76,7 +76,7 @@ describe('a fence', () => {
         term: 2,
         by: `webhook ${new URL(hook.power().url).host}`,
         atMs: 5,
-        how: `The signed answer of ${new URL(hook.power().url).host} says that the power is off.`,
+        how: `The signed response of ${new URL(hook.power().url).host} reports that the power is off.`,
       },
     });
     expect(hook.received.map(({ type }) => type)).toEqual([
@@ -116,7 +116,7 @@ describe('a fence', () => {
     hook.state = 'off';
     expect(await pass()).toEqual(
       noProof(
-        'the webhook said off before the power was cut, and its guard has reported since this term was taken',
+        'the webhook reported off before the power was cut, and its guard has reported since this term was taken',
       ),
     );
     expect((await pass(client(), makeReport({ node: cedar, floor: 1 }))).outcome).toBe('proof');

@@ -153,7 +153,7 @@ const findMachine = (
   if (!first) {
     throw new BatonError('HolderUnknown', `${name} is not a node in the file`, {
       field: '--without',
-      fix: 'Give its name or its id as the file has it.',
+      fix: 'Give its name or its id as it appears in the file.',
     });
   }
   if (matches.some(({ id }) => id !== first.id)) {
@@ -200,18 +200,22 @@ const confirmExclusion = async (
       'expected what was done with the machine, in at least 20 characters',
       {
         field: '--statement',
-        fix: 'Say where the machine is now, and why it can never start again.',
+        fix: 'State where the machine is now, and why it can never start again.',
       },
     );
   }
   const machine = findMachine(input.entries, without, input.table);
   const warning = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
   if (!(await context.confirm(warning, machine.node))) {
-    throw new BatonError('InputInvalid', `${machine.node} was not typed: nothing was written`, {
-      reason: 'NotConfirmed',
-      field: '--without',
-      fix: 'Run it again at a terminal.',
-    });
+    throw new BatonError(
+      'InputInvalid',
+      `the confirmation did not match ${machine.node}: nothing was written`,
+      {
+        reason: 'NotConfirmed',
+        field: '--without',
+        fix: 'Run it again at a terminal.',
+      },
+    );
   }
   return machine.entries.map((entry) => ({
     ...entry,

@@ -31,10 +31,14 @@ const raiseLane = async (
     if (result.outcome === 'done') return;
     if (result.outcome === 'unknown') cause = result.cause;
   }
-  throw new BatonError('LeaseUnreachable', `the arbiter of ${id} could not be raised`, {
-    cause,
-    fix: 'Run the same command again.',
-  });
+  throw new BatonError(
+    'LeaseUnreachable',
+    `the watermark of the arbiter of ${id} could not be raised`,
+    {
+      cause,
+      fix: 'Run the same command again.',
+    },
+  );
 };
 
 /**

@@ -144,7 +144,7 @@ export const bundle = async (
     lines: [
       `Wrote ${records.length} records of ${execution} to ${file}.`,
       ...(sources.end.status === 'RUNNING'
-        ? ['It is still running: make another one when it has ended.']
+        ? ['The execution is still running: write another bundle when it has ended.']
         : []),
       `Last hash: ${last}`,
       'Store this hash separately from the file. With it you can prove that no record was changed.',

@@ -127,12 +127,12 @@ describe('checkBundle rejects', () => {
     [
       'the last record gone',
       joinLines(lines.slice(0, 3)),
-      [1, 'the head counts 3 records, the file holds 2'],
+      [1, 'the header counts 3 records, the file holds 2'],
     ],
     [
       'the records gone',
       joinLines(lines.slice(0, 1)),
-      [1, 'the head counts 3 records, the file holds 0'],
+      [1, 'the header counts 3 records, the file holds 0'],
     ],
     [
       'a record gone',
@@ -157,17 +157,17 @@ describe('checkBundle rejects', () => {
     [
       'another count',
       text.replace('"records":3', '"records":4'),
-      [1, 'the head counts 4 records, the file holds 3'],
+      [1, 'the header counts 4 records, the file holds 3'],
     ],
     [
       'another last hash',
       text.replace(`"last":"${last}"`, `"last":"${'0'.repeat(64)}"`),
-      [1, 'the last hash in the head does not match the last record'],
+      [1, 'the last hash in the header does not match the last record'],
     ],
     [
       'other counts of kinds',
       text.replace('"event":2', '"event":3'),
-      [1, 'the record kinds in the head do not match the file'],
+      [1, 'the record kinds in the header do not match the file'],
     ],
   ])('%s', (_, changed, reason) => {
     expect(findProblem(changed)).toEqual(reason);

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { canonicalJson, hashJson } from '../../core/canonical.ts';
+import { pluralize } from '../../core/format.ts';
 
 /**
  * The file format for the record of one incident: JSON Lines. Each line is canonical JSON, so a
@@ -128,15 +129,18 @@ export const checkBundle = (text: string): BundleCheck => {
     last = recordedHash;
   }
   if (head.records !== records.length) {
-    return invalid(1, `the head counts ${head.records} records, the file holds ${records.length}`);
+    return invalid(
+      1,
+      `the header counts ${pluralize(head.records, 'record')}, the file holds ${records.length}`,
+    );
   }
   if (head.last !== last) {
-    return invalid(1, 'the last hash in the head does not match the last record');
+    return invalid(1, 'the last hash in the header does not match the last record');
   }
   if (
     canonicalJson(head.kinds) !== canonicalJson(countKinds(records.map((record) => record.kind)))
   ) {
-    return invalid(1, 'the record kinds in the head do not match the file');
+    return invalid(1, 'the record kinds in the header do not match the file');
   }
   return { ok: true, head, records };
 };

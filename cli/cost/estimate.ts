@@ -14,6 +14,7 @@ import {
 import { readPrices, type Line } from './prices.ts';
 import { describeRotation, resolveDefaultStack } from './table.ts';
 import { parseDraftText } from '../shared/validators-text.ts';
+import { pluralize } from '../../core/format.ts';
 
 /** Estimates the monthly cost of some validators and of the stack that watches them. */
 
@@ -28,7 +29,9 @@ const toJsonCost = (lines: readonly Line[]) => ({
 });
 
 const describeCustody = (config: MonitoredConfig): string =>
-  hasNodes(config) ? `custody ${config.custody}, ${config.nodes.length} nodes` : 'no nodes';
+  hasNodes(config)
+    ? `custody ${config.custody}, ${pluralize(config.nodes.length, 'node')}`
+    : 'no nodes';
 
 /**
  * @param blockMs the block or slot time of active-active validators, which query the arbiter for
@@ -47,7 +50,7 @@ export const estimateCost = async (
     Number(resolved.parameters['ValidatorsMeasured']),
   );
   const metricsLine = {
-    what: `metrics of their own, of the first ${measured} validators`,
+    what: `per-validator metrics for ${pluralize(measured, 'validator')}`,
     usd: measured * priceValidatorMetrics(minute, prices),
   };
   const perValidator = configs.flatMap((config) => {
@@ -63,7 +66,7 @@ export const estimateCost = async (
   const quorum = priceQuorum(prices);
   return {
     lines: [
-      `A month in which nothing happens, at the prices of ${prices.date} in ${prices.region}, without free tiers; the calls of one minute were counted.`,
+      `Estimated cost of a month without failovers, at the prices of ${prices.date} in ${prices.region}, without free tiers. API calls are extrapolated from one simulated minute.`,
       `  the stack: ${formatUsd(sumUsd([...stack, metricsLine]))}`,
       ...[...stack, metricsLine].map(formatLine),
       ...perValidator.flatMap(({ config, lines }) => [
@@ -71,8 +74,8 @@ export const estimateCost = async (
         ...lines.map(formatLine),
       ]),
       describeRotation(resolved, prices),
-      `Together ${formatUsd(sum)}: ${formatUsd(sum / Math.max(1, configs.length))} for each of ${configs.length} validators.`,
-      `A quorum of three t4g.small, the least of a tool that runs a quorum of its own, costs ${formatUsd(quorum)}, whatever it watches.`,
+      `Together ${formatUsd(sum)}: ${formatUsd(sum / Math.max(1, configs.length))} per validator, for ${pluralize(configs.length, 'validator')}.`,
+      `For comparison, a tool that runs its own quorum needs at least three t4g.small instances, which cost ${formatUsd(quorum)} for any number of validators.`,
     ],
     json: {
       prices: { date: prices.date, region: prices.region },

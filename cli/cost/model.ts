@@ -11,6 +11,7 @@ import {
 } from './overhead.ts';
 import type { Prices, Line } from './prices.ts';
 import { priceWarmUp } from './warm.ts';
+import { pluralize } from '../../core/format.ts';
 
 /**
  * The monthly cost of an idle Baton, from the calls of one minute, the resources of template.yaml,
@@ -98,7 +99,7 @@ const priceArbiter = (
       usd: millions * prices.dynamodbWriteMillion.usd,
     },
     {
-      what: `the arbiter: a look of each of the other ${readers}`,
+      what: `the arbiter: a read by ${pluralize(readers, 'other member')} for each signature`,
       usd: millions * readers * prices.dynamodbReadMillion.usd,
     },
     // Only the member that wins the claim has KMS sign the vote, but each member has its own

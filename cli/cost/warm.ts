@@ -36,7 +36,7 @@ export const priceWarmUp = ({ resources, attribute }: Resolved, { prices }: Pric
       dynamodbReadMillion.usd) /
     1e6;
   return {
-    what: `${targets.length} functions of a failover, kept warm each five minutes`,
+    what: `${targets.length} functions of a failover, warmed every five minutes`,
     usd:
       callsPerMonth *
       (targets.length * callUsd + (memoryMb / 1_024) * callSeconds * lambdaGbSecond.usd),

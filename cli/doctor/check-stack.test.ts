@@ -49,7 +49,7 @@ describe('the stack', () => {
       'secrets: No Slack, relay or power secret is exposed.',
       'alarms: 2 alarms are enabled; 1 of them send notifications.',
       'subscriptions: The alert topic has 2 confirmed subscriptions.',
-      'schedules: 1 schedules are enabled.',
+      'schedules: 1 schedule is enabled.',
       'clock: This machine’s clock agrees with AWS’s.',
       'concurrency: Lambda’s concurrency limit in this Region is 1000.',
     ]);

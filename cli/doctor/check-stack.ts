@@ -203,7 +203,7 @@ const checkSchedules = ({ schedules }: StackFacts): Diagnosis =>
           'An upgrade is half done: only its canaries run the newest functions and parameters.',
           'baton upgrade',
         )
-      : ok(`${found.length} schedules are enabled.`);
+      : ok(`${pluralize(found.length, 'schedule is', 'schedules are')} enabled.`);
   });
 
 const checkClock = ({ clockAheadMs }: StackFacts): Diagnosis =>

@@ -180,10 +180,10 @@ const formatRisk = ({
 }: ReturnType<typeof describeRisk>): string[] => [
   `  at stake on ${chain}, when it does not sign: ${downtime}`,
   `    when it signs twice: ${equivocation}`,
-  ...(sources.length === 0 ? [] : [`    written in ${sources.join(' and ')}`]),
+  ...(sources.length === 0 ? [] : [`    sources: ${sources.join(' and ')}`]),
   guardSigns
-    ? '  the guard is the signer: lapsed could be a proof'
-    : '  the client signs, and the guard stops it: lapsed is never a proof',
+    ? '  the guard is the signer: an expired lease (lapsed) can be accepted as proof that it has stopped'
+    : '  the client signs, and the guard stops it: an expired lease (lapsed) never proves that it has stopped',
 ];
 
 const describeNodes = (state: AssessState) => {
@@ -225,14 +225,14 @@ export const explainPolicy = async (
       `${config.id}`,
       ...formatRisk(risk),
       ...formatPolicy(config),
-      `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the recorded active` : 'none'}`,
+      `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the holder` : 'none'}`,
       `  pause: ${paused ? `by ${paused.by}: ${paused.reason}` : 'none'}; verdict of the watch: ${verdict}; failovers within a day: ${recent}`,
       ...nodes.map(
         (node) =>
-          `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
+          `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the holder)' : ''}`,
       ),
       ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
-        const continuation = asksPeople ? 'people are asked' : 'it proceeds automatically';
+        const continuation = asksPeople ? 'it needs approval' : 'it proceeds automatically';
         return [
           `If ${when}: ${code ?? continuation}. ${sentence}`,
           ...(next === null ? [] : [`  next: ${next}`]),
@@ -297,7 +297,7 @@ const explainPreconditions = async (
         );
         return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, nodeName(node))}`;
       }),
-      `The verdict is assumed; the watch says ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
+      `The verdict is assumed; Watch reports ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
     ],
     json: {
       validator: state.config.id,

@@ -1,5 +1,6 @@
 import { describeOrigin, splitObstacles, type DrainView } from '../../core/view/drains.ts';
 import type { JsonOutput } from '../json/index.ts';
+import { pluralize } from '../../core/format.ts';
 
 type DrainJson = NonNullable<
   Extract<JsonOutput<'status'>, { validators: unknown }>['drains']
@@ -17,7 +18,7 @@ const formatDrain = (drain: DrainView): string[] => {
       .slice(0, maxObstacles)
       .flatMap(({ message, next }) => [`  ${message}`, `    next: ${next}`]),
     ...(obstacles.length > maxObstacles
-      ? [`  and ${obstacles.length - maxObstacles} more in the way`]
+      ? [`  and ${pluralize(obstacles.length - maxObstacles, 'more obstacle')}`]
       : []),
     ...drain.commands.map(({ what, command }) => `  to ${what}: ${command}`),
   ];

@@ -93,7 +93,7 @@ const formatDuties = ({ duty }: ValidatorStatus, nowMs: number): string[] => {
 };
 
 const formatFences = ({ view, fences }: AnyEntry): string =>
-  `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`;
+  `  ${fences?.sentence ?? 'The result of its last fence test cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`;
 
 const formatPreparedNodes = ({ snapshot: { prepared } }: MonitoredEntry): string[] =>
   (prepared?.nodes ?? []).map(
@@ -182,6 +182,6 @@ export const formatStatus = (entries: readonly AnyEntry[], all: boolean): string
         ? []
         : [`${title}: ${formatList(group.map(({ validator }) => validator))}.`],
     ),
-    'One of them: baton status VALIDATOR. All of them: baton status --all',
+    'For one validator: baton status VALIDATOR. For all: baton status --all',
   ];
 };

@@ -163,7 +163,7 @@ const checkEvidence = (
     ...findContents(records, 'evidence').map(({ kind }) => kind),
   ];
   if (kinds.length === 0) return holds(claim, 'No fence was proven in it.');
-  if (!recorded) return broken(claim, 'It holds evidence and no plan that accepts it.');
+  if (!recorded) return broken(claim, 'It holds evidence of a fence, but no plan that accepts it.');
   const unaccepted = kinds.find(
     (kind) => !recorded.plan.accepts.some((accepted) => accepted === kind),
   );
@@ -229,7 +229,7 @@ const checkApproval = (
       `It finished the move of ${resumes.claim}; any approval is recorded there.`,
     );
   }
-  if (!approval.required) return holds(claim, 'The policy asked for no approval.');
+  if (!approval.required) return holds(claim, 'The policy required no approval.');
   const approvals = findContents(records, 'people').flatMap(
     (content) => approvalContent.safeParse(content).data ?? [],
   );
@@ -260,7 +260,7 @@ const checkApproval = (
     independent.length === approvers.size
     ? holds(
         claim,
-        `The plan was approved by ${independent.join(', ')}, none of whom had asked for it.`,
+        `The plan was approved by ${independent.join(', ')}, none of whom had requested it.`,
       )
     : broken(claim, 'The key was released and the plan lacks the required approvals.');
 };

@@ -101,7 +101,7 @@ export const verifyBundle = (
   const execution = typeof name === 'string' ? name : null;
   return {
     lines: [
-      `${ok ? 'Sound' : 'BROKEN'}: ${check.records.length} records of ${execution ?? 'no execution'}, chained to the last.`,
+      `${ok ? 'Sound' : 'BROKEN'}: ${check.records.length} records of ${execution ?? 'no execution'}, linked by their hashes.`,
       ...(asExpected === false
         ? [
             `  ${stateLabels.broken.padEnd(8)} ${'last hash'.padEnd(14)} It is ${last}, not the one that was expected.`,

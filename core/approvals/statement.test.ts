@@ -58,10 +58,10 @@ describe('a statement about a node', () => {
   });
   test.each([
     ['amber off', 'the statement has 8 letters, at least 10 are needed: describe what you did'],
-    ['x', 'the statement has 1 letters, at least 10 are needed: describe what you did'],
+    ['x', 'the statement has 1 letter, at least 10 are needed: describe what you did'],
     [
       'a......................',
-      'the statement has 1 letters, at least 10 are needed: describe what you did',
+      'the statement has 1 letter, at least 10 are needed: describe what you did',
     ],
     ['amber amber ok', 'the statement names the node, but does not describe what you did to it'],
     ['I pulled both power cords.', unnamed],

@@ -1,3 +1,5 @@
+import { pluralize } from '../format.ts';
+
 /**
  * Validates an operator's statement: it must describe what they did, not just repeat an example
  * that Baton printed.
@@ -90,7 +92,7 @@ export const checkStatement = (statement: string, nodeNames: readonly string[]):
     removeWords(statement, [...nodeNames, chainNotSeenPhrase]),
   ].map((text) => [...normalizeLetters(text)].length) as [number, number];
   if (count < minStatementLength) {
-    return `the statement has ${count} letters, at least ${minStatementLength} are needed: describe what you did`;
+    return `the statement has ${pluralize(count, 'letter')}, at least ${minStatementLength} are needed: describe what you did`;
   }
   if (actionLength < minActionLength) {
     return 'the statement names the node, but does not describe what you did to it';

@@ -150,7 +150,7 @@ describe('is refused', () => {
       { policy: { approvers: ['role/approver'], quorum: 2 } },
       refusal(
         'policy.approvers',
-        '1 approvers for a quorum of 2',
+        '1 approver for a quorum of 2',
         'Add approvers (for example role/validator-approver), or set mode to watch.',
       ),
     ],

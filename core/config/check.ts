@@ -7,6 +7,7 @@ import { listMachineIds } from './power.ts';
 import { parseSlackUser } from './slack-names.ts';
 import { suggest } from './suggest.ts';
 import { findSameEndpoint, redactUrl } from './vantage.ts';
+import { pluralize } from '../format.ts';
 
 /** Cross-field checks of one validator, which its schema cannot express. */
 
@@ -106,7 +107,7 @@ const checkVantages = (config: MonitoredConfig): void => {
     refuse(
       config,
       'vantages',
-      `${config.vantages.length} vantages, but ${policy.verdict.vantages} must agree`,
+      `${pluralize(config.vantages.length, 'vantage')}, but ${policy.verdict.vantages} must agree`,
       'Add a vantage, or lower policy.verdict.vantages.',
     );
   }
@@ -204,7 +205,7 @@ const checkAttesters = (config: ValidatorConfig): void => {
     refuse(
       config,
       'policy.assumptions.slack',
-      `attested is accepted, and ${slackApproverCount} approvers in Slack make up a quorum of ${quorum}: a workspace administrator could attest alone`,
+      `attested is accepted, and ${pluralize(slackApproverCount, 'approver in Slack makes', 'approvers in Slack make')} up a quorum of ${quorum}: a workspace administrator could attest alone`,
       'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
     );
   }
@@ -247,7 +248,7 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
     refuse(
       config,
       'policy.approvers',
-      `${policy.approvers.length} approvers for a quorum of ${policy.quorum}`,
+      `${pluralize(policy.approvers.length, 'approver')} for a quorum of ${policy.quorum}`,
       'Add approvers (for example role/validator-approver), or set mode to watch.',
     );
   }

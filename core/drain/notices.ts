@@ -71,7 +71,7 @@ const describeWave = (drain: Drain, { moves }: Batch): Content => {
   return {
     subject: `wave ${wave} of ${waves.at(-1)} of ${describeList(drain)}`,
     lines: [
-      `Finished: ${waves.indexOf(wave ?? 1)} of ${moves.length} moves.`,
+      `Finished: ${waves.indexOf(wave ?? 1)} of ${pluralize(moves.length, 'move')}.`,
       `Moving now: ${formatList(validators.map(({ validator }) => validator))}.`,
     ],
   };

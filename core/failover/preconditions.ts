@@ -14,6 +14,7 @@ import {
   type Refusal,
 } from './precondition.ts';
 import { isOnwardMoveDue, listUnsettledMoves, maxEpochWaitMs, needsSettling } from './unsettled.ts';
+import { pluralize } from '../format.ts';
 
 /** The preconditions that Assess checks for a request. */
 
@@ -158,7 +159,7 @@ const checkAutomaticTrigger = (input: AssessInput, lease: Lease): PreconditionRe
   const seen = `${recent.length} within a day${inARow === 0 ? '' : `; ${unsigned}`}`;
   const breakerReason = isFutile
     ? `${inARow} failovers in a row did not restore signing`
-    : `${recent.length} failovers within a day`;
+    : `${pluralize(recent.length, 'failover')} within a day`;
   const tooOften = refuse(
     'CircuitBreaker',
     `${breakerReason}, so Baton starts no more by itself. An operator must find the cause first.`,

@@ -142,7 +142,7 @@ test.each<[string, FenceTestRecord | undefined, number, boolean]>([
   ['All 4 fences worked when they were tested, the oldest 3 h ago.', recordAt(0), 3, true],
   ['All 4 fences worked when they were tested, the oldest 26 h ago.', recordAt(0), 26, false],
   [
-    '1 of 4 fences failed their last test: birch powered-off (PowerUnreachable).',
+    '1 of 4 fences failed the last test: birch powered-off (PowerUnreachable).',
     recordAt(0, bad),
     3,
     false,

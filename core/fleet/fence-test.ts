@@ -5,6 +5,7 @@ import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { acceptsEvidence } from '../safety/proofs.ts';
 import { toOneLine } from '../safety/text.ts';
+import { pluralize } from '../format.ts';
 
 /**
  * Evaluates whether each fence that acts on a machine could still produce its proof. Nothing is
@@ -265,7 +266,7 @@ export const describeFences = (
   if (failed.length > 0) {
     return {
       ok: false,
-      sentence: `${failed.length} of ${required.length} fences failed their last test: ${failures}.`,
+      sentence: `${failed.length} of ${pluralize(required.length, 'fence')} failed the last test: ${failures}.`,
     };
   }
   if (hours >= neverHours) {

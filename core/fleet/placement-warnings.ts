@@ -5,7 +5,7 @@ import { getFleetOccupancy } from '../failover/capacity.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { Machine, MachineNode } from '../failover/machines.ts';
-import { formatList } from '../format.ts';
+import { formatList, pluralize } from '../format.ts';
 
 /** What `baton plan` and `baton doctor` warn about in the labels and capacities of a fleet. */
 
@@ -92,7 +92,7 @@ const checkSpares = (
     {
       code: 'SpareTooSmall',
       machine: name,
-      message: `If ${name} is lost, ${stranded.length} of its ${choices.length} validators cannot fail over, because there is too little room on ${spares}.`,
+      message: `If ${name} is lost, ${stranded.length} of its ${pluralize(choices.length, 'validator')} cannot fail over, because there is too little room on ${spares}.`,
       next: `Raise that capacity or add a node, then: ${applyCommand}`,
     },
   ];

@@ -352,21 +352,21 @@ describe('checkApproval', () => {
       decision,
       { ...plan, approval: other },
       planHash,
-      no('0 of 1 people approved'),
+      no('it has 0 of 1 required approvals'),
     ],
     [
       'a requester who approves',
       { ...decision, decisions: [approvalBy(robin)] },
       { ...plan, approval: { quorum: 1, approvers: ['role/requester'] } },
       planHash,
-      no('0 of 1 people approved'),
+      no('it has 0 of 1 required approvals'),
     ],
     [
       'a denial',
       { ...decision, decisions: [approvalBy(alex, { answer: 'deny' })] },
       plan,
       planHash,
-      no('0 of 1 people approved'),
+      no('it has 0 of 1 required approvals'),
     ],
     [
       'one operator twice, by two roles',
@@ -376,7 +376,7 @@ describe('checkApproval', () => {
       },
       { ...plan, approval: { quorum: 2, approvers: ['role/approver', 'role/other'] } },
       planHash,
-      no('1 of 2 people approved'),
+      no('it has 1 of 2 required approvals'),
     ],
   ])('rejects %s', (_, record, options, hash, expected) => {
     expect(checkApproval({ record, plan: options, planHash: hash })).toStrictEqual(expected);

@@ -186,6 +186,7 @@ export const checkApproval = (options: {
   }
   const { approval, cause } = plan;
   const count = countApprovals(record.decisions, approval, cause.by, options.singleOperator);
-  if (count < approval.quorum) return reject(`${count} of ${approval.quorum} people approved`);
+  if (count < approval.quorum)
+    return reject(`it has ${count} of ${approval.quorum} required approvals`);
   return { ok: true };
 };

@@ -91,7 +91,7 @@ describe('checkBatchApproval', () => {
     [
       'the requester in another role, whoever the record calls the requester',
       () => ({ decisions: approvalsBy(robinAsApprover), requester: sam }),
-      '0 of 1 people approved',
+      'it has 0 of 1 required approvals',
     ],
   ])('rejects %s', (_, change, reason) => {
     expect(check(change())).toEqual({ ok: false, reason });
@@ -102,7 +102,7 @@ describe('checkBatchApproval', () => {
     expect(check(alone, { policy, singleOperator: true }).ok).toBe(true);
     expect(check(change, { policy: { ...policy, quorum: 2 }, singleOperator: true })).toEqual({
       ok: false,
-      reason: '1 of 2 people approved',
+      reason: 'it has 1 of 2 required approvals',
     });
   });
   test("requires the validator's own policy, and every policy of the list", () => {

@@ -90,7 +90,8 @@ export const checkBatchApproval = (
   if (record.state !== 'approved') return reject(`the list's approval is ${record.state}`);
   for (const policy of policies) {
     const count = countApprovals(record.decisions, policy, batch.requester, options.singleOperator);
-    if (count < policy.quorum) return reject(`${count} of ${policy.quorum} people approved`);
+    if (count < policy.quorum)
+      return reject(`it has ${count} of ${policy.quorum} required approvals`);
   }
   return { ok: true };
 };

@@ -134,7 +134,7 @@ describe('stopped', () => {
     for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }]) {
       expect(
         proveStopped(lease, { ...input, output: { ...output, ...wrong } }, deriveFenceNonce),
-      ).toStrictEqual(noProof('the output is of another validator, term or nonce'));
+      ).toStrictEqual(noProof('the output is about another validator, term or nonce'));
     }
   });
 });
@@ -219,7 +219,7 @@ describe('attested', () => {
       },
     });
     expect(proveAttested(lease, { ...input, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(
-      noProof('2 of 3 people attested'),
+      noProof('it has 2 of 3 required attestations'),
     );
   });
   test("long names and statements are truncated to the lease's limits", () => {

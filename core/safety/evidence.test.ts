@@ -117,12 +117,12 @@ describe('stopped', () => {
     expect(ranOn(mine).outcome).toBe('proof');
     expect(ranOn(theirs)).toEqual(
       noProof(
-        `it stopped a machine whose disk knows guard ${theirs}; guard ${mine} reports as ${amber}: a copy of it?`,
+        `the stopped machine's disk records guard ${theirs}, but guard ${mine} reports as ${amber}, so one machine may be a copy of the other`,
       ),
     );
     expect(ranOn(null)).toEqual(
       noProof(
-        `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
+        `the stopped machine's disk records guard none, but guard ${mine} reports as ${amber}, so one machine may be a copy of the other`,
       ),
     );
     expect(ranOn(theirs, makeReport()).outcome).toBe('proof');

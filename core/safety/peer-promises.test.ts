@@ -392,7 +392,7 @@ describe('a lapse under policy ask', () => {
         atMs: 0,
         how:
           '100000 ms have passed since the term was taken; an armed guard stops within 18579 ms. ' +
-          `It asks the others before it goes on, and the guard of ${birch} has promised nothing.`,
+          `Without AWS it signs only while its peers promise not to take over, and the guard of ${birch} has promised nothing.`,
       },
     });
   });

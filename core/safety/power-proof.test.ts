@@ -103,7 +103,7 @@ describe('a reading that the power is off', () => {
       evidence: {
         ...evidence,
         by: 'webhook hooks.example',
-        how: 'The signed answer of hooks.example says that the power is off.',
+        how: 'The signed response of hooks.example reports that the power is off.',
       },
     });
     expect(
@@ -116,32 +116,35 @@ describe('a reading that the power is off', () => {
       evidence: {
         ...evidence,
         by: 'EC2',
-        how: 'EC2 shows the instance as stopped, and answered the order to stop it with the same word.',
+        how: 'EC2 shows the instance as stopped, and its response to the stop request confirmed that.',
       },
     });
   });
   test("is not proof before this term's power-off request was accepted", () => {
     for (const reading of [redfishReading, webhookReading]) {
       expect(prove(reading, { ordered: false })).toEqual(
-        noProof('no order of this term to cut its power was taken yet'),
+        noProof('no request to cut its power has been accepted in this term yet'),
       );
     }
   });
   test('is not proof for another machine, node, validator, term or request', () => {
-    const another = 'the answer is of another validator, node or term';
+    const another = 'the response is about another validator, node or term';
     const others: [PowerReading, string][] = [
       [
         { ...redfishReading, uuid: '00000000-7742-3448-3784-823347823834' },
-        `the system behind 10.0.0.9 has another UUID than ${uuid}`,
+        `the system behind 10.0.0.9 does not have the UUID ${uuid}`,
       ],
-      [{ ...redfishReading, system: '2' }, 'the answer is of system 2, not of 1'],
-      [{ ...redfishReading, node: amber }, `the state is of ${amber}, not of the holder ${cedar}`],
+      [{ ...redfishReading, system: '2' }, 'the response is about system 2, not about 1'],
+      [
+        { ...redfishReading, node: amber },
+        `the power state is that of ${amber}, not of the holder ${cedar}`,
+      ],
       [{ ...webhookReading, received: { ...response, node: amber } }, another],
       [{ ...webhookReading, received: { ...response, validator: 'hub-2' } }, another],
       [{ ...webhookReading, received: { ...response, term: 1 } }, another],
       [
         { ...webhookReading, received: { ...response, nonce: 'm' } },
-        'the answer is to another question',
+        'the response belongs to another request',
       ],
       [{ ...redfishReading, state: 'On' }, 'Redfish says On; only Off counts'],
       [
@@ -155,20 +158,22 @@ describe('a reading that the power is off', () => {
   test("is not proof if the request was not about this term's holder", () => {
     for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
       expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual(
-        noProof(`${change.node ?? cedar} was asked about, not the holder ${cedar} in this term`),
+        noProof(
+          `the request was about ${change.node ?? cedar}, not about the holder ${cedar} in this term`,
+        ),
       );
     }
   });
   test('is not proof from a source other than the configured one', () => {
     expect(prove(redfishReading, { power: webhook })).toEqual(
-      noProof('Redfish answered, not the webhook'),
+      noProof('Redfish responded, not the webhook'),
     );
     expect(
       prove(
         { ...ec2, node: cedar, instance: stoppedInstance, stopResponse: 'stopped' },
         { power: redfish },
       ),
-    ).toEqual(noProof('EC2 answered, not Redfish'));
+    ).toEqual(noProof('EC2 responded, not Redfish'));
   });
   test('is not proof in any phase but FENCING', () => {
     for (const phase of ['HELD', 'FENCED', 'RELEASED'] as const) {
@@ -201,7 +206,7 @@ describe('EC2', () => {
     '%o is not proof',
     (state) => {
       expect(proveByEc2({ state })).toEqual(
-        noProof(`EC2 says ${state}; only stopped and terminated count`),
+        noProof(`EC2 reports ${state}; only stopped and terminated count`),
       );
     },
   );
@@ -209,13 +214,15 @@ describe('EC2', () => {
     'a reading is not proof if the response to the stop request was %o',
     (stopResponse) => {
       expect(proveByEc2({}, stopResponse)).toEqual(
-        noProof(`EC2 shows the instance as stopped, but answered the order with ${stopResponse}`),
+        noProof(
+          `EC2 shows the instance as stopped, but its response to the stop request was ${stopResponse}`,
+        ),
       );
     },
   );
   test('a reading after a refused stop request is not proof', () => {
     expect(proveByEc2({}, null)).toEqual(
-      noProof('EC2 shows the instance as stopped, but refused the order to stop it'),
+      noProof('EC2 shows the instance as stopped, but refused the request to stop it'),
     );
   });
   test.each<[string, Partial<Ec2InstanceState>, string]>([
@@ -255,7 +262,7 @@ describe('EC2', () => {
   });
   test('the state of another instance is not proof', () => {
     expect(proveByEc2({}, 'stopped', amber)).toEqual(
-      noProof(`the state is of ${amber}, not of the holder ${cedar}`),
+      noProof(`the power state is that of ${amber}, not of the holder ${cedar}`),
     );
   });
 });
@@ -275,7 +282,7 @@ describe('a machine that was reported off before its power was cut', () => {
     [null, 'not known to be off'],
   ])('is not known to be off while its chassis is %s', (chassis, reason) => {
     expect(prove({ ...early, chassis }, { report: silent })).toEqual(
-      noProof(`Redfish said Off before the power was cut, and its chassis is ${reason}`),
+      noProof(`Redfish reported Off before the power was cut, and its chassis is ${reason}`),
     );
   });
   test.each<[string, NodeReport | undefined, string]>([
@@ -293,10 +300,10 @@ describe('a machine that was reported off before its power was cut', () => {
     ],
   ])("is not known to be off if its guard's report %s", (_, report, reason) => {
     expect(prove(early, { report })).toEqual(
-      noProof(`Redfish said Off before the power was cut, and ${reason}`),
+      noProof(`Redfish reported Off before the power was cut, and ${reason}`),
     );
     expect(prove(earlyHook, { report })).toEqual(
-      noProof(`the webhook said off before the power was cut, and ${reason}`),
+      noProof(`the webhook reported off before the power was cut, and ${reason}`),
     );
   });
   test('needs neither check if it went off after the request', () => {

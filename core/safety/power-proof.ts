@@ -144,18 +144,18 @@ const checkEc2Reading = ({
   const { state } = instance;
   const observed = { node, state, by: 'EC2', how: `EC2 shows the instance as ${state}.` };
   if (state === 'terminated') return observed;
-  if (state !== 'stopped') return `EC2 says ${state}; only stopped and terminated count`;
+  if (state !== 'stopped') return `EC2 reports ${state}; only stopped and terminated count`;
   const memoryRisk = checkMemoryLost(instance);
   if (memoryRisk !== null) return `EC2 shows the instance as stopped, but ${memoryRisk}`;
   if (stopResponse === null) {
-    return 'EC2 shows the instance as stopped, but refused the order to stop it';
+    return 'EC2 shows the instance as stopped, but refused the request to stop it';
   }
   if (stopResponse !== 'stopped') {
-    return `EC2 shows the instance as stopped, but answered the order with ${stopResponse}`;
+    return `EC2 shows the instance as stopped, but its response to the stop request was ${stopResponse}`;
   }
   return {
     ...observed,
-    how: 'EC2 shows the instance as stopped, and answered the order to stop it with the same word.',
+    how: 'EC2 shows the instance as stopped, and its response to the stop request confirmed that.',
   };
 };
 
@@ -167,9 +167,9 @@ const checkControllerReading = (
   if (reading.kind === 'redfish') {
     const { uuid, system } = request.power as RedfishSystem;
     if (reading.uuid !== uuid)
-      return `the system behind ${reading.host} has another UUID than ${uuid}`;
+      return `the system behind ${reading.host} does not have the UUID ${uuid}`;
     if (reading.system !== system)
-      return `the answer is of system ${reading.system}, not of ${system}`;
+      return `the response is about system ${reading.system}, not about ${system}`;
     return {
       ...reading,
       by: `Redfish ${reading.host}`,
@@ -177,19 +177,19 @@ const checkControllerReading = (
     };
   }
   const { sent, received, host } = reading;
-  if (received.nonce !== sent.nonce) return 'the answer is to another question';
+  if (received.nonce !== sent.nonce) return 'the response belongs to another request';
   if (
     received.validator !== request.validator ||
     received.term !== request.term ||
     received.node !== request.node
   ) {
-    return 'the answer is of another validator, node or term';
+    return 'the response is about another validator, node or term';
   }
   return {
     node: received.node,
     state: received.state,
     by: `webhook ${host}`,
-    how: `The signed answer of ${host} says that the power is ${received.state}.`,
+    how: `The signed response of ${host} reports that the power is ${received.state}.`,
   };
 };
 
@@ -204,7 +204,7 @@ const checkAlreadyOff = (
   report: NodeReport | undefined,
 ): string | null => {
   if (reading.wasOn) return null;
-  const alreadyOff = `${sourceNames[reading.kind]} said ${offStates[reading.kind]} before the power was cut`;
+  const alreadyOff = `${sourceNames[reading.kind]} reported ${offStates[reading.kind]} before the power was cut`;
   if (reading.kind === 'redfish' && reading.chassis !== offStates.redfish) {
     return `${alreadyOff}, and its chassis is ${reading.chassis ?? 'not known to be off'}`;
   }
@@ -244,21 +244,27 @@ export const provePoweredOff = (
     request.validator !== lease.validator ||
     request.term !== lease.term
   ) {
-    return noProof(`${request.node} was asked about, not the holder ${lease.holder} in this term`);
+    return noProof(
+      `the request was about ${request.node}, not about the holder ${lease.holder} in this term`,
+    );
   }
   const sharedOrder = findOrderedTerm(options.orderedTerms ?? [], request);
   if (!options.ordered && !sharedOrder) {
-    return noProof('no order of this term to cut its power was taken yet');
+    return noProof('no request to cut its power has been accepted in this term yet');
   }
   if (reading.kind === 'unknown') return noProof(reading.reason);
   if (reading.kind !== request.power.kind) {
-    return noProof(`${sourceNames[reading.kind]} answered, not ${sourceNames[request.power.kind]}`);
+    return noProof(
+      `${sourceNames[reading.kind]} responded, not ${sourceNames[request.power.kind]}`,
+    );
   }
   const observed =
     reading.kind === 'ec2' ? checkEc2Reading(reading) : checkControllerReading(request, reading);
   if (typeof observed === 'string') return noProof(observed);
   if (observed.node !== lease.holder) {
-    return noProof(`the state is of ${observed.node}, not of the holder ${lease.holder}`);
+    return noProof(
+      `the power state is that of ${observed.node}, not of the holder ${lease.holder}`,
+    );
   }
   if (reading.kind !== 'ec2') {
     if (observed.state !== offStates[reading.kind]) {

@@ -136,12 +136,12 @@ export const proveStopped = (
     data.term !== lease.term ||
     data.nonce !== command.nonce
   ) {
-    return noProof('the output is of another validator, term or nonce');
+    return noProof('the output is about another validator, term or nonce');
   }
   const writer = command.report?.writer;
   if (writer !== undefined && writer !== data.writer) {
     return noProof(
-      `it stopped a machine whose disk knows guard ${data.writer ?? 'none'}; guard ${writer} reports as ${lease.holder}: a copy of it?`,
+      `the stopped machine's disk records guard ${data.writer ?? 'none'}, but guard ${writer} reports as ${lease.holder}, so one machine may be a copy of the other`,
     );
   }
   return {
@@ -223,7 +223,7 @@ export const proveLapsed = (
     : null;
   if (livePromise !== null) return noProof(livePromise);
   const peerDetail = report.asks
-    ? ` It asks the others before it goes on, and the guard of ${lease.candidate} has promised nothing.`
+    ? ` Without AWS it signs only while its peers promise not to take over, and the guard of ${lease.candidate} has promised nothing.`
     : '';
   return {
     outcome: 'proof',
@@ -277,7 +277,7 @@ export const proveAttested = (
   );
   const attesterCount = new Set(statements.map(({ by }) => getPrincipalName(by))).size;
   if (attesterCount < record.quorum)
-    return noProof(`${attesterCount} of ${record.quorum} people attested`);
+    return noProof(`it has ${attesterCount} of ${record.quorum} required attestations`);
   const how = statements.map(({ statement }) => statement).join('; ');
   const isSelfAttested = statements.some(({ by }) =>
     isSelfApproval({ by, answer: 'approve' }, record.requester),

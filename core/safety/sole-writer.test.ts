@@ -329,7 +329,7 @@ describe('the writer state', () => {
     ]).toEqual([true, null]);
     const displaced = onRefused(writer, stored(), at(200));
     expect(checkTakeover(displaced, nowAt(200))).toBe(
-      'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.',
+      'NodeCloned: another guard has this node identity; this one stays closed until it is restarted.',
     );
     for (const timed of [true, false]) {
       expect(isProvenWriter(displaced, at(200), { ...writerTiming, timed })).toBe(false);
@@ -339,7 +339,7 @@ describe('the writer state', () => {
     const back = onRefused(seenAt(0, stored()), stored({ sequence: 6 }), at(200));
     expect(back).toMatchObject({ mode: 'displaced', tableRolledBack: true });
     expect(checkTakeover(back, nowAt(1e9, { ended: true }))).toBe(
-      'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.',
+      'TableReplaced: the table was rolled back to an earlier state; this guard stays closed until it is restarted.',
     );
   });
   test('a guard that has seen no report detects no rollback', () => {

@@ -180,10 +180,10 @@ export const checkTakeover = (
 ): string | null => {
   if (mode === 'writer') return null;
   if (tableRolledBack) {
-    return 'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.';
+    return 'TableReplaced: the table was rolled back to an earlier state; this guard stays closed until it is restarted.';
   }
   if (mode === 'displaced') {
-    return 'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.';
+    return 'NodeCloned: another guard has this node identity; this one stays closed until it is restarted.';
   }
   if (seen === null) return "This node's last report has not been read yet.";
   const { report } = seen;

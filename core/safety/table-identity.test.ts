@@ -74,7 +74,7 @@ describe('a table that was never restored', () => {
     expect(
       findReason({ ...here, reports: { ...allReportsOn(), [cedar]: reportOn(cedar, 'table-z') } }),
     ).toBe(
-      `cedar (${cedar}) is not known to rest on this table: its guard rests on another table, and may sign by the leases there.`,
+      `cedar (${cedar}) is not known to use this table: its guard uses another table, and may sign under a lease there.`,
     );
   });
 });
@@ -89,16 +89,16 @@ describe('a restored table', () => {
   });
   test.each<[string, ReportWithTable | undefined, string]>([
     ['never reported', undefined, 'its guard has never reported into it'],
-    ['names none', reportOn(birch), 'its guard does not say which table it rests on'],
+    ['names none', reportOn(birch), 'its guard does not report which table it uses'],
     [
       'names the table before',
       reportOn(birch, original.id),
-      'its guard rests on another table, and may sign by the leases there',
+      'its guard uses another table, and may sign under a lease there',
     ],
   ])('releases no key while a node %s', (_, report, reason) => {
     const reports = { ...allReportsOn(copy.id), [birch]: report };
     expect(findReason({ reports })).toBe(
-      `birch (${birch}) is not known to rest on this table: ${reason}.`,
+      `birch (${birch}) is not known to use this table: ${reason}.`,
     );
     const without = [
       { validator: v, node: birch, statement: 'It was terminated.', by: 'me', atMs: 1 },
@@ -122,7 +122,7 @@ describe('a restored table', () => {
       where(undefined, true),
       where(reportOn(amber, original.id), true),
     ]) {
-      expect(report).toContain(`amber (${amber}) is not known to rest on this table`);
+      expect(report).toContain(`amber (${amber}) is not known to use this table`);
     }
   });
 });
@@ -139,7 +139,7 @@ describe('a lease that was restored from a backup', () => {
     });
   test('releases no key while a node holds a term that the lease does not know', () => {
     expect(put({ armedTerm: t(2) })).toEqual({
-      sentence: `birch (${birch}) held term 2, of which this lease knows nothing: the lease was put back from a copy.`,
+      sentence: `birch (${birch}) held term 2, which this lease does not record: the lease was restored from a copy.`,
       next: 'sudo systemctl restart baton-guard@hub-1   (on birch: its guard then gives that term up)',
     });
     expect(put({ armedTerm: t(1) })).toBe(null);
@@ -201,7 +201,7 @@ test('a lapse proves nothing if the guard reads another table, or the table is u
   for (const report of [undefined, reportOn(amber), reportOn(amber, original.id)]) {
     expect(checkLapseAllowed(report, copy)).toContain('restored or replaced');
   }
-  expect(checkLapseAllowed(reportOn(amber), null)).toContain('does not tell');
+  expect(checkLapseAllowed(reportOn(amber), null)).toContain('cannot be read from DynamoDB');
 });
 
 describe('a starting guard gives up', () => {

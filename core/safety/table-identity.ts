@@ -129,7 +129,7 @@ export const checkLapseAllowed = (
   table: TableFacts | null,
 ): string | null => {
   if (table === null) {
-    return 'DynamoDB does not tell which table this is, nor whether the guard reads it';
+    return 'the identity of the table cannot be read from DynamoDB, so the guard may be reading another table';
   }
   return locateGuard(report, table) === 'here'
     ? null
@@ -152,10 +152,10 @@ export const listCountedNodes = ({
 
 const formatLocation = (report: NodeReport | undefined, location: GuardLocation): string => {
   if (location === 'elsewhere') {
-    return 'its guard rests on another table, and may sign by the leases there';
+    return 'its guard uses another table, and may sign under a lease there';
   }
   return report
-    ? 'its guard does not say which table it rests on'
+    ? 'its guard does not report which table it uses'
     : 'its guard has never reported into it';
 };
 
@@ -175,14 +175,14 @@ export const checkTableIdentity = (status: TableStatus): TableProblem | null => 
       relinquishes && id === lease?.holder && report !== undefined && location === 'unknown';
     if (location !== 'here' && !mayProveByRelinquish) {
       return {
-        sentence: `${name} (${id}) is not known to rest on this table: ${formatLocation(report, location)}.`,
+        sentence: `${name} (${id}) is not known to use this table: ${formatLocation(report, location)}.`,
         next: adoptCommand,
       };
     }
     const unknownTerm = lease ? findUnknownTerm(lease, report) : null;
     if (unknownTerm !== null) {
       return {
-        sentence: `${name} (${id}) held term ${unknownTerm}, of which this lease knows nothing: the lease was put back from a copy.`,
+        sentence: `${name} (${id}) held term ${unknownTerm}, which this lease does not record: the lease was restored from a copy.`,
         next: `sudo systemctl restart baton-guard@${validator}   (on ${name}: its guard then gives that term up)`,
       };
     }

@@ -64,7 +64,7 @@ export const checkCouldMove = (
   const doctor = `baton doctor ${validator}`;
   if (readErrors.malformed !== null)
     return no(`It cannot be read: ${readErrors.malformed}.`, doctor);
-  if (readErrors.unreachable || !config) return unknown('Not everything could be read.');
+  if (readErrors.unreachable || !config) return unknown('Part of its state could not be read.');
   if (snapshot.restored) {
     return no('The table is a restored copy.', 'baton adopt-table validators.yaml');
   }

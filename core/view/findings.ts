@@ -190,7 +190,7 @@ const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Fi
   if (snapshot.restored) {
     return act(
       'in a restored table',
-      'No key is released until people adopt the restored table.',
+      'No key is released until an operator adopts the restored table.',
       'baton adopt-table validators.yaml',
     );
   }
@@ -268,7 +268,7 @@ const listNodeFindings = (
     return [
       act(
         'in distress',
-        `${name} asks for help: ${endWithPeriod(current.distress)} On ${name}:`,
+        `The guard of ${name} reports: ${endWithPeriod(current.distress)} On ${name}:`,
         `sudo journalctl -u ${unit} -n 50`,
       ),
     ];

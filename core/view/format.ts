@@ -23,9 +23,7 @@ export const formatPercent = (share: number, digits = 0): string =>
  */
 export const describeStateFailure = (state: string, error: string, cause = ''): string => {
   if (error === 'States.Timeout') {
-    return state.startsWith('Request')
-      ? 'Nobody answered in time.'
-      : `${state} gave no answer in time.`;
+    return state.startsWith('Request') ? 'Nobody answered in time.' : `${state} timed out.`;
   }
   const message = parseFailureMessage(cause);
   return endWithPeriod(`${error}: ${message || `${state} failed and gave no reason`}`);

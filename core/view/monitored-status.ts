@@ -38,7 +38,7 @@ const getHealth = (
   const { dutyHealth, readErrors, atMs } = snapshot;
   const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
   const probe = dutyHealth?.record.probe;
-  if (readErrors.unreachable) return unknown('DynamoDB did not answer.');
+  if (readErrors.unreachable) return unknown('DynamoDB did not respond.');
   if (readErrors.malformed !== null) return unknown(`Cannot be read: ${readErrors.malformed}.`);
   if (watchAlive === false) return unknown('The watch is not running.');
   if (!probe) {

@@ -58,10 +58,10 @@ export const getOutlook = (
   if (blocker) return blocker;
   if (isMidMove(lease) || health === 'healthy') return describePlan(plan, atMs, '');
   if (!isDown) {
-    return { isAutomatic: true, message: 'Baton goes on once the chain shows whether it signs.' };
+    return { isAutomatic: true, message: 'Baton continues once the chain shows whether it signs.' };
   }
   if (health === 'halted' && isBlockedByWatermark(snapshot.reports[lease.holder])) {
-    return stopped('the floor keeps the holder from signing');
+    return stopped('the watermark keeps the holder from signing');
   }
   if (config.policy.mode === 'watch') return stopped('the mode is watch');
   const condition =

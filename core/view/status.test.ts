@@ -235,7 +235,11 @@ describe('a report', () => {
       {},
       "The guard of amber is not armed, and only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then:",
     ],
-    [{ distress: 'KeyMissing: no key' }, {}, 'amber asks for help: KeyMissing: no key. On amber:'],
+    [
+      { distress: 'KeyMissing: no key' },
+      {},
+      'The guard of amber reports: KeyMissing: no key. On amber:',
+    ],
     [{}, { signing: true }, 'amber and birch both report an open gate.'],
   ])('that shows a problem names its node: %#', (first, second, text) => {
     const reports = { [amber]: makeReport(first), [birch]: { ...standby, ...second } };

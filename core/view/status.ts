@@ -62,7 +62,7 @@ export const verdictDescriptions: Readonly<Record<VerdictState, string>> = {
   suspect: 'Some of the last checks saw no signature.',
   failing: 'Its signatures do not land on the chain.',
   halted: 'The chain has halted.',
-  unobservable: 'Too few vantages can tell.',
+  unobservable: 'Too few vantages show whether it signs.',
   inactive: 'It is not in the active set, and has no duties.',
 };
 
@@ -73,11 +73,11 @@ const getHealth = ({
   outage,
 }: ValidatorSnapshot): Pick<Evaluation, 'health' | 'healthWhy'> => {
   const unknown = (healthWhy: string) => ({ health: 'unknown' as const, healthWhy });
-  if (readErrors.unreachable) return unknown('DynamoDB or Step Functions did not answer.');
+  if (readErrors.unreachable) return unknown('DynamoDB or Step Functions did not respond.');
   if (watchAlive === null) return unknown('There is no record of the last watch round.');
   if (!watchAlive) return unknown('The watch is not running.');
   if (verdict === null || readErrors.malformed !== null) {
-    return unknown('One of its items cannot be read.');
+    return unknown('One of its items in the table cannot be read.');
   }
   // The recorded outage is more stable than one round's verdict.
   const isUnsure = verdict === 'unobservable' || verdict === 'suspect';

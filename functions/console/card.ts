@@ -3,6 +3,7 @@ import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html, type Value } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';
 import { command } from './parts.ts';
+import { pluralize } from '../../core/format.ts';
 
 /** The contents of a card. */
 
@@ -13,7 +14,7 @@ export const renderFinding = (mode: Mode, { text, command: line, concern }: Find
 
 /** How long signatures have been missing, and a strip of Watch's latest checks. */
 const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {
-  const label = `The last ${checks.length} checks, oldest first: ${checks.filter((check) => check === 'signing').length} saw a signature`;
+  const label = `The last ${pluralize(checks.length, 'check')}, oldest first: ${checks.filter((check) => check === 'signing').length} saw a signature`;
   const dots = checks.map((check) => html`<i class="${check}"></i>`);
   return html`${outage !== null && html`<p>${outage}</p>`}
   ${checks.length > 0 && html`<p><span class="strip" aria-hidden="true">${dots}</span><small>${label}</small></p>`}`;

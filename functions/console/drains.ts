@@ -1,3 +1,4 @@
+import { pluralize } from '../../core/format.ts';
 import { describeOrigin, splitObstacles, type DrainView } from '../../core/view/drains.ts';
 import { summarizeAway } from '../../core/view/preferred.ts';
 import type { FleetView } from '../../core/view/failover.ts';
@@ -35,7 +36,7 @@ const renderDrain = (drain: DrainView): Html => {
     <h3>${drain.headline} ${tag(...stateTags[drain.state])}</h3>
     ${renderProgress(drain)} ${drain.notes.map((note) => html`<p>${note}</p>`)}
     ${obstacles.slice(0, maxObstacles).map(({ message, next }) => html`<p>${message} ${command(next)}</p>`)}
-    ${obstacles.length > maxObstacles && html`<p class="dim">and ${obstacles.length - maxObstacles} more in the way</p>`}
+    ${obstacles.length > maxObstacles && html`<p class="dim">and ${pluralize(obstacles.length - maxObstacles, 'more obstacle')}</p>`}
     <p class="dim">${describeOrigin(drain)}</p>
     ${drain.commands.map(({ what, command: line }) => html`<p><span class="dim">To ${what}:</span> ${command(line)}</p>`)}
   </li>`;

@@ -20,7 +20,7 @@ describe('fence-test', () => {
     expect(await call(world)).toEqual({
       validators: 1,
       failed: 0,
-      sentence: 'Tested the fences of 1 validators: 4 of 4 work.',
+      sentence: 'Tested the fences of 1 validator: 4 of 4 work.',
     });
     expect(codes(world)).toEqual([
       `${amber} stopped works`,

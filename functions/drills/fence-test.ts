@@ -8,6 +8,7 @@ import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { testFences, type FenceTestDeps } from './test-fences.ts';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import { pluralize } from '../../core/format.ts';
 
 const idBytes = 8;
 const maxConcurrency = 10;
@@ -28,7 +29,7 @@ const formatSummary = (
       ? ''
       : ` ${label}: ${names.slice(0, maxListed).join(', ')}${names.length > maxListed ? ` and ${names.length - maxListed} more` : ''}.`;
   const worked = `${all.length - failed.length} of ${all.length} work`;
-  return `Tested the fences of ${records.length} validators: ${worked}.${formatList('Failed', failed)}${formatList('Not tried', untested)}`;
+  return `Tested the fences of ${pluralize(records.length, 'validator')}: ${worked}.${formatList('Failed', failed)}${formatList('Not tried', untested)}`;
 };
 
 /**

@@ -177,7 +177,7 @@ describe('another move of the list', () => {
       "the requester's own approval",
       ({ storeRecord, take }) =>
         storeRecord({ decisions: approvalsBy(robinAsApprover) }).then(() => take()),
-      '0 of 1 people approved',
+      'it has 0 of 1 required approvals',
     ],
   ])('TakeTerm refuses %s', async (_, act, reason) => {
     const drain = await setUp('follower');

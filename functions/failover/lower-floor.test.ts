@@ -205,5 +205,5 @@ describe('Reinstate', () => {
 test('the requester cannot approve it, even under another role', async () => {
   await expect(
     runReinstate({ approvedBy: ['arn:aws:sts::123456789012:assumed-role/approver/robin'] }),
-  ).rejects.toThrow('0 of 1 people approved');
+  ).rejects.toThrow('it has 0 of 1 required approvals');
 });

@@ -121,7 +121,7 @@ const finishesApprovedMove = (
   if (!isAsAssessed && lease.attempt !== attempt) {
     throw new BatonError(
       'StaleTerm',
-      `term ${plan.term} of ${plan.resumes.claim} is over: term ${lease.term} is driven by ${lease.claim}`,
+      `term ${plan.term} of ${plan.resumes.claim} is over: term ${lease.term} belongs to ${lease.claim}`,
       { fix: `baton status ${plan.validator}` },
     );
   }

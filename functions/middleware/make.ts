@@ -115,7 +115,7 @@ export const remotePower = (): RemoteSwitches => {
   const sightings = new PowerSightings(table());
   const ssm = clients.ssm();
   const createSecretReader = <S extends z.ZodType>(schema: S): ReadSecret<z.output<S>> => {
-    const fix = 'Put the parameter as docs/concepts/fences.md says.';
+    const fix = 'Store the SSM parameter as described in docs/concepts/fences.md.';
     const cache = new Map<string, SecretParameter<S>>();
     return (name, signal) => {
       const secret =
@@ -193,7 +193,7 @@ export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {
   const name = readEnv('BATON_RELAY_PARAMETER');
   const reach = readEnv('BATON_RELAY_REACH');
-  const fix = 'Put the parameter again as docs/guides/alerts.md says.';
+  const fix = 'Store the SSM parameter again as described in docs/guides/alerts.md.';
   const secrets = new SecretParameter({
     client: clients.ssm(),
     name,

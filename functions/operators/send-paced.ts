@@ -7,6 +7,7 @@ import { hashJson } from '../../core/canonical.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Deps } from '../middleware/deps.ts';
+import { pluralize } from '../../core/format.ts';
 
 /**
  * Sends an alert to a chat within its rate limit. SNS starts one invocation for each alert, so each
@@ -77,7 +78,10 @@ const drain = async (
     const done = batch?.alerts.map(({ id }) => id) ?? [];
     const expired = [...current.keys()].filter((id) => !alerts.some((alert) => alert.id === id));
     if (expired.length > 0) {
-      logFailure(`Delivering ${expired.length} alerts to ${chat.name}`, 'they waited for an hour');
+      logFailure(
+        `Delivering ${pluralize(expired.length, 'alert')} to ${chat.name}`,
+        'they waited for an hour',
+      );
     }
     const ids = [...done, ...expired];
     if (ids.length === 0) return undefined;

@@ -123,7 +123,7 @@ describe('TakeTerm', () => {
     const { world, take, approve } = await plan();
     await approve();
     world.singleOperator = false;
-    await expect(take()).rejects.toThrow('0 of 1 people approved');
+    await expect(take()).rejects.toThrow('it has 0 of 1 required approvals');
   });
 });
 

@@ -55,9 +55,9 @@ export const inspectTableIdentity = async (
   if (table === null) {
     throw new BatonError(
       'LeaseUnreachable',
-      'DynamoDB does not tell which table this is, so nobody is released',
+      'the identity of the table cannot be read from DynamoDB, so no key is released',
       {
-        fix: `See that the role may call dynamodb:DescribeTable on it, then: baton failover ${config.id}`,
+        fix: `Allow the role to call dynamodb:DescribeTable on the table, then: baton failover ${config.id}`,
       },
     );
   }

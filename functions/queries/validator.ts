@@ -106,7 +106,7 @@ export const requireOwnedLease = async (
   if (lease.term !== owner.term || lease.claim !== owner.claim) {
     throw new BatonError(
       'StaleTerm',
-      `term ${owner.term} of ${owner.claim} is over: term ${lease.term} is driven by ${lease.claim}`,
+      `term ${owner.term} of ${owner.claim} is over: term ${lease.term} belongs to ${lease.claim}`,
       {
         fix: `baton explain ${lease.claim}`,
       },

@@ -17,6 +17,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { pluralize } from '../../core/format.ts';
 
 /**
  * Limits automatic failovers: only so many per hour on a chain and in the fleet, and none while the
@@ -131,7 +132,7 @@ const describeStarts = (started: readonly Start[]): string => {
   const moved = started.filter((entry) => !entry.refused);
   const others =
     started.length > moved.length
-      ? ` It refused ${started.length - moved.length} others, and notified operators of each.`
+      ? ` It refused ${pluralize(started.length - moved.length, 'other')}, and notified operators of each.`
       : '';
   const names = moved
     .slice(0, maxListed)

@@ -93,7 +93,8 @@ describe('a stop order', () => {
     expect(await power.state(amber)).toBe('stopped');
     expect(await fence(power)).toEqual({
       outcome: 'none',
-      reason: 'EC2 shows the instance as stopped, but answered the order with stopping',
+      reason:
+        'EC2 shows the instance as stopped, but its response to the stop request was stopping',
     });
   });
   test('leaves the memory of a hibernated instance intact', async () => {

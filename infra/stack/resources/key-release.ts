@@ -132,7 +132,7 @@ export const keyRelease = {
     condition: 'Home',
     entry: 'failover/reinstate.ts',
     probes: true,
-    description: 'Gives a new term to the recorded active itself.',
+    description: 'Gives the current holder a new term.',
     timeoutSeconds: 30,
     memoryMb: 256,
     namedRole: true,

@@ -474,7 +474,7 @@ describe('every failure has its own end, reports who may sign, and pages an oper
 
 describe('an end reports the real cause', () => {
   test.each<[Step, string]>([
-    ['silence', 'Fence gave no answer in time.'],
+    ['silence', 'Fence timed out.'],
     [{ throws: 'LeaseInvalid' }, 'LeaseInvalid: because.'],
     [
       { throws: 'Lambda.Unknown', cause: 'Returned payload: {"errorMessage":"x"}' },

@@ -110,7 +110,10 @@ describe('a machine that is permanently gone', () => {
     await writeReports({ node: amber });
     typed.word = 'birch';
     expect(await without(path, 'birch')).toBe(2);
-    expectError({ field: '--without', message: `${birch} was not typed: nothing was written` });
+    expectError({
+      field: '--without',
+      message: `the confirmation did not match ${birch}: nothing was written`,
+    });
     typed.word = birch;
     expect(await without(path, 'birch')).toBe(0);
     const found = await new TableCheck({ client, table: 'baton' }).adoption();

@@ -32,14 +32,14 @@ describe('explain policy', () => {
       '  at stake on cometbft, when it does not sign: Jailed after about 95 % of a window of blocks is missed (cosmoshub-4: 10,000 blocks, some 16 hours), ' +
         'then 0.01 % of the stake is slashed.',
       '    when it signs twice: 5 % of the stake is slashed, and the validator is tombstoned: its key never signs again.',
-      '    written in https://docs.cosmos.network/main/build/modules/slashing and https://hub.cosmos.network/main/validators/overview',
-      '  the guard is the signer: lapsed could be a proof',
+      '    sources: https://docs.cosmos.network/main/build/modules/slashing and https://hub.cosmos.network/main/validators/overview',
+      '  the guard is the signer: an expired lease (lapsed) can be accepted as proof that it has stopped',
       '  mode approve; 1 of role/approver must approve within 900 s',
       '  evidence that is accepted: relinquished, stopped, powered-off',
       '  at most 3 automatic failovers a day, 600 s apart',
-      '  lease: term 1 is HELD, amber (i-0a11ce0000000001) is the recorded active',
+      '  lease: term 1 is HELD, amber (i-0a11ce0000000001) is the holder',
       '  pause: none; verdict of the watch: healthy; failovers within a day: 0',
-      '  amber: ready (the recorded active)',
+      '  amber: ready (the holder)',
       '  birch: ready',
       ...[
         'the watch finds it failing',
@@ -47,7 +47,7 @@ describe('explain policy', () => {
         'a person asks for a switchover',
       ].map(
         (when) =>
-          `If ${when}: people are asked. Plan: fence amber (i-0a11ce0000000001), then let birch (i-0b0b000000000002) sign for hub-1 in term 2.`,
+          `If ${when}: it needs approval. Plan: fence amber (i-0a11ce0000000001), then let birch (i-0b0b000000000002) sign for hub-1 in term 2.`,
       ),
       'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
       '',

@@ -61,7 +61,7 @@ test('a failed fence exits with 7 and names the runbook, and status and doctor r
   expect(await baton('fence-test', 'hub-1')).toBe(7);
   expect(printedJson).toMatchObject({ ok: false });
   const message =
-    '2 of 4 fences failed their last test: amber powered-off (PowerUnreachable), birch powered-off (PowerUnreachable).';
+    '2 of 4 fences failed the last test: amber powered-off (PowerUnreachable), birch powered-off (PowerUnreachable).';
   await baton('status');
   expect(printedJson).toMatchObject({ validators: [{ fences: { ok: false, sentence: message } }] });
   await baton('doctor', 'hub-1');

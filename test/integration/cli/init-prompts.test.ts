@@ -311,7 +311,7 @@ describe('the policy', () => {
       'Change the timing': ['y', 'n'],
       leaseMs: '5000',
     });
-    expect(printed).toContain('1 approvers for a quorum of 2');
+    expect(printed).toContain('1 approver for a quorum of 2');
     expect(printed).toContain('= 10000 ms ≥ lease 5000 ms');
     expect(read()).toMatchObject({ policy: { quorum: 2 }, timing: { leaseMs: 15_000 } });
   });

@@ -59,7 +59,7 @@ describe('init --answers', () => {
       'one vantage',
       { validator: { ...plain, vantages: [{ name: 'a', url: 'http://a' }] } },
       'ConfigInvalid',
-      '1 vantages, but 2 must agree',
+      '1 vantage, but 2 must agree',
     ],
     [
       'a node for a file that is not there',

@@ -96,13 +96,13 @@ test('the cost of a file is that of its stack and each of its validators', async
   const stack = json.stack.reduce((sum, { usd }) => sum + usd, 0);
   expect(json.usd).toBeCloseTo(stack + (each[0] ?? 0) + (each[1] ?? 0), 2);
   expect(json.perValidatorUsd).toBeCloseTo(json.usd / 2, 2);
-  expect(lines.at(-2)).toContain('for each of 2 validators.');
+  expect(lines.at(-2)).toContain('per validator, for 2 validators.');
   expect(json.quorumUsd).toBeCloseTo(3 * (730 * 0.0168 + 8 * 0.08), 4);
 });
 
 test('keeping seven functions warm takes 61,320 calls, each with a request, a trace, a read and 0.1 s', () => {
   const { what, usd } = priceWarmUp(resolveDefaultStack(), readPrices());
-  expect(what).toBe('7 functions of a failover, kept warm each five minutes');
+  expect(what).toBe('7 functions of a failover, warmed every five minutes');
   // 61,320 × $6.325 ÷ 1,000,000, and 1,971 GB-seconds.
   expect(usd).toBeCloseTo(0.38785 + 0.02628, 4);
 });

@@ -271,7 +271,7 @@ const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[]
       if (!to) continue;
       const evidence = proof({ kind, node: lease.holder, term: lease.term });
       steps.push({
-        describe: () => `The recorded active is proven fenced: ${kind}.`,
+        describe: () => `The holder is proven fenced: ${kind}.`,
         to: applyToStack(to, recordProof(owner, { evidence, attempt: attemptFor('RecordProof') })),
       });
     }
@@ -281,7 +281,7 @@ const functionSteps = (world: TableWorld, scope: TableScope): Step<TableWorld>[]
       mayRelease(true)
     ) {
       steps.push({
-        describe: () => `The recorded active gets term ${lease.term + 1}.`,
+        describe: () => `The holder gets term ${lease.term + 1}.`,
         to: applyToStack(
           world,
           reinstate(owner, { holder: lease.holder, attempt: attemptFor('Reinstate') }),

@@ -155,9 +155,7 @@ export class InvariantChecker {
     }
     this.#duties.set(key, { signature, description: `${node.name} ${content}` });
     if (node.id !== this.#holder) {
-      this.violate(
-        `${node.name} signed ${key}, and ${this.#getName(this.#holder)} is the recorded active`,
-      );
+      this.violate(`${node.name} signed ${key}, and ${this.#getName(this.#holder)} is the holder`);
     }
     this.#signedTerms.add(`${node.id}/${this.#releasedTerm.get(node.id) ?? 1}`);
   }

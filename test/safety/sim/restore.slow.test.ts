@@ -172,7 +172,7 @@ describe('three nodes, with one failover since the backup', () => {
     );
     await two.adopt();
     expect(await two.failover(cedar)).toBe(
-      `Refused: birch (${birch}) is not known to rest on this table: its guard rests on another table, and may sign by the leases there.`,
+      `Refused: birch (${birch}) is not known to use this table: its guard uses another table, and may sign under a lease there.`,
     );
     expect(two.signers()).toEqual(['birch']);
     expect(two.maxSigners).toBe(1);
@@ -209,7 +209,7 @@ describe('two nodes, where a lapse may prove a fence', () => {
     const two = await split(false);
     await two.adopt();
     expect(await two.failover()).toContain(
-      `Refused: amber (${amber}) is not known to rest on this table`,
+      `Refused: amber (${amber}) is not known to use this table`,
     );
     expect(two.signers()).toEqual(['amber']);
     expect(two.maxSigners).toBe(1);
@@ -229,7 +229,7 @@ test('stopping the holder releases no key, because after a restart it would sign
   await two.run(45_000);
   await two.adopt();
   expect(await two.failover()).toContain(
-    `Refused: amber (${amber}) is not known to rest on this table`,
+    `Refused: amber (${amber}) is not known to use this table`,
   );
   await two.run(60_000);
   expect([two.signers(), two.maxSigners]).toEqual([['amber'], 1]);

@@ -112,8 +112,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/power-proof.ts',
-        "if (stopResponse !== 'stopped') {\n    return `EC2 shows the instance as stopped, but answered the order with ${",
-        "if (stopResponse === '') { return `EC2 shows the instance as stopped, but answered the order with ${",
+        "if (stopResponse !== 'stopped') {\n    return `EC2 shows the instance as stopped, but its response to the stop request was ${",
+        "if (stopResponse === '') { return `EC2 shows the instance as stopped, but its response to the stop request was ${",
       ),
     ],
     catchers: [quick('power'), test('core/safety/power-proof.test.ts')],
