@@ -179,6 +179,14 @@ describe('the fleet', () => {
       expect(text).toContain(part);
     }
   });
+  test('does not pass off the duties from before a failure as recent', () => {
+    const { record } = makeWatched('hub-1');
+    const dutyHealth = { record, savedMs: nowMs, chain: '' };
+    const render = (verdict: 'healthy' | 'failing') =>
+      renderWidget(fleet([makeSnapshot({ verdict, dutyHealth })]), mode);
+    expect(render('failing')).toContain('<small>Duties before the failure');
+    expect(render('healthy')).toContain('<small>Recent duties');
+  });
   test('shows an incident on separate lines', () => {
     expect(renderWidget(fleet([makeSnapshot({ verdict: 'failing' })]), mode)).toMatch(
       /<dt>What happened.*Downtime so far: 2 min.*<dt>What Baton will do.*<dt>What you must do.*baton failover/s,

@@ -1,4 +1,5 @@
 import { formatDuration } from '../../core/format.ts';
+import { dutySymbols } from '../../core/health/record.ts';
 import type { HealthSummary } from '../../core/view/duty-health.ts';
 import type { Fact } from '../../core/view/failover.ts';
 import { formatPercent } from '../../core/view/format.ts';
@@ -43,10 +44,17 @@ export const listVitals = (row: ValidatorStatus): Fact[] => [
   { name: 'Time to penalty', value: formatPenalty(row.duty) },
 ];
 
+/** The saved duties can be a minute old, so they may not show a new failure yet. */
+const describeStrip = ({ health, duty }: ValidatorStatus): string =>
+  health === 'failing' && duty?.recent.endsWith(dutySymbols.done)
+    ? 'Duties before the failure'
+    : 'Recent duties';
+
 export const renderVitals = (row: ValidatorStatus): Html =>
   html`<div class="vitals">
     <div>
-      <small>Recent duties</small>${row.duty ? renderRowStrip(row.duty) : 'No duty seen yet'}
+      <small>${describeStrip(row)}</small
+      >${row.duty ? renderRowStrip(row.duty) : 'No duty seen yet'}
     </div>
     ${listVitals(row).map(({ name, value }) => html`<div><small>${name}</small>${value}</div>`)}
   </div>`;
