@@ -89,7 +89,7 @@ export const buildRows = (samples: readonly Sample[]): Row[] => {
 
 const descriptions: Readonly<Record<Way, string>> = {
   restart: 'restart: a node with a key file, killed and started at once',
-  switchover: 'custody `release`, switchover: asked for by a person',
+  switchover: 'custody `release`, switchover: requested by an operator',
   defaults: 'custody `release`, switchover with default timing',
   crash: 'custody `release`, crash: the node is killed and cannot start again',
   gate: 'custody `gate`: one node of three and its guard are killed',
@@ -113,7 +113,7 @@ export const formatTable = (rows: readonly Row[]): string =>
         'verdict → first signature, ms',
         'total, ms',
       ],
-      ...['total beside the restart', 'more blocks missed than by it'],
+      ...['total ÷ the restart’s', 'blocks missed beyond the restart’s'],
     ].join(' | ')} |`,
     '|---|---|---|---|---|---|---|---|',
     ...rows.map(

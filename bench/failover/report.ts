@@ -218,7 +218,7 @@ export const defaultsPage = (
 ![Downtime when a whole machine is lost](img/failover.svg)
 
 In \`crash\` a machine loses its power. In \`dies\` the signer's process cannot start again. In \`cut-both\` no packet passes.
-Figures are least / **median** / most.
+Figures are min / **median** / max. The signer writes a line every 100 ms, and a *late line* is one that the old node wrote after the new one began: a double signature.
 
 ${formatTable(cells)}
 
@@ -232,7 +232,7 @@ ${formatRunInfo(runInfo)}
 /** The scenarios in which a machine freezes or is cut off, and then comes back. */
 const slowPage = (cells: readonly Cell[], runInfo: RunInfo): string => `## A machine that comes back
 
-The signer goes on when its machine does, so a tool that only waits signs twice. A cell shows the median downtime in seconds, and late lines.
+When a frozen or cut-off machine comes back, its signer continues. A tool that only waits for a timeout then has two signers. A cell shows the median downtime in seconds, and late lines.
 Several runs share the machine, so these times are rough.
 
 ${formatGrid(cells)}

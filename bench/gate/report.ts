@@ -53,7 +53,7 @@ export const formatTable = (rows: readonly Row[]): string =>
 
 export const togetherTable = (rows: readonly Together[]): string =>
   [
-    '| signers of one key | look first | duties | signed by all | writes per duty | reads per duty | p50, ms | p99, ms |',
+    '| signers of one key | read first | duties | signed by all | writes per duty | reads per duty | p50, ms | p99, ms |',
     '|---|---|---|---|---|---|---|---|',
     ...rows.map((row) => {
       const cells = [
@@ -99,14 +99,14 @@ export const formatSection = ({
   [
     '## Signing in custody gate',
     `Each key signs one duty after the other, at most ${maxConcurrentKeys} keys at once, in ${rounds} rounds of ${seconds} s.`,
-    `*Local table* is the real adapter with a table on this machine. *Assumed latency* answers from memory after ${latencyMs} ms.`,
+    `*Local table* is the real adapter with a table on this machine. *Assumed latency* responds from memory after ${latencyMs} ms.`,
     'DynamoDB itself was not measured.',
     '',
     formatTable(rows),
     '',
     '![Signatures a second, gate beside release](img/gate.svg)',
     '',
-    'Here several signers of one key get the same duty, ten times a second. With *look first*, the slower signers read before they write.',
+    'Here several signers of one key get the same duty, ten times a second. With *read first*, the slower signers read before they write.',
     '',
     togetherTable(together),
     '',

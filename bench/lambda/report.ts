@@ -56,7 +56,7 @@ export const plot = (rows: readonly Row[], caption: string): string =>
 export const formatSection = (rows: readonly Row[], caption: string): string =>
   [
     '## The functions',
-    'The table shows the processor time from the start of a process until it asks for its first event.',
+    'The table shows the processor time from the start of a process until it requests its first event.',
     'The ratio compares it with an empty function that creates the same SDK clients. The command prints more columns.',
     '',
     '| function | median, ms | ratio |',

@@ -99,7 +99,7 @@ const measure = async (runs: number): Promise<Row[]> => {
 
 const formatTable = (rows: readonly Row[]): string =>
   [
-    '| function | a process begins, ms (min / median / max) | its first event, not warmed | after a warm-up | saved, of the medians |',
+    '| function | start of a process, ms (min / median / max) | its first event, not warmed | after a warm-up | median time saved |',
     '|---|---|---|---|---|',
     ...rows.map(({ name, beginsMs, firstMs, warmedMs }) => {
       const saved = (beginsMs.median + firstMs.median - warmedMs.median).toFixed(0);

@@ -53,7 +53,7 @@ export const formatTable = (rows: readonly Row[]): string => {
         'requests',
         'connections opened',
       ],
-      ...['asked once instead of', 'in lock-step, ms', 'ratio'],
+      ...['requests saved by sharing', 'without sharing, ms', 'ratio'],
     ].join(' | ')} |`,
     '|---|---|---|---|---|---|---|---|---|---|',
     ...rows.map((row, index) => {
@@ -117,7 +117,7 @@ export const formatSection = (
   [
     '## The watch',
     `One round probes every validator from two vantages. Each CometBFT chain has ${options.perChain} validators and a block a second.`,
-    `The watcher has one core and a heap of ${options.heapMb} MB. *Lock-step* is the same round without shared requests.`,
+    `The watcher has one core and a heap of ${options.heapMb} MB. Validators of one chain share their requests; the last columns compare the round with one that shares none.`,
     '*Growth* is the slope from the row before, on logarithmic axes. The number of different chains and vantages bounds the time.',
     '',
     formatTable(rows),

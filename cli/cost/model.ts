@@ -95,7 +95,7 @@ const priceArbiter = (
   const readers = config.nodes.length - 1;
   return [
     {
-      what: 'the arbiter: a write of one signer for each signature',
+      what: 'the arbiter: a write by one signer for each signature',
       usd: millions * prices.dynamodbWriteMillion.usd,
     },
     {
