@@ -1,7 +1,7 @@
 import { parseRequestText } from '../compat/legacy-text.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
-import { requestLabels, type RequestText } from './request-text.ts';
+import { requestLabels, type RequestText } from '../request-text.ts';
 
 export interface RequestLine {
   readonly label: string;

@@ -1,4 +1,4 @@
-import { requestLabels, requestParts, type RequestText } from '../approvals/request-text.ts';
+import { requestLabels, requestParts, type RequestText } from '../request-text.ts';
 import { noProofPrefix, type ClientInfo } from '../guard/client.ts';
 import { formatDistress, unitDead, type DistressCode } from '../guard/distress.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';

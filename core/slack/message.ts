@@ -17,7 +17,7 @@ import {
 import { pluralize } from '../format.ts';
 import { describeMissingApprovals } from '../approvals/missing.ts';
 import { listRequestLines, type RequestLine } from '../approvals/request-lines.ts';
-import { requestLabels } from '../approvals/request-text.ts';
+import { requestLabels } from '../request-text.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import {
   getPrincipalName,

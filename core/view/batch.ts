@@ -1,5 +1,5 @@
 import { describePolicies } from '../approvals/missing.ts';
-import { joinRequestText, maxRequestLength } from '../approvals/request-text.ts';
+import { joinRequestText, maxRequestLength } from '../request-text.ts';
 import { endWithPeriod, pluralize } from '../format.ts';
 import { nodeName } from '../config/config.ts';
 import { truncateText } from '../failover/attempts.ts';

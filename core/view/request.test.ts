@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
 import { formatRequestLine, listRequestLines } from '../approvals/request-lines.ts';
-import { joinRequestText, type RequestText } from '../approvals/request-text.ts';
+import { joinRequestText, type RequestText } from '../request-text.ts';
 import { parseAttestedNode } from '../compat/legacy-text.ts';
 import type { Plan } from '../failover/plan.ts';
 import type { ValidatorId } from '../safety/ids.ts';

@@ -1,4 +1,4 @@
-import { noPowerCut, type RequestText } from '../approvals/request-text.ts';
+import { noPowerCut, type RequestText } from '../request-text.ts';
 import { nodeLabel, nodeName, type ValidatorConfig } from '../config/config.ts';
 import { getPowerConfig } from '../config/power.ts';
 import { describeLoweringRisk } from '../failover/lower-floor.ts';

@@ -9,7 +9,7 @@ import {
   maxRequestLength,
   noPowerCut,
   type RequestText,
-} from '../../core/approvals/request-text.ts';
+} from '../../core/request-text.ts';
 import { hashJson } from '../../core/canonical.ts';
 import { nodeName, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';

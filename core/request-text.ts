@@ -1,4 +1,4 @@
-import { toOneLine } from '../safety/text.ts';
+import { toOneLine } from './safety/text.ts';
 
 /**
  * What approvers read, in parts. A stored request cannot gain a field, so the parts are joined into
