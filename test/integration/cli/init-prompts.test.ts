@@ -213,7 +213,7 @@ describe('offline', () => {
     const { lines, printed } = await run({ ...ethereum, 'Fee recipients': ['', '0x12', 'any'] });
     expect(printed).toContain('expected at least one address');
     expect(readGuard('amber')['chain']).not.toHaveProperty('feeRecipients');
-    expect(lines.join()).toContain('signs any registration');
+    expect(lines.join()).toContain('signs any MEV-Boost registration');
   });
 });
 

@@ -211,7 +211,7 @@ describe('a profile for an IAM user', { timeout: 60_000 }, () => {
     // This STS serves no stack, so the command ends right after it has its session.
     const accepted = await type('status --profile custodian');
     expect(accepted.said.match(/Code of/g)).toHaveLength(1);
-    expect(accepted.said).toContain('CloudFormation did not answer');
+    expect(accepted.said).toContain('CloudFormation did not respond');
 
     people.users.get('robin')?.groups.clear();
     const refused = await type('status --profile custodian --verbose');

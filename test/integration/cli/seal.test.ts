@@ -158,7 +158,7 @@ describe('each chain compares its key', () => {
       vantages: await startVantages({ current_validators: [named(hubKey)] }),
     });
     await expectRefused(
-      'one of pool.near',
+      'a key of pool.near',
       keyFile(hubKey, { account_id: 'other.near' }),
       '--file',
       path,

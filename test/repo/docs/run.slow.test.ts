@@ -65,6 +65,8 @@ const placeholders: Readonly<Record<string, string>> = {
   '…': statement,
 };
 
+const guideValidators = ['osmo-1', 'pool-1', 'sol-1'];
+
 const files: Readonly<Record<string, () => string>> = {
   'answers.json': () =>
     JSON.stringify({ validator: (yaml() as { validators: unknown[] }).validators[0] }),
@@ -287,9 +289,9 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
     const copy = args.includes('--recovery')
       ? ['--recovery-out', join(dir, `${(sequence += 1)}.age`)]
       : [];
-    // Of the Solana guide's commands, only `seal` depends on the chain.
+    // Only `seal` needs the chain of a guide's validator. The other commands use the fixture's.
     const given = args.map((word) =>
-      word === 'sol-1' && args[0] !== 'seal' ? 'hub-1' : substitute(word),
+      guideValidators.includes(word) && args[0] !== 'seal' ? 'hub-1' : substitute(word),
     );
     if (args.includes('pool-1') && args.includes('--file'))
       file('validators.yaml', stringify(pool()));

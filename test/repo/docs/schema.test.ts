@@ -41,7 +41,7 @@ test("describes fields with the code's comments", () => {
     'this many of the last `window` probes',
     'The IAM principal that only this machine uses',
     'the node that signs first',
-    'Path on each vantage',
+    'URL path, on each vantage',
   ]) {
     expect(found).toContain(description);
   }

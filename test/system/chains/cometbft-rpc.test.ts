@@ -166,6 +166,6 @@ test('a wrong port and a wrong scheme give different errors', async () => {
     'nothing listens on its port',
   );
   await expect(getJson(url.replace('http', 'https'), '/status', never)).rejects.toThrow(
-    'does not speak this TLS',
+    'the TLS handshake failed',
   );
 });

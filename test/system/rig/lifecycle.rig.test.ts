@@ -142,7 +142,7 @@ test('init asks for no role, and node add needs credentials and a confirmation',
   const { config, vantages } = chain.view;
   const answers = {
     'Network or kind': 'systemd',
-    'Path on each vantage': String(config['progressPath']),
+    'URL path, on each vantage': String(config['progressPath']),
     'JSON pointer': String(config['progressPointer']),
     'URL path of the JSON': String(config['headPath']),
     'Id of the validator': 'hub-1',
