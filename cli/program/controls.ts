@@ -97,7 +97,9 @@ const registerDecisions = (program: Program, run: Run): void => {
   const isScript = (): boolean => program.opts().json;
   program
     .command('approve <validator>')
-    .description('approve the pending plan; at a terminal, show it and ask first')
+    .description(
+      'approve the pending plan; at a terminal and without --plan, show it and ask first',
+    )
     .option(...planOption)
     .addOption(
       new Option('--show', 'print the plan with all its moves, without approving it').conflicts(
@@ -117,7 +119,9 @@ const registerDecisions = (program: Program, run: Run): void => {
     );
   program
     .command('deny <validator>')
-    .description('deny the pending plan or attestation; at a terminal, show it and ask first')
+    .description(
+      'deny the pending plan or attestation; at a terminal and without --plan, ask first',
+    )
     .option(...planOption)
     .option('--attestation', 'deny the attestation instead of the plan')
     .action(

@@ -78,6 +78,13 @@ test('detects the chain, and lists a validator once however it is named', async 
   });
 });
 
+test('derives the id from the key in the output of show-validator', async () => {
+  const value = hub.members[0]?.publicKey ?? '';
+  const printed = JSON.stringify({ type: 'tendermint/PubKeyEd25519', value });
+  const fromJson = await find(['http://hub:26657'], [printed]);
+  expect(fromJson.entries).toEqual((await find(['http://hub:26657'], [value])).entries);
+});
+
 test('derives valid and distinct ids from names', async () => {
   const names = ['🚀 Café Staking | 0% fee', 'Cafe staking, 0 fee', '検証者', 'x'.repeat(70)];
   const named: ChainMonitor = {

@@ -138,7 +138,9 @@ const findAnother = async (match: Match, query: string): Promise<FoundValidator>
 
 /** The validator's name, or else its chain and the start of its key. */
 const deriveId = ({ chain, name }: FoundValidator, query: string, taken: string[]): string => {
-  const start = query.replace(/^0x|^[a-z]+val(oper|cons)1/i, '').replaceAll(/[^a-z0-9]/gi, '');
+  // The last prefix is that of the JSON which `show-validator` prints.
+  const prefix = /^0x|^[a-z]+val(oper|cons)1|^\{.*"(value|key)":/is;
+  const start = query.replace(prefix, '').replaceAll(/[^a-z0-9]/gi, '');
   const fallback = toUniqueName(`${chain.kind}-${start.slice(0, 8)}`, [], chain.kind);
   return toUniqueName(name ?? '', taken, fallback);
 };

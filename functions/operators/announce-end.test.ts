@@ -119,7 +119,7 @@ describe('a failover that ended', () => {
     ]) {
       expect(shown).toContain(line);
     }
-    expect(shown).not.toContain('From start');
+    expect(shown).not.toContain('Downtime');
   });
   test.each(['TIMED_OUT', 'ABORTED'])(
     'as %s withdraws the open approval request',
@@ -131,7 +131,9 @@ describe('a failover that ended', () => {
         [[message, 'Withdrawn: hub-1']],
         [`hub-1: ${status}`],
       ]);
-      expect(getPostedBlocks(world)).toContain('*Who may sign now* not known; run baton status hub-1');
+      expect(getPostedBlocks(world)).toContain(
+        '*Who may sign now* not known; run baton status hub-1',
+      );
       expect(world.slack.threads.get(execution)?.messages).toEqual(makeThread(id, true).messages);
     },
   );

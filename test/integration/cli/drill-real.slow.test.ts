@@ -256,7 +256,7 @@ describe('nothing is started', () => {
       ['--window', '03:00-05:00'],
     ]) {
       expect(await baton('drill', String(option), ...value)).toBe(2);
-      expectError({ message: `${option} is of --real, which was not given` });
+      expectError({ message: `${option} applies only together with --real` });
     }
   });
 });

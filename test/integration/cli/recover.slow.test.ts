@@ -129,7 +129,7 @@ describe('separate roles', () => {
     expect(printedJson).toMatchObject({ at: 'apply', wrote: true, applied: false });
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
     const next = printedJson['next'] as string;
-    const [, plan = ''] = /--plan ([0-9a-f]{12}) {3}\(a custodian/.exec(next) ?? [];
+    const [, plan = ''] = /--plan ([0-9a-f]{12}) {3}\(as custodian/.exec(next) ?? [];
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({ at: 'apply', wrote: false, next });
     set({ caller: roleSession('custodian', 'kim') });
