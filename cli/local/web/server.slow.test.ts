@@ -133,7 +133,7 @@ test('events send the page once, then a heartbeat, then each change, then the en
   const still = await fetchPage(eventsUrl, { until: 'event: still' });
   expect(still.headers['content-type']).toBe('text/event-stream');
   expect(still.body.match(/event: \w+/g)).toEqual(['event: page', 'event: still']);
-  const changed = fetchPage(eventsUrl, { until: 'ended as FAILED' });
+  const changed = fetchPage(eventsUrl, { until: 'ended in FAILED' });
   await fetchPage(eventsUrl, { until: 'event: still' });
   world.execution = { status: 'FAILED' };
   expect((await changed).body.match(/event: page/g)?.length).toBe(2);

@@ -86,7 +86,7 @@ describe.each(stopCases)('%s', (_, stopCase) => {
     // A runtime in the unit's cgroup is seen only by the periodic audit.
     if (stopCase.inUnit) await units.audit();
     expectOutcome(stopCase, await relinquish(units));
-    if (refusal?.includes('does not stop')) return;
+    if (refusal?.includes('not stop')) return;
     expectOutcome(stopCase, await relinquish(openUnit(stopCase)));
   });
 

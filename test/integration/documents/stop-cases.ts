@@ -162,13 +162,13 @@ const unconfirmed: Record<string, StopCase> = {
     unit: run,
     containers: vc(),
     fault: 'cannot-kill',
-    refusal: '(does not stop|is still running)',
+    refusal: '((does|did) not stop|is still running)',
     warns: false,
   },
   'a container whose process runs on another machine': {
     unit: run,
     containers: vc({ status: 'lost' }),
-    refusal: '(does not stop|is still running)',
+    refusal: '((does|did) not stop|is still running)',
     warns: false,
   },
   'a fixed restart policy of a container that must be kept': {
