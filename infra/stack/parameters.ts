@@ -208,7 +208,7 @@ export const parameters = {
   ),
   LegacyRequesterRights: flag(
     false,
-    "true: the command line of 0.1.0 can start failovers and alert tests while you " +
+    'true: the command line of 0.1.0 can start failovers and alert tests while you ' +
       'migrate. The cost: a requester can start a failover in any name, or as an automatic one, ' +
       'and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. ' +
       'Fencing still applies. Set it back to false afterwards.',
