@@ -227,10 +227,11 @@ export const explainPolicy = async (
       ...formatPolicy(config),
       `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the holder` : 'none'}`,
       `  pause: ${paused ? `by ${paused.by}: ${paused.reason}` : 'none'}; verdict of the watch: ${verdict}; failovers within a day: ${recent}`,
-      ...nodes.map(
-        (node) =>
-          `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the holder)' : ''}`,
-      ),
+      ...nodes.map(({ name: node, notReady, holder }) => {
+        const readiness = notReady === null ? 'ready' : `not ready, ${notReady}`;
+        const role = holder ? ' (the holder)' : '';
+        return `  ${node}: ${readiness}${role}`;
+      }),
       ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
         const continuation = asksPeople ? 'it needs approval' : 'it proceeds automatically';
         return [
