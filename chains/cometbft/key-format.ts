@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { BatonError } from '../../core/errors.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { toPrivateKey, getRawPublicKey } from '../../adapters/os/ed25519.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
@@ -16,15 +17,27 @@ const keyFile = z.object({
 });
 const field = 'priv_key.value';
 
+const derivePublicKey = (bytes: Buffer): Buffer =>
+  getRawPublicKey(toPrivateKey(bytes.subarray(0, 32)));
+
+/** A seed, followed by its public key. */
+const isKeyPair = (bytes: Buffer): boolean => derivePublicKey(bytes).equals(bytes.subarray(32));
+
 /** @param bytes the seed, optionally followed by its public key. */
-const parseKeyBytes = (bytes: Buffer): ParsedKey => {
-  const seed = bytes.subarray(0, 32);
-  const publicKey = getRawPublicKey(toPrivateKey(seed));
-  if (bytes.length > 32 && !publicKey.equals(bytes.subarray(32))) {
-    throw invalidKey('the public half of priv_key does not belong to its private half', field);
-  }
-  return { plaintext: seed, publicKey: publicKey.toString('base64') };
-};
+const parseKeyBytes = (bytes: Buffer): ParsedKey => ({
+  plaintext: bytes.subarray(0, 32),
+  publicKey: derivePublicKey(bytes).toString('base64'),
+});
+
+const expandedKey = (length: number): BatonError =>
+  new BatonError(
+    'KeyInvalid',
+    `the key has ${length} bytes, but is no seed with its public key. It may be an expanded key of tmkms, from which the seed cannot be computed`,
+    {
+      field: '--key-file',
+      fix: 'Nothing was sealed; keep every copy of the key. Pass the original priv_validator_key.json.',
+    },
+  );
 
 /** The guard signs with the 32-byte seed. */
 export const cometbftKey = {
@@ -44,6 +57,9 @@ export const cometbftKey = {
     if (keyPair.length !== 64) {
       throw invalidKey(`${field} has ${keyPair.length} bytes, expected 64`, field);
     }
+    if (!isKeyPair(keyPair)) {
+      throw invalidKey('the public half of priv_key does not belong to its private half', field);
+    }
     return parseKeyBytes(keyPair);
   },
   readBare: (bytes): ParsedKey | null => {
@@ -52,6 +68,9 @@ export const cometbftKey = {
       z.base64().safeParse(decodeText(bytes).trim()).data ?? '',
       'base64',
     );
+    if (decoded.length === 96 || (decoded.length === 64 && !isKeyPair(decoded))) {
+      throw expandedKey(decoded.length);
+    }
     return [32, 64].includes(decoded.length) ? parseKeyBytes(decoded) : null;
   },
   findMismatch: matchConfiguredKey(({ chain }) => parseConfig(chain).publicKey),

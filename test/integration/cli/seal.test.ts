@@ -98,6 +98,11 @@ test('the key of tmkms is read once the chain is known', async () => {
   expect(await seal(key, '--file', fleet())).toBe(0);
   expect(await readSealedBytes()).toEqual(hubKey.seed);
 });
+test.each([64, 96])('an expanded tmkms key of %i bytes is refused as such', async (length) => {
+  const expanded = Buffer.alloc(length, 7).toString('base64');
+  await expectRefused('expanded key of tmkms', expanded, '--file', fleet());
+  expect(text).toContain('Pass the original priv_validator_key.json');
+});
 test('the key of an enrolled validator is not replaced by another key, nor by unparsed bytes', async () => {
   await enrolled();
   expect(await seal(other.file, '--replace')).toBe(0);
