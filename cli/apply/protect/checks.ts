@@ -185,11 +185,9 @@ export const checkReadiness = async (
     checkVantages(context, config),
     config.chain.kind === 'cometbft' ? readShare(context, config) : null,
   ]);
-  const diagnoses: [string, Diagnosis][] = [
-    ...key,
-    ['vantages-here', vantages],
-    ['halt', describeShare(config, share)],
-  ];
+  const diagnoses: [string, Diagnosis][] = [...key, ['vantages-here', vantages]];
+  // Ethereum produces blocks however many validators are missing.
+  if (config.chain.kind !== 'ethereum') diagnoses.push(['halt', describeShare(config, share)]);
   const own = diagnoses.map(([check, diagnosis]): Finding => ({
     check,
     validator: config.id,
