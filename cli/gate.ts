@@ -85,7 +85,7 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
   const far = head === null ? null : checkFarWatermark({ config }, arbiter.watermark, head);
   const source =
     arbiter.claimed === null
-      ? 'its floor and its claims'
+      ? 'from its starting watermark and its claims'
       : `claimed by ${nodeLabel(config, arbiter.claimed.signer)}`;
   return {
     lines: [

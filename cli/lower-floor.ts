@@ -42,7 +42,7 @@ export const lowerFloor = async (
   const floor = lease.watermark ? formatDuty(lease.watermark) : 'none';
   const isAlone = !options.yes && (await mayActAlone(context, config));
   const question = [
-    `${nodeLabel(config, lease.holder)} signs nothing up to its floor: ${floor}.`,
+    `${nodeLabel(config, lease.holder)} signs nothing up to its starting watermark: ${floor}.`,
     'The previous holder may have signed one more vote that nobody has seen.',
     'If it did, and that vote is still published, the validator has signed twice, and the stake is at risk.',
     `Be sure that the previous holder is off for good, or that its disk is gone. ${isAlone ? 'You may approve this yourself, so nobody else checks it.' : 'Another person must approve.'}`,
@@ -51,7 +51,7 @@ export const lowerFloor = async (
   if (!options.yes && !(await context.confirm(question, config.id))) {
     throw new BatonError(
       'ApprovalInvalid',
-      `the floor of ${config.id} stays: it was not confirmed`,
+      `the starting watermark of ${config.id} stays: it was not confirmed`,
       { reason: 'NotConfirmed', fix: `Type ${config.id} when asked, or give --yes.` },
     );
   }

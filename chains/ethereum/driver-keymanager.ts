@@ -105,7 +105,7 @@ export class KeymanagerDriver implements Driver {
       file: this.#floorFile,
       temporary: `${this.#floorFile}.tmp`,
       text: JSON.stringify(floor),
-      description: 'the floor',
+      description: 'the starting watermark',
     });
   }
 

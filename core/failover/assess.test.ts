@@ -460,13 +460,14 @@ describe('lowering the starting watermark', () => {
     expect(found).toMatchObject({ approvalRequired: true, plan: { approval: { required: true } } });
     const risk = describeLoweringRisk({ from, to: { ...awaited, step: 1 }, head: 101 });
     expect(found.sentence).toBe(
-      `Plan: let amber (${amber}) sign for hub-1 from a lower floor in a new term. ${risk} Reason: Asked.`,
+      `Plan: let amber (${amber}) sign for hub-1 from a lower starting watermark in a new term. ${risk} Reason: Asked.`,
     );
   });
   test('does not happen in a dry run', () => {
     expect(assessRequest({ ...falls, dryRun: true })).toMatchObject({
       code: 'DryRun',
-      sentence: 'Dry run: Baton would lower the floor of amber for hub-1; nothing was done.',
+      sentence:
+        'Dry run: Baton would lower the starting watermark of amber for hub-1; nothing was done.',
     });
   });
 });

@@ -88,7 +88,7 @@ const describePlan = (
   // A hypothetical request has no reason.
   const reason = `${sharing}${draining}${cause.reason === '' ? '' : ` Reason: ${cause.reason}`}`;
   if (lower) {
-    return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)}${reason}`;
+    return `Plan: let ${label(holder)} sign for ${validator} from a lower starting watermark in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
   if (fencesHolder) {
     return `Plan: ${label(holder)} has restarted, and its guard cannot rule out that the previous one still signs. Fence that node, then give it the key of ${validator} back in a new term.${reason}`;
@@ -160,7 +160,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
       ? {
           code: 'DryRun',
           sentence: lower
-            ? `Dry run: Baton would lower the floor of ${name(lease.holder)} for ${config.id}; nothing was done.`
+            ? `Dry run: Baton would lower the starting watermark of ${name(lease.holder)} for ${config.id}; nothing was done.`
             : `Dry run: Baton would fence ${name(lease.holder)} and let ${name(candidate)} sign for ${config.id}; nothing was done.`,
           next: dryRunAdvice,
         }

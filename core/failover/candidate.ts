@@ -232,7 +232,7 @@ export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
   };
   const lowering = planLowering(loweringInput);
   const refuseLowering = (reason: string, advice: FailBackAdvice | null = null): Choice => {
-    const message = `The floor of ${config.id} stays: ${reason}.${advice ? ` ${advice.message}` : ''}`;
+    const message = `The starting watermark of ${config.id} stays: ${reason}.${advice ? ` ${advice.message}` : ''}`;
     return noCandidate(
       'floor',
       reason,

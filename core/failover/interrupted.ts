@@ -55,7 +55,7 @@ export const findRestriction = (input: AssessInput, lease: Lease): Restriction |
   const { config, request, attempts = [] } = input;
   if (request.cause.kind === 'operator') return null;
   if (isHeldByWatermark(input, lease)) {
-    const message = `The floor of term ${lease.term} keeps the holder from signing, and would stop the next holder too.`;
+    const message = `The starting watermark of term ${lease.term} keeps the holder from signing, and would stop the next holder too.`;
     return {
       allows: () => false,
       refusal: refuse('NeedsOperator', message, `baton status ${config.id}`),

@@ -408,7 +408,7 @@ describe('lowering the starting watermark', () => {
     expect(found).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
-      sentence: `The floor of hub-1 stays: ${reason}.`,
+      sentence: `The starting watermark of hub-1 stays: ${reason}.`,
       next: 'baton status hub-1',
     });
     expect(found.gates).toContainEqual({

@@ -74,7 +74,7 @@ describe('Assess', () => {
     ['the chain waits for others', (world) => (world.waitsFor = 'others')],
     ['the vantages agree on no duty', (world) => (world.awaited = null)],
     [
-      'the floor does not forbid the duty',
+      'the starting watermark does not forbid the duty',
       (world) => (world.lease = makeLease({ term: t(3), watermark: at(101, 0, 1) })),
     ],
     [
@@ -197,7 +197,7 @@ describe('Reinstate', () => {
       lower: { from: estimate, to: at(90, 0, 1), head: 100 },
     });
     await expect(runReinstate({ approvedBy: [approver], change })).rejects.toThrow(
-      'the floor of hub-1 stays: it was given to another plan',
+      'the starting watermark of hub-1 stays: it was given to another plan',
     );
   });
 });

@@ -46,9 +46,13 @@ export const getApprovedLowering = async (
     lease.term === plan.term + 1;
   if (!verdict.ok || !isForThisTerm) {
     const reason = verdict.ok ? 'it was approved for another term' : verdict.reason;
-    throw new BatonError('ApprovalInvalid', `the floor of ${config.id} stays: ${reason}`, {
-      fix: `baton status ${config.id}`,
-    });
+    throw new BatonError(
+      'ApprovalInvalid',
+      `the starting watermark of ${config.id} stays: ${reason}`,
+      {
+        fix: `baton status ${config.id}`,
+      },
+    );
   }
   const current = planLowering(await readLoweringInput(deps, { config, lease }, signal));
   return 'lower' in current && hashJson(current.lower) === hashJson(plan.lower)

@@ -39,7 +39,7 @@ import { reservePlace } from './reserve-place.ts';
 import { createStepHandler } from './throwaway.ts';
 
 const describeNextSteps = ({ holder, candidate, lower, resumes }: Plan): string => {
-  if (lower) return `${holder} will sign from a lower floor`;
+  if (lower) return `${holder} will sign from a lower starting watermark`;
   if (candidate === holder) return `${holder} will get a new term`;
   return resumes?.keepsTerm === true
     ? `${holder} has stopped, and ${candidate} will sign`

@@ -76,13 +76,13 @@ const explainWatermarkBlock = async (
   if ('lower' in lowering) {
     const next = `baton lower-floor ${config.id}`;
     return {
-      message: `${explanation} With an approval, you can lower that floor (${next}).`,
+      message: `${explanation} With an approval, you can lower that starting watermark (${next}).`,
       next,
     };
   }
   const advice = adviseFailBack(config, input);
   const next = advice?.command ?? `baton status ${config.id}`;
-  const message = `${explanation} The floor stays: ${lowering.why} (${next}).`;
+  const message = `${explanation} The starting watermark stays: ${lowering.why} (${next}).`;
   return { message: advice ? `${message} ${advice.message}` : message, next };
 };
 

@@ -96,7 +96,7 @@ mainSteps:
             # shellcheck disable=SC2046,SC2086
             if [ "$SSM_Least" != none ] && below $own $(wanted "$SSM_Least"); then refuse "its watermark is $own, below $SSM_Least of its fence" WatermarkBehind; fi
             # shellcheck disable=SC2046,SC2086
-            if [ "$SSM_Most" != none ] && below $(wanted "$SSM_Most") $own; then refuse "its watermark is $own, above the floor $SSM_Most" WatermarkAhead; fi
+            if [ "$SSM_Most" != none ] && below $(wanted "$SSM_Most") $own; then refuse "its watermark is $own, above the starting watermark $SSM_Most" WatermarkAhead; fi
           fi
           { printf '%s rejoined\n' "$SSM_Term" >"$state/term.new" && sync "$state/term.new" && mv -f "$state/term.new" "$state/term"; } 2>/dev/null ||
             refuse "the term cannot be kept on this node"

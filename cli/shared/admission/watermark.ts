@@ -44,7 +44,7 @@ const raiseLeaseWatermark = async (
   if (lease.phase !== 'HELD') {
     throw new BatonError(
       'StillInUse',
-      `the lease of ${id} is ${lease.phase}, so its floor cannot be raised for the new key`,
+      `the lease of ${id} is ${lease.phase}, so its starting watermark cannot be raised for the new key`,
       { fix: `Run the same command again when the failover has ended: baton status ${id}` },
     );
   }

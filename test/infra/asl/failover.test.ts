@@ -616,7 +616,7 @@ describe('a new holder that does not sign', () => {
 });
 
 test("the command in the message of an earlier release's Verify becomes the advice", async () => {
-  const message = 'Two people can lower that floor (baton lower-floor hub-1).';
+  const message = 'Two people can lower that starting watermark (baton lower-floor hub-1).';
   const { result } = await execute({
     Verify: [{ ...late, sentence: message }],
   });
@@ -627,7 +627,7 @@ test("the command in the message of an earlier release's Verify becomes the advi
 });
 
 test('a holder whose starting watermark is a recorded vote ends with the advice to fail back', async () => {
-  const message = 'The floor stays. Fail back to amber.';
+  const message = 'The starting watermark stays. Fail back to amber.';
   const next = 'baton failover hub-1 --to amber';
   const { result, states } = await execute({
     Verify: [{ ...late, next, sentence: message }],
