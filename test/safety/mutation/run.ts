@@ -25,7 +25,8 @@ const { values: requested } = parseArgs({
 
 const readMutants = async (target: Target): Promise<Mutant[]> => {
   process.env['MUTATION_TARGET'] = target.name;
-  // Each mutant gets a new worker; without this each worker compiles zod and vitest anew.
+  process.env['MUTATION_REUSE_THREAD'] = String(requested['without-static']);
+  // With static mutants each run gets a new thread, which would compile zod and Vitest again.
   process.env['NODE_COMPILE_CACHE'] ??= join(root, '.cache', 'mutation', 'compiled');
   const stryker = new Stryker({
     mutate: [...(requested.mutate ?? target.mutate)],

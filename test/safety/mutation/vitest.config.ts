@@ -1,15 +1,30 @@
-import { defineConfig } from 'vitest/config';
+import { defineConfig, type Plugin } from 'vitest/config';
+import { reusedPool } from './reused-pool.ts';
 import { targetNamed } from './targets.ts';
 
-// Stryker's workers read this. Which tests belong to the run comes from run.ts by the environment: Stryker passes nothing else on.
+// Stryker's workers read this file. Stryker passes them nothing, so run.ts uses the environment.
+const target = targetNamed(process.env['MUTATION_TARGET'] ?? 'core');
+const reusesThread = process.env['MUTATION_REUSE_THREAD'] === 'true';
+
+/** Stryker overrides the option `pool`, so the pool is set after the options are resolved. */
+const reuseThread: Plugin = {
+  name: 'reuse-thread',
+  configureVitest: ({ project: { config, vitest } }) => {
+    config.pool = reusedPool.name;
+    config.poolRunner = reusedPool;
+    config.setupFiles.push(`${vitest.config.root}/test/safety/mutation/reset-stryker.ts`);
+  },
+};
+
 export default defineConfig({
+  plugins: reusesThread ? [reuseThread] : [],
   test: {
-    include: [...targetNamed(process.env['MUTATION_TARGET'] ?? 'core').tests],
+    include: [...target.tests],
     exclude: ['**/*.slow.test.ts', 'node_modules/**'],
-    // One worker and one module graph for all files of a run; each run starts a new one, so that
-    // static mutants are loaded afresh. No test may load a module of the target by itself: that
-    // module would then count as covered by this one test alone.
+    // One module graph for all files of a run. No test may load a module of the target by itself:
+    // that module would then count as covered by this one test alone.
     isolate: false,
-    testTimeout: 15_000,
+    // Stryker stops a mutant that hangs. This limit only must not fail a slow test on a busy machine.
+    testTimeout: 60_000,
   },
 });

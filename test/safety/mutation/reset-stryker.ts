@@ -1,0 +1,14 @@
+/** Runs before each test file, and clears what the files before it left in Stryker's global state. */
+
+interface StrykerState {
+  activeMutant?: string;
+  mutantCoverage?: { perTest: object };
+}
+
+const state = (Reflect.get(globalThis, '__stryker__') ?? {}) as StrykerState;
+
+// The last mutant must not change the modules and fixtures that load now.
+delete state.activeMutant;
+
+// Stryker sends the coverage after each file, and would send that of all earlier files again.
+if (state.mutantCoverage) state.mutantCoverage.perTest = {};
