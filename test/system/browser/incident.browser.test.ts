@@ -98,7 +98,7 @@ test('from the alert to the summary', async () => {
   await request.waitFor({ timeout: 90_000 });
   await saveScreenshot(page, 'incident-1-asked');
   expect(await request.textContent()).toMatch(
-    /What happened: .*amber freezes, Baton cannot power it off.*What will happen: .*then lets birch sign for drill/s,
+    /What happened: .*amber is frozen and unreachable.*What will happen: .*then lets birch sign for drill/s,
   );
   expect(await findViolations(page)).toEqual([]);
 

@@ -327,7 +327,7 @@ test.each<[string, string, string, string]>([
     'a drop-in that starts it again',
     `printf '[Service]\\nRestart=always\\n' >/etc/systemd/system/${unit}.d/zz.conf`,
     'one',
-    "says '2:Restart=always'",
+    "sets '2:Restart=always'",
   ],
 ])('%s is refused before anything is written', async (_, prepare, from, said) => {
   const state =
