@@ -226,7 +226,7 @@ describe('a CometBFT validator whose unit names no home', () => {
   test('as a standby, it is pointed at its guard by the installation', async () => {
     await sh(`systemctl stop gaiad; rm ${keyFile}; systemctl start gaiad`);
     await waitForRpc();
-    expect(await node.install('--config /files/hub-1.json')).toMatch(/holds nothing.*exit 0$/s);
+    expect(await node.install('--config /files/hub-1.json')).toMatch(/holds no key.*exit 0$/s);
     await expect.poll(node.readReport, soon).toMatchObject({ distress: null, synced: true });
     expect(await sh('ls /run/gaiad')).toBe('privval.sock');
   });
@@ -245,7 +245,7 @@ describe('a CometBFT validator whose unit names no home', () => {
   });
 
   test('it can be added again, and is masked on removal if a copy of the key is there', async () => {
-    expect(await node.install('--config /files/hub-1.json')).toMatch(/holds nothing.*exit 0$/s);
+    expect(await node.install('--config /files/hub-1.json')).toMatch(/holds no key.*exit 0$/s);
     await sh('cp /root/key.json /home/gaia/old/');
     expect(await node.install('--uninstall')).toMatch(/is stopped and masked.*exit 0$/s);
   });
@@ -330,7 +330,7 @@ test('an installation by hand stops and binds a running daemon, unless it is tol
   await sh(`printf '[Service]\\nExecStart=/bin/sleep 9999\\n' >/etc/systemd/system/other.service
     systemctl daemon-reload; systemctl start other`);
   const node = onNode(validatorId.parse('hub-3'), 'other.service');
-  expect(await node.install('--config /files/hub-3.json')).toMatch(/holds nothing.*exit 0$/s);
+  expect(await node.install('--config /files/hub-3.json')).toMatch(/holds no key.*exit 0$/s);
   expect(await sh('systemctl is-active other; systemctl show -p BindsTo --value other')).toBe(
     'inactive\nbaton-guard@hub-3.service',
   );
