@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { makeBatch, makeBatchApproval, proposeMove } from '../../test/support/batch.ts';
-import { cedar, makeConfig, withCedar } from '../../test/support/core.ts';
-import type { ValidatorId } from '../safety/ids.ts';
+import { amber, birch, cedar, makeConfig, withCedar } from '../../test/support/core.ts';
+import type { NodeId, ValidatorId } from '../safety/ids.ts';
+import { maxRequestLength } from '../request-text.ts';
 import { buildSlackMessage } from '../slack/message.ts';
 import { describeBatch, summarizeBatch } from './batch.ts';
 
@@ -60,4 +61,63 @@ test('Slack calls it a list in the header and the confirmation, and says who is 
   ]) {
     expect(JSON.stringify(blocks)).toContain(part);
   }
+});
+
+test.each([
+  [[], 'amber, birch, cedar'],
+  [['i-4', 'i-5'], 'amber, birch, cedar and 2 more'],
+])('the summary of a drain names at most three machines: %j', (others, names) => {
+  const batch = { ...makeMixedBatch(), machines: [amber, birch, cedar, ...(others as NodeId[])] };
+  expect(summarizeBatch(batch)).toBe(`One approval for a list of 3 moves, to drain ${names}.`);
+});
+
+test.each([
+  [
+    'return',
+    ' with this one approval',
+    'robin requested a return to the preferred nodes: Kernel update.',
+  ],
+  ['lost-machine', ', each only if it is down', 'Kernel update.'],
+] as const)('the request for a %s has its own effect and cause', (kind, condition, cause) => {
+  const options = { powerCut: 'amber is cut.', sharing: 'That also stops hub-9.' };
+  expect(describeBatch(makeBatch({ kind }), options)).toBe(
+    `What will happen: Baton moves 2 validators${condition}. ` +
+      'Power cut: amber is cut. That also stops hub-9. ' +
+      `Moves: From amber to birch: hub-1, hub-2. What happened: ${cause}`,
+  );
+});
+
+test('a list without moves has no line for them', () => {
+  expect(describeBatch({ ...makeBatch(), moves: [] }, { powerCut: 'None.' })).toBe(
+    'What will happen: Baton moves 0 validators with this one approval. Power cut: None. ' +
+      'What happened: robin requested a drain of amber: Kernel update.',
+  );
+});
+
+describe('near the length limit', () => {
+  const describeWithPadding = (padding: number): string => {
+    const config = makeConfig();
+    const moves = Array.from({ length: 30 }, (_, index) =>
+      proposeMove({ ...config, id: `hub-${index + 10}` as ValidatorId }),
+    );
+    return describeBatch(makeBatch({ moves }), { powerCut: 'x'.repeat(padding) });
+  };
+  /** The padding that makes the text of this padding one character shorter than the limit. */
+  const fill = (padding: number): number =>
+    padding + maxRequestLength - 1 - describeWithPadding(padding).length;
+  const countHidden = (padding: number): number =>
+    Number(/Not shown: (\d+)/.exec(describeWithPadding(padding))?.[1] ?? 0);
+
+  test('every move that fits is shown', () => {
+    const full = fill(1);
+    expect(countHidden(full)).toBe(0);
+    const hidden = countHidden(full + 1);
+    expect(hidden).toBeGreaterThan(0);
+    expect(countHidden(fill(full + 1))).toBe(hidden);
+    expect(countHidden(fill(full + 1) + 1)).toBe(hidden + 1);
+  });
+
+  test('the text never exceeds what a request can store', () => {
+    expect(describeWithPadding(maxRequestLength)).toHaveLength(maxRequestLength);
+  });
 });

@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
-import { makeOutage, makeSnapshot, nowMs } from '../../test/support/console.ts';
+import {
+  makeOutage,
+  makeSnapshot,
+  nowMs,
+  type SnapshotOverrides,
+} from '../../test/support/console.ts';
 import { makeLease, proof, run } from '../../test/support/core.ts';
 import type { Attempt } from '../failover/attempts.ts';
+import type { HistoryEvent } from '../failover/history.ts';
 import { formatAttempt } from './attempt.ts';
 import { findDowntimeMs, getMoveDowntimeMs, measureDowntimeMs } from './downtime.ts';
 
@@ -33,6 +39,8 @@ test.each([
   ['a holder that recovered before it was fenced: both gaps', 5, 25, 30],
   ['a switchover after an earlier outage', 1, 9, 10],
   ['a switchover before a later outage', 50, null, 10],
+  ['a holder that recovered just as the execution started: both gaps', 5, 20, 25],
+  ['a signature that Watch saw together with the fence proof: one gap', 5, 30, 25],
 ])('the downtime of %s', (_, since, back, seconds) => {
   expect(measureDowntimeMs(makeMove(since, back), execution)).toBe(seconds * 1_000);
 });
@@ -56,4 +64,55 @@ test('an attempt that left the validator down does not claim a final figure', ()
 
 test('an approver who decided twice is named once', () => {
   expect(formatAttempt(ended('Done'))).toContain('Decided by alex.');
+});
+
+const other = run('hub-1.t2.b');
+
+test.each<[string, [number | null, number | null], SnapshotOverrides, number | null]>([
+  ['without a lease or an outage there is none', [null, null], { lease: undefined }, null],
+  [
+    'the proof of another execution does not count',
+    [null, null],
+    { lease: makeLease({ claim: other, evidence: proof({ atMs: at(30) }) }) },
+    null,
+  ],
+  ['without a proof it is the outage', [5, 38], { lease: makeLease({ claim: execution }) }, 33],
+  ['an outage that begins as the move settles counts', [40, null], { lease: undefined }, 0],
+  ['an unsettled move counts from the outage until now', [35, null], { history: [] }, 965],
+  ['an unsettled switchover counts from the proof until now', [null, null], { history: [] }, 970],
+  ['without a journal entry an outage that is over does not count', [5, 38], { attempts: [] }, 10],
+  [
+    'the entries of other executions are skipped',
+    [5, 38],
+    {
+      attempts: [{ ...started, execution: other, startedMs: at(90) }, started],
+      history: [
+        { execution: other, atMs: at(10) },
+        { execution, atMs: at(40) },
+      ],
+    },
+    33,
+  ],
+])('downtime: %s', (_, outage, change, seconds) => {
+  const facts = makeSnapshot({ ...makeMove(...outage), ...change });
+  expect(measureDowntimeMs(facts, execution)).toBe(seconds === null ? null : seconds * 1_000);
+});
+
+test.each<[string, SnapshotOverrides]>([
+  ['has no lease', { lease: undefined }],
+  ['is not settled', { lease: makeLease({ claim: execution, phase: 'RELEASED' }) }],
+  ['has lost the lease to another', { lease: makeLease({ claim: other }) }],
+  ['is not the one in the journal', { attempts: [{ ...ended('Done'), execution: other }] }],
+])('a move that %s has no downtime yet', (_, change) => {
+  expect(getMoveDowntimeMs(makeSnapshot({ ...makeMove(5, 38), ...change }), execution)).toBeNull();
+});
+
+test('the last output of Conclude takes precedence over the journal', () => {
+  const events = [1_000, 2_000, 3_000].map((downMs): HistoryEvent => ({
+    type: 'TaskStateExited',
+    state: 'Conclude',
+    atMs: 0,
+    output: JSON.stringify({ downMs }),
+  }));
+  expect(findDowntimeMs(events, ended('Done'))).toBe(3_000);
 });

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
+import { amber, at, birch, cedar, makeConfig, robin, run, t, v } from '../../test/support/core.ts';
 import { formatRequestLine, listRequestLines } from '../approvals/request-lines.ts';
 import { joinRequestText, type RequestText } from '../request-text.ts';
 import { parseAttestedNode } from '../compat/legacy-text.ts';
+import { describeLoweringRisk } from '../failover/lower-floor.ts';
 import type { Plan } from '../failover/plan.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { falseAttestationWarning } from '../watch/still-signing.ts';
@@ -58,6 +59,8 @@ describe('the power cut', () => {
     ],
     ['a resumed move without proof', { resumes, phase: 'FENCING' }, possible],
     ['no gentler fence', { accepts: ['powered-off'] }, `Baton powers off amber (${amber}).`],
+    ['a guard that can relinquish', { accepts: ['relinquished', 'powered-off'] }, possible],
+    ['a holder that is no longer configured', { holder: cedar }, 'None.'],
     ['a policy that does not accept it', { accepts: ['stopped'] }, 'None.'],
     ['a holder that only gets a new term', { candidate: amber }, 'None.'],
     ['a resumed move with proof', { resumes, phase: 'FENCED' }, 'None.'],
@@ -105,4 +108,51 @@ test('the paragraph of an earlier release is shown whole', () => {
   expect(listRequestLines({ purpose: 'approval', sentence })).toEqual([
     { label: 'Request', text: sentence },
   ]);
+});
+
+const reason = 'It lags';
+
+test.each<[Partial<Plan>, string]>([
+  [{ cause: { kind: 'alarm', by: 'lag-high', reason } }, 'The alarm lag-high fired: It lags.'],
+  [{ cause: { kind: 'drill', by: 'schedule', reason } }, 'It lags.'],
+  [{ cause: { kind: 'distress', by: 'watch', reason } }, 'hub-1 is not signing on amber. It lags.'],
+  [
+    { cause: { ...plan.cause, reason }, resumes: { claim: plan.execution, keepsTerm: false } },
+    'It lags.',
+  ],
+])('the cause says what led to the request: %j', (changes, cause) => {
+  expect(describePlanRequest(config, { ...plan, ...changes }, null).cause).toBe(cause);
+});
+
+test.each<[Partial<Plan>, string]>([
+  [{ candidate: amber }, 'Baton gives amber the key of hub-1 again, in a new term.'],
+  [
+    { candidate: amber, fencesHolder: true },
+    'Baton stops amber, then gives it the key of hub-1 again.',
+  ],
+  [
+    { phase: 'FENCED', resumes: { claim: plan.execution, keepsTerm: true } },
+    'Baton lets birch sign for hub-1, because amber has stopped.',
+  ],
+  [
+    { lastResort: true },
+    'Baton stops amber, then lets birch sign for hub-1. The machine of birch is being drained.',
+  ],
+])('the effect says who is stopped and who signs: %j', (changes, effect) => {
+  expect(describePlanRequest(config, { ...plan, ...changes }, null).effect).toBe(effect);
+});
+
+test('the risk of a planned move is what it may miss', () => {
+  expect(describePlanRequest(config, plan, 'It may miss a slot.').risk).toBe('It may miss a slot.');
+});
+
+test('a lower watermark moves nothing, and states its risk', () => {
+  const lower = { from: at(9, 0, 3), to: at(9, 0, 1), head: 8 };
+  const cause = { kind: 'operator', by: robin, reason } as const;
+  expect(describePlanRequest(config, { ...plan, candidate: amber, cause, lower }, null)).toEqual({
+    cause: 'robin requested a lower watermark: It lags.',
+    effect: 'Baton lets amber sign for hub-1 from a lower watermark.',
+    powerCut: 'None.',
+    risk: describeLoweringRisk(lower),
+  });
 });

@@ -19,6 +19,7 @@ import {
 import type { Attempt } from '../failover/attempts.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import { digestSettings } from '../guard/settings-digest.ts';
+import { emptyHealthRecord } from '../health/record.ts';
 import { buildCards, fleetHeadline } from './fleet.ts';
 import { buildValidatorStatus } from './status.ts';
 
@@ -353,5 +354,98 @@ describe('the cause is shown', () => {
     expect(
       listTexts({ reports: { [amber]: makeReport(), [birch]: { ...standby, build } } }),
     ).toContain(`its guard's file differs from the stack in ${setting}`);
+  });
+});
+
+test('a healthy validator shows its term and its latest move, and no earlier outage', () => {
+  const latest = { execution: 'hub-1.t1.e', atMs: nowMs - 5 };
+  const history = [{ execution: 'a', atMs: nowMs - 9 }, latest, { execution: 'b', atMs: 1 }];
+  expect(viewWith({ history, outage: makeOutage() })).toMatchObject({
+    validator: 'hub-1',
+    chain: 'cometbft hub',
+    stage: 'protect',
+    healthWhy: 'Its signatures land on the chain.',
+    duty: null,
+    outage: null,
+    checks: [],
+    term: 1,
+    phase: 'HELD',
+    execution: 'hub-1.t1.e',
+    paused: false,
+    last: latest,
+    lastDownMs: null,
+  });
+  expect(viewWith({ history, attempts: [ended('Done', '')] }).lastDownMs).toBe(1);
+});
+
+test('a validator that could not be read has no chain, term or move', () => {
+  expect(viewIn('unknown')).toMatchObject({
+    chain: 'not known',
+    term: null,
+    phase: null,
+    execution: null,
+    last: null,
+  });
+});
+
+test('the execution is the running one, or else the latest attempt', () => {
+  const attempts = [ended('Denied', '')];
+  expect(viewWith({ attempts }).execution).toBe('hub-1.t1.e');
+  expect(viewWith({ attempts, running: [run('two')] }).execution).toBe('two');
+});
+
+test('a pause is shown', () => {
+  expect(viewIn('paused').paused).toBe(true);
+});
+
+test.each<[string, SnapshotOverrides]>([
+  ['There is no record of the last watch round.', { watchAlive: null }],
+  ['The watch is not running.', { watchAlive: false }],
+  ['One of its items in the table cannot be read.', { verdict: null }],
+])('an unknown state has a reason, and shows no outage: %s', (healthWhy, change) => {
+  expect(viewWith({ outage: makeOutage(), ...change })).toMatchObject({
+    healthWhy,
+    outage: null,
+    checks: [],
+  });
+});
+
+test.each([
+  ['suspect', 'failing', 'failing'],
+  ['suspect', 'suspect', 'suspect'],
+  ['halted', 'failing', 'halted'],
+] as const)('the verdict %s in an outage that is %s shows as %s', (verdict, state, health) => {
+  const outage = makeOutage({ state });
+  expect(viewWith({ verdict, outage })).toMatchObject({ health, checks: outage.checks });
+});
+
+test('has no checks until Watch has recorded an outage', () => {
+  expect(viewIn('suspect').checks).toEqual([]);
+});
+
+describe('an inactive validator', () => {
+  const reading = {
+    atMs: nowMs,
+    nextMs: nowMs,
+    vantage: 'east',
+    height: 1,
+    status: 'jailed' as const,
+    summary: '',
+    gauges: {},
+    memory: {},
+  };
+  const dutyHealth = { record: { ...emptyHealthRecord, reading }, savedMs: nowMs, chain: '' };
+
+  test('shows why it has no duties, and no outage', () => {
+    expect(viewWith({ verdict: 'inactive', dutyHealth, outage: makeOutage() })).toMatchObject({
+      headline: 'hub-1 is jailed. Who may sign now: amber, in term 1.',
+      healthWhy: 'It is jailed, and has no duties.',
+      outage: null,
+      checks: [],
+      remarks: [{ concern: 'inactive' }],
+    });
+  });
+  test('has no duty health without its configuration', () => {
+    expect(viewWith({ verdict: 'inactive', dutyHealth, config: undefined }).duty).toBeNull();
   });
 });

@@ -1,0 +1,113 @@
+import { describe, expect, test } from 'vitest';
+import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  fencing,
+  makeConfig,
+  makeLease,
+  makeReport,
+  robin,
+  withCedar,
+  withOneNode,
+} from '../../test/support/core.ts';
+import { hypotheticalCause, simulateAssess } from './could-move.ts';
+import { buildNodeViews } from './nodes.ts';
+import type { DisplayHealth } from './signing-status.ts';
+import { buildValidatorStatus } from './status.ts';
+
+const check = (change: SnapshotOverrides) => buildValidatorStatus(makeSnapshot(change)).couldMove;
+const pause = { by: robin, reason: 'Upgrade', atMs: nowMs };
+const doctor = 'baton doctor hub-1';
+const undo = 'baton drain birch --undo';
+
+test.each<[string, SnapshotOverrides]>([
+  ['a standby is ready', {}],
+  [
+    'the holder signs in an unsettled term',
+    { lease: makeLease({ phase: 'RELEASED' }), claimRunning: false },
+  ],
+  [
+    'it is down and the drain of the standby has not finished',
+    { verdict: 'failing', drains: { [birch]: 'draining' } },
+  ],
+])('a validator could move if %s', (_, change) => {
+  expect(check(change)).toEqual({ answer: 'yes', reason: 'to birch', next: null });
+});
+
+test.each<[SnapshotOverrides, string]>([
+  [{ readErrors: { malformed: null, unreachable: true } }, 'Part of its state could not be read.'],
+  [{ config: undefined }, 'Part of its state could not be read.'],
+  [
+    {
+      notes: [{ atMs: nowMs, nodes: { [birch]: { sequence: 7, seenMs: nowMs, afterMs: null } } }],
+    },
+    'The age of the report of birch is not known.',
+  ],
+])('whether it could move is unknown: %#', (change, reason) => {
+  expect(check(change)).toEqual({ answer: 'unknown', reason, next: null });
+});
+
+test.each<[string, string, SnapshotOverrides]>([
+  [
+    'It cannot be read: bad lease.',
+    doctor,
+    { readErrors: { malformed: 'bad lease', unreachable: false } },
+  ],
+  ['The table is a restored copy.', 'baton adopt-table validators.yaml', { restored: true }],
+  ['It is paused by robin.', 'baton resume hub-1', { pause }],
+  ['A failover is already running.', 'baton explain one', { lease: fencing() }],
+  ['hub-1 has no standby.', 'baton recover --help', { config: makeConfig(withOneNode) }],
+  ['hub-1 is not enrolled.', 'baton apply validators.yaml', { lease: undefined }],
+  ['No standby is ready: birch: its guard is silent.', doctor, { silent: [birch] }],
+  [
+    'No standby is ready: birch: its machine is being drained.',
+    undo,
+    { drains: { [birch]: 'draining' } },
+  ],
+  [
+    'No standby: birch has not been brought back since the last failover.',
+    'baton readmit hub-1 birch',
+    { quarantined: [birch] },
+  ],
+  [
+    'No standby is ready: birch: its machine is drained; cedar: its guard is silent.',
+    doctor,
+    {
+      config: makeConfig(withCedar),
+      reports: { [amber]: makeReport(), [cedar]: makeReport({ node: cedar, signing: false }) },
+      drains: { [birch]: 'drained' },
+      quarantined: [birch],
+      silent: [cedar],
+    },
+  ],
+])('it could not move: %s', (reason, next, change) => {
+  expect(check(change)).toEqual({ answer: 'no', reason, next });
+});
+
+describe('a simulated request', () => {
+  const simulate = (health: DisplayHealth, cause = hypotheticalCause, change = {}) => {
+    const config = makeConfig({ policy: { mode: 'auto' } });
+    const snapshot = makeSnapshot({ config, ...change });
+    const nodes = buildNodeViews(snapshot);
+    return simulateAssess(snapshot, config, { kind: 'failover', health, cause, nodes });
+  };
+
+  test('follows the policy, and has a plan that matches no stored configuration', () => {
+    expect(simulate('failing')).toMatchObject({
+      decision: 'proceed',
+      approvalRequired: false,
+      plan: { execution: 'supposed', candidate: birch, config: '' },
+    });
+  });
+  test('is refused during a pause', () => {
+    expect(simulate('failing', hypotheticalCause, { pause })).toMatchObject({ code: 'Paused' });
+  });
+  test.each([
+    ['unknown', 'Unobservable'],
+    ['healthy', 'Recovered'],
+  ] as const)('by Watch is refused if the health is %s', (health, code) => {
+    expect(simulate(health, { kind: 'verdict', by: 'watch', reason: '' })).toMatchObject({ code });
+  });
+});

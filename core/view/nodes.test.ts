@@ -1,0 +1,97 @@
+import { expect, test } from 'vitest';
+import { makeSnapshot, nowMs, type SnapshotOverrides } from '../../test/support/console.ts';
+import { amber, birch, fencing, makeLease, makeReport, t, v } from '../../test/support/core.ts';
+import type { NodeReport } from '../safety/report.ts';
+import { buildNodeViews, type NodeView } from './nodes.ts';
+
+const build = (change: SnapshotOverrides) => buildNodeViews(makeSnapshot(change));
+const withAmber = (report: Partial<NodeReport>) => ({ reports: { [amber]: makeReport(report) } });
+const signing = 'gate open, armed, synced, height 100, build b1';
+
+test('shows each node with its role and its report', () => {
+  expect(build({ ...withAmber({}), quarantined: [birch] })).toEqual([
+    {
+      name: 'amber',
+      id: amber,
+      holder: true,
+      quarantined: false,
+      drain: null,
+      guard: 'alive',
+      current: makeReport(),
+      text: `${signing} (at most 1 min 2 s old)`,
+      notReady: null,
+    },
+    {
+      name: 'birch',
+      id: birch,
+      holder: false,
+      quarantined: true,
+      drain: null,
+      guard: 'never reported',
+      current: null,
+      text: 'no report from its guard',
+      notReady: 'its guard has never reported',
+    },
+  ]);
+});
+
+test('shows no node without a configuration', () => {
+  expect(build({ config: undefined })).toEqual([]);
+});
+
+test('shows everything that a report lacks', () => {
+  const report = { signing: false, armed: false, synced: false, height: null, distress: 'Disk' };
+  expect(build(withAmber(report))[0]?.text).toBe(
+    'gate closed, not armed, not synced, height unknown, build b1; distress: Disk (at most 1 min 2 s old)',
+  );
+});
+
+const silence = { validator: v, node: amber, sequence: 7 };
+const movedOn = makeLease({ holder: birch, term: t(2) });
+const seen = { sequence: 7, seenMs: nowMs - 20_000, afterMs: nowMs - 21_000 };
+const unchanged = { notes: [{ atMs: nowMs, nodes: { [amber]: seen } }] };
+
+test.each<[string, NodeView['guard'], SnapshotOverrides]>([
+  ['no report for 20 s', 'silent', unchanged],
+  ['its guard does not respond', 'silent', { silence }],
+  ['report of unknown age', 'unknown', { notes: [] }],
+  ['its report is from before its fence', 'unknown', { lease: movedOn }],
+  ['its report is from before its fence', 'unknown', { lease: fencing({ phase: 'FENCED' }) }],
+])('a report is out of date: %s', (reason, guard, change) => {
+  expect(build(change)[0]).toMatchObject({
+    guard,
+    current: null,
+    text: `${reason} (last: ${signing})`,
+  });
+});
+
+test.each<[string, SnapshotOverrides]>([
+  [
+    'a node that does not sign reports less often',
+    { ...unchanged, ...withAmber({ signing: false }) },
+  ],
+  ['an active-active member reports less often', { ...unchanged, lease: undefined }],
+  ['the fence is not proven yet', { lease: fencing() }],
+  ['a fenced node has closed its gate', { lease: movedOn, ...withAmber({ signing: false }) }],
+  ['a fenced node has seen the new term', { lease: movedOn, ...withAmber({ floor: 2 }) }],
+  ['the guard has reported since its silence', { silence: { ...silence, sequence: 6 } }],
+  ['the silent holder is a standby now', { silence, lease: makeLease({ holder: birch }) }],
+])('a report is current if %s', (_, change) => {
+  expect(build(change)[0]?.guard).toBe('alive');
+});
+
+test('a standby is not ready while its machine is being drained', () => {
+  expect(build({ drains: { [birch]: 'draining' } })[1]).toMatchObject({
+    drain: 'draining',
+    notReady: 'its machine is being drained',
+  });
+});
+
+test("a standby is not ready if its build does not work with the holder's", () => {
+  const standby = makeReport({ node: birch, signing: false });
+  const holder = makeReport({ build: 'b9 (protocols 8-9)' });
+  expect(build({ reports: { [amber]: holder, [birch]: standby } })[1]?.notReady).toBe(
+    "its guard is build b1, but the holder's is b9 (protocols 8-9)",
+  );
+  expect(build({ reports: { [birch]: standby } })[1]?.notReady).toBeNull();
+});

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { approvalsBy } from '../../test/support/batch.ts';
+import { alex, amber, makeApproval, makeConfig } from '../../test/support/core.ts';
+import type { ApprovalRecord } from '../safety/approval.ts';
+import { falseAttestationWarning } from '../watch/still-signing.ts';
+import { describePendingRequest, formatPendingRequest } from './pending-request.ts';
+
+const describeAt = (change: Partial<ApprovalRecord>) =>
+  describePendingRequest(
+    { config: makeConfig() },
+    makeApproval({ sentence: `Stop amber (${amber})`, expiresAtMs: 180_000, ...change }),
+    60_000,
+  );
+const deadline = 'Answer by 1970-01-01 00:03:00 UTC, 2 min from now.';
+
+test('an approval names nodes without their ids, and has the commands that decide it', () => {
+  expect(describeAt({})).toEqual({
+    purpose: 'approval',
+    execution: 'one',
+    lines: [
+      { label: 'Request', text: 'Stop amber.' },
+      { label: 'Deadline', text: '1970-01-01 00:03:00 UTC, 2 min from now.' },
+      { label: 'Requested by', text: 'robin.' },
+    ],
+    sentence: 'Request: Stop amber. Requested by: robin.',
+    expiresAtMs: 180_000,
+    deadline,
+    command: 'baton approve hub-1 --plan ffffffffffff',
+    deny: 'baton deny hub-1',
+  });
+});
+
+test('an attestation keeps the id, shows how many have attested, and ends with the deadline', () => {
+  const request = describeAt({ purpose: 'attestation', quorum: 2, decisions: approvalsBy(alex) });
+  expect(formatPendingRequest(request)).toEqual([
+    `Request: Stop amber (${amber}).`,
+    `Risk: ${falseAttestationWarning}`,
+    'Requested by: robin.',
+    'Attested so far: 1 of 2.',
+    deadline,
+  ]);
+});
