@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   amber,
   birch,
+  cedar,
   fencing,
   makeConfig,
   makeLease,
@@ -12,7 +13,13 @@ import {
 import { makeDrain, makeTenant } from '../../test/support/drain.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { endClaim } from '../safety/lease.ts';
-import { listObstacles, type MachineFacts, type Tenant } from './obstacles.ts';
+import {
+  listObstacles,
+  listReadyPeers,
+  needsDetails,
+  type MachineFacts,
+  type Tenant,
+} from './obstacles.ts';
 import type { ExcludedNodes } from './record.ts';
 
 const list = (facts: Partial<MachineFacts>, excluded: ExcludedNodes = {}): string[] =>
@@ -64,6 +71,12 @@ describe('what is in the way of a reboot of amber', () => {
     ['an ended lease', { lease: fencing({ claim: endClaim, phase: 'FENCED' }) }],
     ['a prepared validator that signs elsewhere', prepared('birch')],
     ['a member with a ready peer', member({})],
+    ['a validator without a lease', { lease: undefined }],
+    ['a failover that waits to go elsewhere', { lease: makeLease(onBirch), failsOverTo: cedar }],
+    [
+      'a prepared validator whose holder is none of its nodes',
+      { ...prepared('amber'), config: { ...makeConfig(), holder: 'gone' } },
+    ],
   ])('does not include %s', (_, tenant) => {
     expect(list({ tenants: [makeTenant(tenant)] })).toEqual([]);
   });
@@ -93,4 +106,88 @@ describe('what is in the way of a reboot of amber', () => {
       'Unreadable: baton status hub-9',
     ]);
   });
+});
+
+describe('the message of an obstacle', () => {
+  const explain = (facts: Partial<MachineFacts>) =>
+    listObstacles(
+      { tenants: [], others: [], unreadable: [], restoredTable: null, ...facts },
+      { drain: makeDrain(), excluded: {} },
+    );
+  const status = 'baton status hub-1';
+  const unfinished = 'hub-1 is in an unfinished move that involves amber (one).';
+
+  test.each<[string, string, Partial<Tenant>, string]>([
+    ['MoveUnderWay', unfinished, { lease: fencing() }, status],
+    ['MoveUnderWay', unfinished, { lease: fencing({ holder: birch, candidate: amber }) }, status],
+    [
+      'MoveUnderWay',
+      'hub-1 is down, and its failover to amber waits for an approval.',
+      { lease: makeLease(onBirch), failsOverTo: amber },
+      status,
+    ],
+    [
+      'Unsettled',
+      'hub-1 is being retired, and amber has not been fenced yet.',
+      { lease: fencing({ claim: endClaim }) },
+      status,
+    ],
+    [
+      'NotEnrolled',
+      'hub-1 is not enrolled and signs on amber with its own key, so Baton cannot move it.',
+      prepared('amber'),
+      'baton doctor hub-1',
+    ],
+    [
+      'ActiveActive',
+      'hub-1 signs active-active, and none of its members on other machines is ready.',
+      member({ reports: {} }),
+      'baton gate show hub-1',
+    ],
+  ])('%s: %s', (code, message, tenant, next) => {
+    expect(explain({ tenants: [makeTenant(tenant)] })).toEqual([
+      { code, validator: 'hub-1', message, next },
+    ]);
+  });
+
+  test('gives each holder its own reason', () => {
+    const paused = { config: makeConfig({ id: 'hub-2' }), paused: { by: robin, reason: 'RPC' } };
+    const obstacles = explain({ tenants: [makeTenant(), makeTenant(paused)] });
+    expect(obstacles.map(({ message }) => message)).toEqual([
+      'hub-1 signs on amber.',
+      'hub-2 signs on amber. hub-2 is paused by robin: RPC.',
+    ]);
+  });
+
+  test('names a validator that cannot be read', () => {
+    expect(explain({ unreadable: ['hub-9' as ValidatorId] })).toEqual([
+      {
+        code: 'Unreadable',
+        validator: 'hub-9',
+        message: 'An item of hub-9 is malformed, so Baton cannot tell where it signs.',
+        next: 'baton status hub-9',
+      },
+    ]);
+  });
+});
+
+test.each<[string, Partial<Tenant>, boolean]>([
+  ['a holder', {}, true],
+  ['an active-active member', member({}), true],
+  ['a standby', { lease: makeLease(onBirch) }, false],
+  ['a validator without a lease', { lease: undefined }, false],
+  ['a prepared validator', member({ isPrepared: true }), false],
+])('whether the reports of %s on any drained machine are needed', (_, tenant, expected) => {
+  const machines = [{ id: cedar, name: 'cedar' }, ...makeDrain().machines];
+  expect(needsDetails({ kind: 'drain', machines }, makeTenant(tenant))).toBe(expected);
+});
+
+test.each([
+  [{}, [birch]],
+  [{ signing: false }, []],
+  [{ synced: false }, []],
+])('a ready peer signs and is synced on another machine: %j', (changes, peers) => {
+  const reports = { [amber]: makeReport(), [birch]: makeReport({ node: birch, ...changes }) };
+  const scope = { drain: makeDrain(), excluded: {} };
+  expect(listReadyPeers(makeTenant(member({ reports })), scope)).toEqual(peers);
 });

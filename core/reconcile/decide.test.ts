@@ -17,10 +17,10 @@ import { refusalCodes } from '../failover/assess-input.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { retryName } from '../failover/execution-names.ts';
 import { endClaim, type Lease } from '../safety/lease.ts';
-import { epochMs } from '../safety/time.ts';
+import { epochMs, formatUtc } from '../safety/time.ts';
 import { decide, type Observed, type Reason } from './decide.ts';
 import { toExecutionStatus, type ExecutionStatus } from './executions.ts';
-import { verdictStates, type VerdictState } from '../watch/verdict.ts';
+import { verdictStates, type Observation, type VerdictState } from '../watch/verdict.ts';
 
 const beganMs = 1_000_000;
 const endMs = beganMs + 20_000;
@@ -572,6 +572,8 @@ describe('a retry', () => {
   test.each<[string, Attempt, string | null]>([
     ['an expired request', ended('Expired', { move }), first],
     ['a refusal just before the term is taken', refused('KeyServiceFailed', { move }), first],
+    ['an execution that recorded no end', open(), first],
+    ["nothing after an operator's move", ended('Expired', { move, askedBy: robin }), null],
     ['nothing after a refusal by Assess', refused('CandidateNotReady'), null],
   ])('takes over the hourly slot of %s', (_, attempt, replaces) => {
     expect(decide(observe({ attempts: [attempt] })).actions).toMatchObject([{ replaces }]);
@@ -580,6 +582,21 @@ describe('a retry', () => {
 
 test.each<[string, Partial<Observed>, Reason]>([
   ['is older than the move', { nowMs: epochMs(endMs + 19_999) }, 'JustMoved'],
+  ['began as the move settled', { nowMs: epochMs(endMs + 9_000), beganMs: endMs }, 'Failover'],
+  [
+    'follows a move that is missing from the history',
+    { nowMs: epochMs(endMs), history: [{ execution: 'b', atMs: endMs }] },
+    'Failover',
+  ],
+  [
+    'meets an unsettled lease',
+    {
+      nowMs: epochMs(endMs + 9_000),
+      lease: leases.RELEASED,
+      attempts: [ended('SettleFailed', { move })],
+    },
+    'Retry',
+  ],
   ['has outlasted its window', { nowMs: epochMs(endMs + 20_000) }, 'Failover'],
   ['is about a new outage', { nowMs: epochMs(endMs + 9_000), beganMs: endMs + 1 }, 'Failover'],
 ])('after a settled move, a failing verdict that %s', (_, changes, reason) => {
@@ -593,4 +610,94 @@ test('a withdrawn request is repeated later if its holder is back than if it is 
   expect([findDelayMs({ attempts }), findDelayMs({ attempts, silent: [amber] })]).toEqual([
     30_000, 2_000,
   ]);
+});
+
+const alertOnly = makeConfig({ policy: { mode: 'watch' } });
+
+describe('the message of a decision', () => {
+  const retry = again(first, 2);
+  const interrupted = { attempts: [ended('FenceFailed', { move })] };
+  test.each<[Reason, string, Partial<Observed>]>([
+    ['Healthy', 'The validator signs.', { verdict: 'healthy' }],
+    ['Healthy', 'The validator signs.', { verdict: 'healthy', lease: undefined }],
+    ['NotDown', 'The verdict is suspect, not failing.', { verdict: 'suspect', holderDown: true }],
+    ['AlertOnly', 'Its policy allows only alerts.', { config: alertOnly }],
+    [
+      'AlertOnly',
+      'Its policy allows only alerts.',
+      { config: { ...makeConfig(), custody: 'gate' } },
+    ],
+    ['NotEnrolled', 'The validator has no lease.', { lease: undefined }],
+    ['Retired', 'An operator has ended the lease.', { lease: fencing({ claim: endClaim }) }],
+    ['Paused', 'The validator is paused.', { paused: true }],
+    ['Running', `Waiting for ${first} and ${retry}.`, { lease: leases.FENCING, requested: retry }],
+    ['Denied', `An approver denied ${first}.`, { attempts: [denied()] }],
+    ['DryRun', 'The stack is deployed as a dry run.', { attempts: [refused('DryRun')] }],
+    [
+      'BackingOff',
+      `${first} ended as Expired. The next try is at ${formatUtc(endMs + 60_000)}.`,
+      { attempts: [ended('Expired', { move })], nowMs: epochMs(endMs) },
+    ],
+    [
+      'JustMoved',
+      'The new holder was seen signing, and the verdict is older than that.',
+      { history: [{ execution: 'enrol', atMs: endMs }], nowMs: epochMs(endMs) },
+    ],
+    [
+      'Failover',
+      `Starting ${first}, because the validator is down.`,
+      { verdict: 'halted', holderDown: true },
+    ],
+    [
+      'FinishTerm',
+      `Starting ${retry}, because term 2 was left in FENCING.`,
+      { ...interrupted, lease: leases.FENCING },
+    ],
+    [
+      'SettleTerm',
+      `Starting ${retry}, because the holder of term 2 signs.`,
+      { ...interrupted, lease: leases.RELEASED, verdict: 'healthy' },
+    ],
+  ])('%s: %s', (reason, message, changes) => {
+    expect(decide(observe(changes))).toMatchObject({ reason, message });
+  });
+});
+
+test('finishing a term takes over no hourly slot', () => {
+  const execution = again(first, 2);
+  const attempts = [ended('Expired', { execution, move }), ended('FenceFailed', { move })];
+  expect(decide(observe({ lease: leases.FENCING, attempts })).actions).toEqual([
+    { kind: 'start', name: again(execution, 2), isNewMove: false, replaces: null },
+  ]);
+});
+
+describe('a page', () => {
+  const rounds = (count: number, east: Observation = 'unobservable') =>
+    Array.from({ length: count }, () => ({ observations: { east } }));
+  const blind = (...samples: Observed['samples']): Partial<Observed> => ({
+    verdict: 'unobservable',
+    samples,
+  });
+
+  test.each<[string, Partial<Observed>]>([
+    ['a failure that starts no execution', { config: alertOnly }],
+    ['a halted chain', { verdict: 'halted' }],
+    ['six unobservable rounds', blind(...rounds(6))],
+    ['six unobservable rounds after a signature', blind(...rounds(7, 'signing'), ...rounds(6))],
+    ['six misses that too few vantages confirm', blind(...rounds(6, 'failing'))],
+  ])('is sent once for %s, and not during a pause', (_, changes) => {
+    expect(listKinds(observe({ ...changes, paged: false }))).toEqual(['page']);
+    expect(listKinds(observe({ ...changes, paged: true }))).toEqual([]);
+    expect(listKinds(observe({ ...changes, paged: false, paused: true }))).toEqual([]);
+  });
+
+  test.each<[string, Partial<Observed>]>([
+    ['a failure that an execution will report', {}],
+    ['a suspicion', { config: alertOnly, verdict: 'suspect' }],
+    ['five unobservable rounds', blind(...rounds(5))],
+    ['five unobservable rounds after a signature', blind(...rounds(1, 'signing'), ...rounds(5))],
+    ['a healthy validator', { verdict: 'healthy', samples: rounds(6) }],
+  ])('is not sent for %s', (_, changes) => {
+    expect(listKinds(observe({ ...changes, paged: false }))).not.toContain('page');
+  });
 });

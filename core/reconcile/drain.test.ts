@@ -25,8 +25,15 @@ import { listWaveSizes } from '../drain/waves.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import type { Frozen } from '../failover/breaker.ts';
 import type { BatchId, ValidatorId } from '../safety/ids.ts';
-import { epochMs } from '../safety/time.ts';
-import { decideDrain, maxSettleMs, type DrainStep, type ObservedDrain } from './drain.ts';
+import { epochMs, formatUtc } from '../safety/time.ts';
+import {
+  decideDrain,
+  getStrictSinceMs,
+  isReadyToConfirm,
+  maxSettleMs,
+  type DrainStep,
+  type ObservedDrain,
+} from './drain.ts';
 
 const config = makeConfig();
 const getName = (number: number) => run(`hub-${number}.t1.drain-${drainId}`);
@@ -41,6 +48,7 @@ const makeAttempt = (number: number, end?: string): Attempt => ({
   }),
 });
 
+const birchDrained = { version: 1, exclusions: [{ node: birch, drain: drainId }], drains: [] };
 const onBirch = { term: t(2), holder: birch, candidate: birch };
 const states = {
   untouched: () => ({ lease: makeLease() }),
@@ -163,15 +171,11 @@ describe('a list stops', () => {
 
   const frozen = { sentence: 'The fleet is frozen.' } as Frozen;
   const pauses = new Map([['hub-12', { by: robin, reason: 'RPC', atMs: 0 }]]);
-  const birchDrain = makeDrain({
-    id: 'b'.repeat(12) as BatchId,
-    machines: [{ id: birch, name: 'birch' }],
-  });
   test.each<[string, Partial<ObservedDrain>, string]>([
     ['a freeze', { frozen }, 'Next: baton breaker'],
     ['a pause in any later wave', { pauses }, 'paused by robin: RPC. Next: baton resume hub-12'],
     ['its expiry', { nowMs: epochMs(24 * 3_600_000) }, 'The list expired'],
-    ['a drain of its target', { record: makeDrainRecord(makeDrain(), birchDrain) }, 'drained too'],
+    ['a drain of its target', { record: birchDrained }, 'drained too'],
   ])('before its next wave at %s', (_, options, expected) => {
     const decision = decide(12, ['moved'], options);
     expect(decision).toMatch(/^stopped/);
@@ -197,7 +201,7 @@ describe('after a crash', () => {
 });
 
 describe('safe to reboot', () => {
-  const strict = excludeStrictly(makeDrainRecord(makeDrain()), drainId, 0);
+  const makeStrict = () => excludeStrictly(makeDrainRecord(makeDrain()), drainId, 0);
   const finish = (tenants: Tenant[], options: Parameters<typeof observe>[2] = {}): string => {
     const machines = { tenants, others: [], unreadable: [], restoredTable: null };
     return decide(1, ['moved'], { machines, ...options });
@@ -205,13 +209,13 @@ describe('safe to reboot', () => {
 
   test('needs the strict exclusion first, and then a search that finds no contender', () => {
     expect(finish([], { contenders: [] })).toBe('exclude-strictly');
-    expect(finish([], { record: strict })).toBe('wait');
-    expect(finish([], { record: strict, contenders: ['hub-2.t1.a'] })).toBe('wait');
-    expect(finish([], { record: strict, contenders: [] })).toMatch(/^safe.*amber --undo$/);
+    expect(finish([], { record: makeStrict() })).toBe('wait');
+    expect(finish([], { record: makeStrict(), contenders: ['hub-2.t1.a'] })).toBe('wait');
+    expect(finish([], { record: makeStrict(), contenders: [] })).toMatch(/^safe.*amber --undo$/);
   });
 
   test('is refused if a validator has arrived meanwhile', () => {
-    expect(finish([makeTenant()], { record: strict, contenders: [] })).toBe(
+    expect(finish([makeTenant()], { record: makeStrict(), contenders: [] })).toBe(
       'blocked: Moved 1 of 1 validator. hub-1 signs on amber. Next: baton drain amber',
     );
   });
@@ -227,11 +231,11 @@ describe('safe to reboot', () => {
 
   test('is the only end that keeps a machine from being the last resort', () => {
     const end = { atMs: 1, message: '', next: '' };
-    const blocked = endDrain(strict, drainId, { ...end, state: 'blocked' });
+    const blocked = endDrain(makeStrict(), drainId, { ...end, state: 'blocked' });
     expect(getExcludedNodes(blocked)).toEqual({ [amber]: 'draining' });
 
     const again = makeDrain({ id: 'c'.repeat(12) as BatchId });
-    const safe = addDrain(endDrain(strict, drainId, { ...end, state: 'safe' }), again);
+    const safe = addDrain(endDrain(makeStrict(), drainId, { ...end, state: 'safe' }), again);
     expect(getExcludedNodes(endDrain(safe, again.id, { ...end, state: 'blocked' }))).toEqual({
       [amber]: 'drained',
     });
@@ -239,5 +243,190 @@ describe('safe to reboot', () => {
 
   test('is no concern of a return', () => {
     expect(decide(1, ['moved'], { entry: { kind: 'return', machines: [] } })).toMatch(/^done/);
+  });
+});
+
+type Options = Parameters<typeof observe>[2];
+const waitForMoves = { kind: 'wait', reason: 'Moving' };
+const waitToSettle = { kind: 'wait', reason: 'Settling' };
+const automatic = makeBatch({
+  moves: ['hub-1', 'hub-2'].map((id) => proposeMove(makeConfig({ id, policy: { mode: 'auto' } }))),
+});
+
+describe('a turn', () => {
+  test('does not come once every move has begun', () => {
+    expect(decideDrain(observe(2, ['moved', 'fencing']))).toEqual(waitForMoves);
+  });
+
+  test('of a new wave comes at once, and wakes the guards that follow', () => {
+    expect(decideDrain(observe(27, moved(1), { entry: { advancedAtMs: 10_000 } }))).toMatchObject({
+      kind: 'advance',
+      upcoming: [{ validator: 'hub-27' }],
+    });
+  });
+
+  test('is stored for moves that are all skipped, before the list is checked', () => {
+    expect(decide(2, ['moved', 'byHand'], { entry: { started: 1 } })).toBe('advance to 2, start 0');
+  });
+
+  test('follows an overtaken lead if the list needs no approval', () => {
+    expect(decide(2, ['overtaken'], { batch: automatic })).toBe('advance to 2, start 1');
+  });
+});
+
+describe('the reason for a stop', () => {
+  const frozen = { sentence: 'The fleet is frozen.' } as Frozen;
+  const batch = { ...automatic, expiresAtMs: 10_001 };
+  const drainedToo = (name: string): string =>
+    `hub-2 was to move to ${name}, which is now drained too. Next: baton drain amber`;
+
+  test.each<[Options, string]>([
+    [{ frozen }, 'The fleet is frozen. Next: baton breaker'],
+    [
+      { batch: { ...batch, expiresAtMs: 10_000 } },
+      `The list expired at ${formatUtc(10_000)}. Next: baton drain amber`,
+    ],
+    [{ record: birchDrained }, drainedToo('birch')],
+    [{ record: birchDrained, batch: { ...batch, nodes: [] } }, drainedToo(birch)],
+  ])('follows the count of moves (case %#)', (options, reason) => {
+    expect(decide(2, moved(1), { batch, ...options })).toBe(
+      `stopped: Moved 1 of 2 validators. ${reason}`,
+    );
+  });
+
+  test('names the execution that overtook the lead', () => {
+    expect(decide(2, ['byHand'])).toBe(
+      'stopped: Moved 0 of 2 validators. The approval was requested with the move of hub-1, which is out of date: by-hand took its term first. Next: baton drain amber',
+    );
+  });
+
+  test('is ignored once no move waits', () => {
+    expect(decide(2, ['moved', 'fencing'], { frozen })).toBe('wait');
+  });
+});
+
+describe('a repair', () => {
+  const missing = { state: 'missing' } as const;
+  const aborted = { state: 'ended', name: 'Aborted', atMs: 5 } as const;
+  type Status = typeof missing | typeof aborted | { state: 'running' };
+  const repair = (facts: MoveFacts | undefined, status: Status): DrainStep =>
+    decideDrain(
+      observe(2, ['untouched'], {
+        moves: new Map(facts ? [['hub-1', facts]] : []),
+        executions: new Map([[getName(1), status]]),
+      }),
+    );
+
+  test('starts at most 25 missing moves at a time', () => {
+    const names = Array.from({ length: 26 }, (_, index) => getName(index + 2));
+    const executions = new Map(names.map((name) => [name, missing]));
+    expect(
+      decideDrain(observe(27, moved(1), { executions, entry: { started: 27 } })),
+    ).toMatchObject({
+      kind: 'start',
+      moves: names.slice(0, 25).map((execution) => ({ execution })),
+    });
+  });
+
+  test('does not start a move before its turn', () => {
+    const executions = new Map([[getName(2), missing]]);
+    expect(decide(2, ['fencing'], { executions })).toBe('wait');
+  });
+
+  test('leaves a running execution alone', () => {
+    expect(repair(states.fencing(1), { state: 'running' })).toEqual(waitForMoves);
+  });
+
+  test('records an execution that was stopped before it left a trace', () => {
+    expect(repair(states.untouched(), aborted)).toMatchObject({
+      kind: 'record',
+      move: { validator: 'hub-1' },
+      attempt: { execution: getName(1), end: { name: 'Aborted', atMs: 5 } },
+    });
+    expect(repair(undefined, aborted)).toEqual(waitForMoves);
+  });
+
+  test('ends the journal entry of a lost execution instead of starting it again', () => {
+    expect(repair({ lease: makeLease(), attempt: makeAttempt(1) }, missing)).toMatchObject({
+      kind: 'record',
+      attempt: { ...makeAttempt(1), end: { name: 'Lost', atMs: 10_000 } },
+    });
+  });
+});
+
+describe('the final check', () => {
+  const empty = { tenants: [], others: [], unreadable: [], restoredTable: null };
+  const strict = { node: amber, drain: drainId, strictSinceMs: 7 };
+  const record = { version: 1, exclusions: [strict], drains: [] };
+  const check = (options: Options): DrainStep =>
+    decideDrain(observe(0, [], { record, machines: empty, contenders: [], ...options }));
+  const underWay = makeTenant({ lease: fencing() });
+  const listHolders = (length: number): Tenant[] =>
+    Array.from({ length }, (_, index) =>
+      makeTenant({ config: { ...config, id: `h${index + 1}` as ValidatorId } }),
+    );
+
+  test('of an idle machine counts no moves', () => {
+    expect(check({})).toEqual({
+      kind: 'end',
+      end: {
+        state: 'safe',
+        atMs: 10_000,
+        message: 'Baton moves no key to amber until the drain is undone.',
+        next: 'baton drain amber --undo',
+      },
+    });
+  });
+
+  test('waits until the machines have been read and contenders looked for', () => {
+    expect(check({ machines: null })).toEqual(waitForMoves);
+    expect(check({ contenders: null })).toEqual(waitToSettle);
+  });
+
+  test('gives other moves two minutes, unless something else is in the way too', () => {
+    const machines = { ...empty, tenants: [underWay] };
+    const entry = { checkingSinceMs: 5_000 };
+    const blocked = { end: { state: 'blocked' } };
+    expect(check({ machines, entry, nowMs: epochMs(124_999) })).toEqual(waitToSettle);
+    expect(check({ machines, entry, nowMs: epochMs(125_000) })).toMatchObject(blocked);
+    const tenants = [underWay, ...listHolders(1)];
+    expect(check({ machines: { ...empty, tenants } })).toMatchObject(blocked);
+  });
+
+  test.each([
+    [5, ''],
+    [7, ' 2 more obstacles remain.'],
+  ])('lists five of %i obstacles', (count, rest) => {
+    const listed = [1, 2, 3, 4, 5].map((number) => `h${number} signs on amber.`).join(' ');
+    expect(summarize(check({ machines: { ...empty, tenants: listHolders(count) } }))).toBe(
+      `blocked: ${listed}${rest} Next: baton drain amber`,
+    );
+  });
+
+  test.each<[string, Options, boolean]>([
+    ['nothing else is left', {}, true],
+    ['a move is under way', { moves: new Map() }, false],
+    ['something is in the way', { machines: { ...empty, tenants: [underWay] } }, false],
+    [
+      'the exclusion is not strict',
+      { record: { ...record, exclusions: [{ node: amber, drain: drainId }] } },
+      false,
+    ],
+  ])('whether it looks for contenders when %s', (_, options, expected) => {
+    const facts = observe(1, moved(1), { record, machines: empty, ...options });
+    expect(isReadyToConfirm(facts)).toBe(expected);
+  });
+
+  test('counts the strict exclusion from the last of the machines', () => {
+    const drain = makeDrain({ machines: [amber, birch].map((id) => ({ id, name: id })) });
+    const exclusions = [strict, { ...strict, node: birch, strictSinceMs: 9 }];
+    expect(getStrictSinceMs({ drain, record: { ...record, exclusions } })).toBe(9);
+    expect(getStrictSinceMs({ drain, record })).toBeUndefined();
+  });
+
+  test('of a return only reports the end', () => {
+    expect(decide(1, moved(1), { entry: { kind: 'return', machines: [] } })).toBe(
+      'done: Moved 1 of 1 validator. The return is complete. Next: baton status',
+    );
   });
 });

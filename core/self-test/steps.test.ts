@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
-import { checkSteps, type StepEvent } from './steps.ts';
+import { describe, expect, test } from 'vitest';
+import { fixPermission, fixUnknown } from './explain-error.ts';
+import { checkSteps, findEnd, type StepEvent } from './steps.ts';
 
 const entered = (state: string): StepEvent => ({ type: 'TaskStateEntered', state, atMs: 100 });
 const exited = (state: string, output: object = {}): StepEvent => ({
@@ -108,4 +109,147 @@ test('a step that the caller stopped following has not failed', () => {
     'step:CheckRelease passed',
     'step:Fence NotReached',
   ]);
+});
+
+test.each(['ExecutionSucceeded', 'ExecutionFailed', 'ExecutionTimedOut', 'ExecutionAborted'])(
+  'the event %s ends an execution',
+  (type) => {
+    expect(findEnd(ran('Fence'))).toBeUndefined();
+    expect(findEnd([...ran('Fence'), { type, atMs: 400 }])).toEqual({ type, atMs: 400 });
+  },
+);
+
+describe('the check of one step', () => {
+  const check = (events: StepEvent[], state = 'Fence') =>
+    checkSteps(events, { expected: [state], isAbandoned: false });
+  const frozen = {
+    state: 'unknown',
+    reason: 'FleetFrozen',
+    message: 'The fleet is frozen, so Baton moves no validator, not even a throwaway one.',
+    next: 'baton breaker',
+  };
+  const failure = (reason: string, message: string, next = fixUnknown) => ({
+    state: 'failed',
+    reason,
+    message,
+    next,
+  });
+  const failWith = (event: StepEvent): StepEvent[] => [entered('Fence'), event, exited('Fence')];
+
+  test.each<[string, StepEvent[], object]>([
+    [
+      'a throttled function',
+      caught('Fence', 'Lambda.TooManyRequestsException'),
+      failure(
+        'Throttled',
+        'Lambda throttled the function Fence. AWS says no.',
+        "Raise the account's quota of concurrent executions: docs/runbooks/FunctionThrottled.md",
+      ),
+    ],
+    [
+      'a function that cannot be invoked',
+      caught('Fence', 'Lambda.Unknown'),
+      failure(
+        'InvokeFailed',
+        'FailoverRole could not invoke the function Fence. Lambda.Unknown: AWS says no.',
+        `If it is not authorized: ${fixPermission}`,
+      ),
+    ],
+    [
+      'an error of the function',
+      failWith(threw('LeaseInvalid', '{"errorMessage":"It is malformed."}')),
+      failure('LeaseInvalid', 'Fence failed. It is malformed.'),
+    ],
+    [
+      'an error without a cause',
+      failWith({ type: 'TaskTimedOut', error: 'States.Timeout', atMs: 200 }),
+      failure('States.Timeout', 'Fence failed. '),
+    ],
+    ['a freeze as an error', caught('Fence', 'FleetFrozen'), frozen],
+    ['a freeze as a refusal', ran('Fence', { code: 'FleetFrozen' }), frozen],
+    [
+      'a restored table',
+      caught('Fence', 'TableReplaced'),
+      {
+        state: 'unknown',
+        reason: 'TableReplaced',
+        message:
+          'The table was restored. Baton then moves only validators that operators have adopted, which a throwaway one never is.',
+        next: 'Test a failover with baton switchover VALIDATOR instead.',
+      },
+    ],
+    [
+      'another refusal',
+      ran('Fence', { code: 'Paused', sentence: 'It is paused.' }),
+      failure('Paused', 'It is paused.'),
+    ],
+    [
+      'a quarantine that has not ended',
+      ran('Fence', { state: 'quarantined' }),
+      failure('StillQuarantined', 'Fence finished.'),
+    ],
+    [
+      'an unfinished step',
+      ran('Fence', { state: 'pending' }),
+      {
+        state: 'unknown',
+        reason: 'Timeout',
+        message: 'Fence had not finished when the self-test ran out of time.',
+        next: 'Run baton doctor --self-test again. It is faster while the functions are warm.',
+      },
+    ],
+    [
+      'a step without output',
+      [entered('Fence'), { type: 'TaskStateExited', atMs: 350 }],
+      { state: 'passed', reason: null, message: 'Fence finished.', next: null },
+    ],
+  ])('explains %s', (_, events, outcome) => {
+    expect(check(events)).toEqual([{ name: 'step:Fence', ...outcome, durationMs: 250 }]);
+  });
+
+  test.each([
+    ['ReinstateIfAlive', 'ReinstateRole'],
+    ['Reassess', 'AssessRole'],
+  ])('names the role under which %s runs', (state, role) => {
+    expect(check(caught(state, 'AccessDenied'), state)).toMatchObject([
+      failure('AccessDenied', `${role} lacks a permission. AWS says no.`, fixPermission),
+    ]);
+  });
+
+  test('is timed from its first pass to its last, without the events around it', () => {
+    const events: StepEvent[] = [
+      { type: 'ExecutionStarted', atMs: 0 },
+      { type: 'TaskStateEntered', atMs: 50 },
+      ...ran('Fence', { state: 'pending' }),
+      { ...entered('Fence'), atMs: 400 },
+      { ...exited('Fence'), atMs: 600 },
+      { type: 'ExecutionFailed', error: 'Later', atMs: 900 },
+    ];
+    expect(check(events)).toMatchObject([{ state: 'passed', durationMs: 500 }]);
+  });
+
+  test('is skipped after an earlier failure, even if the step ran', () => {
+    expect(check([...caught('Assess', 'LeaseInvalid'), ...ran('Fence')])).toEqual([
+      {
+        name: 'step:Fence',
+        state: 'skipped',
+        reason: 'NotReached',
+        message: 'Not tested, because an earlier check did not pass.',
+        next: null,
+        durationMs: 0,
+      },
+      expect.objectContaining({ name: 'step:Assess', reason: 'LeaseInvalid' }),
+    ]);
+  });
+
+  test('is left out if the step passed and was not expected', () => {
+    expect(check([...ran('Assess'), ...ran('Fence')])).toMatchObject([{ name: 'step:Fence' }]);
+  });
+
+  test('still reports an error after the caller stopped following', () => {
+    expect(summarize(caught('CheckRelease', 'KeyMissing'), true)).toEqual([
+      'step:CheckRelease KeyMissing',
+      'step:Fence NotReached',
+    ]);
+  });
 });

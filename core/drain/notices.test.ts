@@ -1,0 +1,182 @@
+import { describe, expect, test } from 'vitest';
+import { drainId, makeBatch, proposeMove } from '../../test/support/batch.ts';
+import { alex, amber, birch, makeConfig } from '../../test/support/core.ts';
+import { makeDrain, makeDrainRecord } from '../../test/support/drain.ts';
+import { hashJson } from '../canonical.ts';
+import type { BatchId, NodeId, ValidatorId } from '../safety/ids.ts';
+import { buildDrainNotice, buildUndoNotice, getNoticeKey } from './notices.ts';
+import type { Drain, DrainEnd } from './record.ts';
+
+const dayMs = 86_400_000;
+const endMs = 60_000;
+const onAmber = { id: amber, name: 'amber' };
+const onBirch = { id: birch, name: 'birch' };
+const asReturn: Partial<Drain> = { kind: 'return', machines: [] };
+const laterDrainOf = (machine: typeof onAmber): Drain =>
+  makeDrain({ id: 'b'.repeat(12) as BatchId, machines: [machine] });
+const endAs = (state: DrainEnd['state']): { end: DrainEnd } => ({
+  end: { state, atMs: endMs, message: 'What happened.', next: 'baton next' },
+});
+const getPage = (...nodes: NodeId[]): string => hashJson(['drain', ...nodes]).slice(0, 32);
+const inThread = { execution: `hub-1.t1.drain-${drainId}` };
+
+const build = (
+  changes: Partial<Drain>,
+  { moves = 3, isAuto = false, nowMs = endMs, later = [] as Drain[] } = {},
+) => {
+  const config = makeConfig(isAuto ? { policy: { mode: 'auto' } } : {});
+  const batch = makeBatch({
+    moves: Array.from({ length: moves }, (_, index) =>
+      proposeMove({ ...config, id: `hub-${index + 1}` as ValidatorId }),
+    ),
+  });
+  const drain = makeDrain(changes);
+  return buildDrainNotice({ record: makeDrainRecord(drain, ...later), drain, batch, nowMs });
+};
+const notice = (subject: string, lines: string[], rest: object = {}) => ({
+  kind: 'trouble',
+  severity: 'info',
+  page: getPage(amber),
+  subject: `Baton: ${subject}`,
+  message: lines.join('\n'),
+  ...rest,
+});
+
+describe('the key of the notice that is due', () => {
+  const safe = { ...endAs('safe'), notified: 'end' };
+  test.each<[string, Partial<Drain>, number, string]>([
+    ['without moves', { started: 0 }, 0, 'wave-0'],
+    ['for the lead', { started: 1 }, 0, 'wave-1'],
+    ['until the second wave is full', { started: 101 }, 0, 'wave-2'],
+    ['from the third wave', { started: 102 }, 0, 'wave-3'],
+    ['at an end before any notice', endAs('safe'), dayMs, 'end'],
+    ['at an end after a wave', { ...safe, notified: 'wave-2' }, dayMs, 'end'],
+    ['for the rest of that day', safe, dayMs - 1, 'end'],
+    ['a day after the end', safe, dayMs, 'day-1'],
+    ['on each further day', { ...safe, notified: 'day-1' }, 2 * dayMs, 'day-2'],
+    ['long after a return', { ...safe, ...asReturn }, dayMs, 'end'],
+  ])('%s', (_, changes, afterMs, key) => {
+    const drain = makeDrain(changes);
+    expect(getNoticeKey(makeDrainRecord(drain), drain, endMs + afterMs)).toBe(key);
+  });
+
+  test('stays once a later drain has taken over the machine', () => {
+    const drain = makeDrain({ ...safe, notified: 'day-1' });
+    const record = makeDrainRecord(drain, laterDrainOf(onAmber));
+    expect(getNoticeKey(record, drain, endMs + 3 * dayMs)).toBe('day-1');
+  });
+});
+
+describe('the first notice', () => {
+  test.each([
+    [
+      { moves: 102 },
+      'Once the list is approved, Baton moves 102 validators in 3 waves, and stops at the first failure.',
+    ],
+    [
+      { moves: 1, isAuto: true },
+      'Baton moves 1 validator in 1 wave, and stops at the first failure.',
+    ],
+    [{ moves: 0 }, 'There is nothing to move.'],
+  ])('of a drain gives the plan and warns against a reboot: %j', (options, plan) => {
+    expect(build({ started: Math.min(1, options.moves) }, options)).toEqual(
+      notice('the drain of amber has begun', [
+        'robin requested the drain of amber: Kernel update.',
+        plan,
+        'Do not reboot until Baton reports that it is safe.',
+      ]),
+    );
+  });
+
+  test('of a return mentions no reboot', () => {
+    expect(build({ ...asReturn, started: 1, reason: 'Back home' }, { isAuto: true })).toEqual(
+      notice(
+        'the return to the preferred nodes has begun',
+        [
+          'robin requested the return to the preferred nodes: Back home.',
+          'Baton moves 3 validators in 2 waves, and stops at the first failure.',
+        ],
+        { page: getPage() },
+      ),
+    );
+  });
+});
+
+describe('the notice of a wave', () => {
+  test('names its validators, in the thread of the approval', () => {
+    expect(build({ started: 3 })).toEqual(
+      notice(
+        'wave 2 of 2 of the drain of amber',
+        ['Finished: 1 of 3 moves.', 'Moving now: hub-2, hub-3.'],
+        inThread,
+      ),
+    );
+  });
+
+  test('has no thread if nobody had to approve', () => {
+    expect(build({ started: 102 }, { moves: 102, isAuto: true })).toEqual(
+      notice('wave 3 of 3 of the drain of amber', [
+        'Finished: 101 of 102 moves.',
+        'Moving now: hub-102.',
+      ]),
+    );
+  });
+});
+
+describe('the notice of the end', () => {
+  const next = 'Next: baton next';
+  const halted = 'No further move starts, and those under way finish.';
+  const unsafe = `${halted} It is not safe to reboot amber.`;
+  const [over, warning] = [{ over: true }, { severity: 'warning' }];
+
+  test.each<[DrainEnd['state'], string, string[], object]>([
+    ['safe', 'safe to reboot amber', ['After the maintenance: baton next'], over],
+    ['blocked', 'not safe to reboot amber', [next], warning],
+    ['stopped', 'the drain of amber has stopped', [unsafe, next], warning],
+    ['cancelled', 'the drain of amber was cancelled', [unsafe, next], over],
+  ])('of a drain that is %s', (state, subject, lines, rest) => {
+    expect(build({ ...endAs(state), started: 1 })).toEqual(
+      notice(subject, ['What happened.', ...lines], { ...inThread, ...rest }),
+    );
+  });
+
+  test.each<[DrainEnd['state'], string, string[], object]>([
+    ['done', 'is complete', [next], over],
+    ['stopped', 'has stopped', [halted, next], warning],
+  ])('of a return that is %s', (state, subject, lines, rest) => {
+    expect(build({ ...asReturn, ...endAs(state) }, { isAuto: true })).toEqual(
+      notice(`the return to the preferred nodes ${subject}`, ['What happened.', ...lines], {
+        page: getPage(),
+        ...rest,
+      }),
+    );
+  });
+});
+
+test('the daily reminder leaves out a machine that was drained again since', () => {
+  const changes = { ...endAs('safe'), notified: 'end', atMs: endMs, machines: [onBirch, onAmber] };
+  expect(build(changes, { nowMs: endMs + 2 * dayMs, later: [laterDrainOf(onBirch)] })).toEqual(
+    notice(
+      'still drained: amber',
+      [
+        'robin drained amber 2 d ago: Kernel update.',
+        'A drained machine is not used as a standby, and Baton raises no alarm about its nodes.',
+        'If the maintenance is over: baton drain amber --undo',
+      ],
+      { page: getPage(amber, birch) },
+    ),
+  );
+});
+
+test('an undo names its own machines, and resolves the incident of the whole drain', () => {
+  expect(buildUndoNotice(makeDrain({ machines: [onAmber, onBirch] }), [onBirch], alex)).toEqual(
+    notice(
+      'no longer drained: birch',
+      [
+        'alex undid the drain of birch. Baton may move validators there again, and has moved none back.',
+        'To move them back: baton switchover --preferred',
+      ],
+      { page: getPage(amber, birch), over: true },
+    ),
+  );
+});
