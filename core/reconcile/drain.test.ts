@@ -395,6 +395,7 @@ describe('the final check', () => {
 
   test.each([
     [5, ''],
+    [6, ' 1 more obstacle remains.'],
     [7, ' 2 more obstacles remain.'],
   ])('lists five of %i obstacles', (count, rest) => {
     const listed = [1, 2, 3, 4, 5].map((number) => `h${number} signs on amber.`).join(' ');

@@ -179,7 +179,8 @@ const decideTurn = ({ drain, nowMs }: ObservedDrain, progress: DrainProgress): D
 const describeObstacles = (obstacles: readonly DrainObstacle[]): string => {
   const listed = obstacles.slice(0, maxListed).map(({ message }) => message);
   const more = obstacles.length - listed.length;
-  return [...listed, ...(more > 0 ? [`${more} more obstacles remain.`] : [])].join(' ');
+  const rest = `${pluralize(more, 'more obstacle remains', 'more obstacles remain')}.`;
+  return [...listed, ...(more > 0 ? [rest] : [])].join(' ');
 };
 
 /** True if only the search for contenders stands between the drain and "safe to reboot". */
