@@ -219,6 +219,22 @@ describe('attested', () => {
       evidence: { by: alex, how: 'I pulled the plug.' },
     });
   });
+  test("is marked as self-attested if a single operator's own statement counts", () => {
+    const attest = (statement: string, others: typeof decisions = []) => {
+      const own = { by: robin, answer: 'approve' as const, statement, atMs: 2 };
+      const record = { ...input, decisions: [own, ...others] };
+      return proveAttested(lease, record, { atMs: 5, singleOperator: true });
+    };
+    expect(attest('It is off.')).toMatchObject({
+      evidence: { by: robin, how: 'Self-attested: It is off.' },
+    });
+    expect(attest('It is off.', decisions)).toMatchObject({
+      evidence: { how: 'Self-attested: It is off.; I pulled the plug.' },
+    });
+    expect(attest('x'.repeat(1_000))).toMatchObject({
+      evidence: { how: 'Self-attested: '.padEnd(1_000, 'x') },
+    });
+  });
   test.each([
     ['an approval', { ...input, purpose: 'approval' as const }],
     ['a pending one', { ...input, state: 'pending' as const }],

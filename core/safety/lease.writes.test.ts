@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
   amber,
+  at,
   attempt,
   birch,
   cedar,
@@ -13,14 +14,19 @@ import {
 } from '../../test/support/core.ts';
 import {
   applyWrite,
+  end,
   enrol,
+  isEnded,
   meetsExpectation,
+  raiseWatermark,
   recordProof,
   reinstate,
   release,
   settle,
+  takeOver,
   takeTerm,
   type Expectation,
+  type Lease,
   type LeaseWrite,
 } from './lease.ts';
 
@@ -117,8 +123,63 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
       remove: ['evidence'],
     },
   ],
+  [
+    'TakeOver requires the term, phase and owner as assessed, and keeps the proof',
+    () =>
+      takeOver(
+        { ...owner, phase: 'FENCED' },
+        { claim: run('two'), candidate: cedar, attempt: attempt('a') },
+      ),
+    {
+      transition: 'TakeOver',
+      validator: v,
+      attempt: attempt('a'),
+      expect: { absent: false, term: t(4), phases: ['FENCED'], claim: run('one') },
+      set: { claim: run('two'), candidate: cedar },
+      remove: [],
+    },
+  ],
+  [
+    'RaiseFloor requires HELD in the same term and changes the watermark alone',
+    () => raiseWatermark(makeLease(), { watermark: at(11, 0, 1), attempt: attempt('a') }),
+    {
+      transition: 'RaiseFloor',
+      validator: v,
+      attempt: attempt('a'),
+      expect: { absent: false, term: t(1), phases: ['HELD'] },
+      set: { watermark: at(11, 0, 1) },
+      remove: [],
+    },
+  ],
+  [
+    'End requires FENCED in the same term and takes the claim from its execution',
+    () => end(fencing({ phase: 'FENCED' }), { attempt: attempt('a') }),
+    {
+      transition: 'End',
+      validator: v,
+      attempt: attempt('a'),
+      expect: { absent: false, term: t(2), phases: ['FENCED'] },
+      set: { claim: run('retired') },
+      remove: [],
+    },
+  ],
 ])('%s', (_, write, expected) => {
   expect(write()).toStrictEqual(expected);
+});
+
+test('RaiseFloor never lowers the watermark, and sets one if there is none', () => {
+  const raise = (lease: Lease) =>
+    raiseWatermark(lease, { watermark: at(9, 0, 3), attempt: attempt('a') }).set;
+  const { watermark: _, ...unmarked } = makeLease();
+  expect(raise(makeLease({ watermark: at(10, 0, 3) }))).toEqual({ watermark: at(10, 0, 3) });
+  expect(raise(unmarked)).toEqual({ watermark: at(9, 0, 3) });
+});
+
+test('a lease has ended only once its holder is fenced under the claim `retired`', () => {
+  expect(isEnded(fencing({ phase: 'FENCED', claim: run('retired') }))).toBe(true);
+  expect(isEnded(fencing({ claim: run('retired') }))).toBe(false);
+  expect(isEnded(fencing({ phase: 'FENCED' }))).toBe(false);
+  expect(isEnded(undefined)).toBe(false);
 });
 
 test.each<[string, () => LeaseWrite]>([

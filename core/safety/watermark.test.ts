@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { at } from '../../test/support/core.ts';
 import {
+  boundLastDuty,
   compareWatermarks,
   covers,
   formatDuty,
@@ -437,5 +438,23 @@ describe('Ethereum: slot, source and target are compared separately', () => {
     expect(validate(ethereumWatermark(60, 1, 2))).toEqual(ethereumWatermark(70, 1, 2));
     expect(validate(ethereumWatermark(60, 1, 3))).toBe(undefined);
     expect(validate(ethereumWatermark(60, 2, 2))).toBe(undefined);
+  });
+});
+
+describe('a last duty that too few vantages can check', () => {
+  const lastDuty = at(100, 0, 3);
+  const bound = (head: number, heights: number[] = []): Watermark | null =>
+    boundLastDuty({ lastDuty, duty: consensus, head, margin: 2, nodes: { heights, maxLag: 5 } });
+  const estimate = (height: number): Watermark => at(height, 2_147_483_647, 3);
+  test('counts as it is while nobody knows of a later block', () => {
+    expect(bound(99)).toEqual(lastDuty);
+    expect(bound(100, [100])).toEqual(lastDuty);
+  });
+  test('is raised to the estimate if a vantage or a node knows of one', () => {
+    expect(bound(101)).toEqual(estimate(103));
+    expect(bound(100, [105])).toEqual(estimate(107));
+  });
+  test('is unknown if a node is too far ahead of the vantages', () => {
+    expect(bound(100, [106])).toBeNull();
   });
 });
