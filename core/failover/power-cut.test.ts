@@ -48,3 +48,13 @@ test.each([
 ])('with %j, signs of life postpone the cut to %i ms at the latest', (values, latestMs) => {
   expect(getLatestCutMs(timing.parse(values))).toBe(latestMs);
 });
+
+test.each<[Partial<CutInput>, string, string]>([
+  [{ ...signing, guard: null }, 'spare', 'it still signs, so its power stays on'],
+  [{ ...signing, agent: null }, 'spare', 'it still signs, so its power stays on'],
+  [{ guard: 'working' }, 'wait', 'its guard is alive and may still relinquish'],
+  [{ agent: 'working' }, 'wait', 'its SSM agent is alive and may still stop it'],
+  [unknown, 'wait', 'gentler fences are tried first'],
+])('with %j, the decision to %s gives its reason', (change, action, reason) => {
+  expect(decidePowerCut({ ...lost, ...change })).toEqual({ action, reason });
+});

@@ -9,6 +9,7 @@ import {
   makeReport,
   proof,
   robin,
+  run,
   t,
   withCedar,
   withOneNode,
@@ -18,6 +19,7 @@ import { byHand, byWatch, makeAssessInput } from '../../test/support/assess.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { precondition, type Precondition } from './precondition.ts';
+import { checkRequest } from './preconditions.ts';
 import { explainNotReady } from './standby.ts';
 
 /** Every precondition, as `baton explain` shows it. */
@@ -480,5 +482,139 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
   expect(assessRequest(makeAssessInput(options))).toMatchObject({
     decision: 'refused',
     ...expected,
+  });
+});
+
+describe('single preconditions of a request', () => {
+  const nowMs = 100_000_000;
+  const check = (gate: string, options: Partial<AssessInput>) =>
+    checkRequest(makeAssessInput(options), options.lease ?? makeLease()).find(
+      ({ precondition }) => precondition.gate === gate,
+    );
+  const onward = { first: amber, tried: [birch] };
+  const ethereum = { duty: { kind: 'eip3076', slotsPerEpoch: 32 } } as const;
+  const provenAgo = (agoMs: number) => ({ evidence: proof({ atMs: nowMs - agoMs }) });
+  const releasedAgo = (agoMs: number) => fencing({ phase: 'RELEASED', ...provenAgo(agoMs) });
+  const retired = fencing({ claim: run('retired') });
+  const watching = { config: makeConfig({ policy: { mode: 'watch' } }) };
+  const networkHalt = { verdict: 'halted', waitsFor: 'network' } as const;
+  /** Three moves that released the key days ago, and saw no signature. */
+  const unsigned = {
+    attempts: [1_000, 2_000, 3_000].map((atMs) => ({
+      execution: run('later'),
+      startedMs: atMs,
+      askedBy: 'watch',
+      reason: 'Failing.',
+      move: {
+        basis: 'b',
+        to: birch,
+        lowersFloor: false,
+        unsettled: { execution: `x${atMs}`, atMs },
+      },
+    })),
+  };
+  const settledAt = (...times: number[]) => ({
+    history: times.map((atMs) => ({ execution: 'settled', atMs })),
+  });
+
+  test.each<[string, string, Partial<AssessInput>, string, string]>([
+    [
+      'verdict',
+      'Recovered',
+      { awaitsDuty: true },
+      'The holder reports that it signs again, and no duty has been missed since. Baton moves it only if it misses the next one.',
+      'baton status hub-1',
+    ],
+    [
+      'verdict',
+      'Unobservable',
+      { verdict: 'inactive' },
+      'Too few vantages show whether the validator signs, so Baton assumes that it does.',
+      'baton status hub-1',
+    ],
+    [
+      'cool-down',
+      'CoolDown',
+      { ...ethereum, lease: makeLease(provenAgo(1_799_000)) },
+      'It was enrolled 1799 s ago. A first attestation can take 30 minutes, and Baton does not move the validator before then.',
+      'baton status hub-1',
+    ],
+    [
+      'circuit-breaker',
+      'CircuitBreaker',
+      { ...unsigned, ...settledAt(999) },
+      '3 failovers in a row did not restore signing, so Baton starts no more by itself. An operator must find the cause first.',
+      'baton failover hub-1',
+    ],
+    [
+      'chain',
+      'ChainHalted',
+      networkHalt,
+      'The whole network has stopped, as for an upgrade or a restart, and nothing shows that a failover would end the halt.',
+      'If it would: baton failover hub-1',
+    ],
+    [
+      'claim',
+      'NeedsOperator',
+      { lease: retired },
+      'An operator is ending the lease of hub-1, or has ended it.',
+      'baton status hub-1',
+    ],
+  ])('%s refuses with %s', (gate, code, options, sentence, next) => {
+    expect(check(gate, options)?.refusal).toEqual({ code, sentence, next });
+  });
+  test.each<[string, string, Partial<AssessInput>]>([
+    [
+      'verdict',
+      'Verify has already waited for a duty',
+      { awaitsDuty: true, request: { ...byWatch, onward } },
+    ],
+    [
+      'cool-down',
+      'a first attestation has had its time',
+      { ...ethereum, lease: makeLease(provenAgo(1_800_000)) },
+    ],
+    ['cool-down', 'the time of enrolment is unknown', ethereum],
+    [
+      'cool-down',
+      'the first term is over',
+      { ...ethereum, lease: makeLease({ term: t(2), ...provenAgo(0) }) },
+    ],
+    [
+      'cool-down',
+      'a validator of another chain was just enrolled',
+      { duty: { kind: 'consensus' }, lease: makeLease(provenAgo(0)) },
+    ],
+    [
+      'circuit-breaker',
+      'a failover has settled since the first unsigned one',
+      { ...unsigned, ...settledAt(1, 1_000) },
+    ],
+    [
+      'claim',
+      'an operator moves a validator whose lease was being ended',
+      { lease: retired, request: byHand },
+    ],
+    ['mode', 'the mode is not watch', { lease: fencing() }],
+  ])('%s passes if %s', (gate, _, options) => {
+    expect(check(gate, options)).toMatchObject({
+      precondition: { verdict: 'open' },
+      refusal: null,
+    });
+  });
+  test.each<[string, string, Partial<AssessInput>]>([
+    ['chain', 'an operator requested it', { ...networkHalt, request: byHand }],
+    ['chain', 'a failover has already begun', { ...networkHalt, lease: fencing() }],
+    ['mode', 'a failover has already begun', { ...watching, lease: fencing() }],
+    [
+      'mode',
+      'a failover has already begun',
+      { ...watching, lease: releasedAgo(0), verdict: 'healthy' },
+    ],
+    ['verdict', 'the key does not move', { lease: releasedAgo(0), verdict: 'healthy' }],
+    ['cool-down', 'the same failover continues', { lease: releasedAgo(120_000) }],
+  ])('%s is waived because %s (%#)', (gate, reason, options) => {
+    expect(check(gate, options)?.precondition.required).toContain(`(waived: ${reason})`);
+    expect(check(gate, options)?.refusal).toBeNull();
   });
 });
