@@ -40,6 +40,7 @@ const isOutdated = ({ config, dutyHealth, appliedMs = 0 }: DutySubject, nowMs: n
 };
 
 const hasUnsentAlert = (subject: DutySubject, nowMs: number): boolean => {
+  // Stryker disable next-line StringLiteral: equivalent because an unknown verdict holds back no alert, just like a healthy one
   const { config, dutyHealth, paused, verdict = 'healthy' } = subject;
   return listFiring(dutyHealth?.record ?? emptyHealthRecord, nowMs).some(
     ({ type, severity, notified, dueMs }) =>
@@ -65,7 +66,10 @@ export const computeDutyTotals = (
 ): DutyTotals => {
   const unpaused = subjects.filter(({ paused }) => !paused);
   const levels = unpaused.flatMap(({ config, dutyHealth }) =>
-    dutyHealth ? [summarizeHealth({ config, record: dutyHealth.record }, nowMs).level] : [],
+    dutyHealth
+      ? [summarizeHealth({ config, record: dutyHealth.record }, nowMs).level]
+      : // Stryker disable next-line ArrayDeclaration: equivalent because only the levels critical and warning are counted
+        [],
   );
   return {
     DutyHealthCritical: levels.filter((level) => level === 'critical').length,

@@ -1,11 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { makeConfig } from '../../test/support/core.ts';
+import { makeConfig, v } from '../../test/support/core.ts';
 import type { Notice } from '../approvals/notice.ts';
-import type { MonitoredConfig } from '../config/config.ts';
+import type { ChainConfig, MonitoredConfig } from '../config/config.ts';
 import type { Condition, Conditions } from '../health/reading.ts';
-import { applyConditions, emptyHealthRecord, type HealthRecord } from '../health/record.ts';
+import {
+  applyConditions,
+  emptyHealthRecord,
+  type HealthRecord,
+  type TrackedCondition,
+} from '../health/record.ts';
 import { validatorId } from '../safety/ids.ts';
-import { planAlerts } from './health-alerts.ts';
+import { listOpenPages, planAlerts, type ValidatorHealth } from './health-alerts.ts';
 
 const warning: Condition = {
   severity: 'warning',
@@ -136,4 +141,146 @@ describe('the validators of one chain', () => {
     expect(notices.map(({ validator }) => validator)).toEqual(['a', 'b']);
     expect(notices[0]?.page).not.toBe(notices[1]?.page);
   });
+});
+
+const nowMs = 600_000;
+const hub = { kind: 'cometbft', chainId: 'hub' };
+
+const track = (fields: Partial<TrackedCondition> = {}): TrackedCondition => ({
+  ...warning,
+  type: 'ChainDegraded',
+  sinceMs: 60_000,
+  dueMs: 60_000,
+  ...fields,
+});
+
+const ended = { notified: 'warning', clearedMs: 180_000 } as const;
+
+const member = (
+  id: string,
+  conditions: TrackedCondition[],
+  chain: ChainConfig = hub,
+): ValidatorHealth => ({
+  config: { ...makeConfig(), id: validatorId.parse(id), chain },
+  record: { ...emptyHealthRecord, conditions },
+});
+
+/** The validators hub-1, hub-2, … of one chain, each with one condition. */
+const makeFleet = (...conditions: Partial<TrackedCondition>[]): ValidatorHealth[] =>
+  conditions.map((fields, index) => member(`hub-${index + 1}`, [track(fields)]));
+
+describe('a notice', () => {
+  const common = { kind: 'trouble', page: expect.stringMatching(/^[0-9a-f]{32}$/) as string };
+
+  test.each<[string, Partial<TrackedCondition>[], Partial<Notice>]>([
+    [
+      'about one validator names it',
+      [{}],
+      {
+        validator: v,
+        severity: 'warning',
+        over: false,
+        subject: 'Baton: hub-1: chain degraded',
+        message: 'hub-1: It missed 9 of 10.\nNext: Check the node.',
+      },
+    ],
+    [
+      'about several describes the worst, and lists those that are firing',
+      [{}, { severity: 'critical', message: 'No finality.' }, { dueMs: nowMs + 1 }],
+      {
+        severity: 'critical',
+        over: false,
+        subject: 'Baton: 2 validators of cometbft hub: chain degraded',
+        message:
+          '2 validators of cometbft hub: No finality.\nAffected: hub-1, hub-2.\nNext: Check the node.',
+      },
+    ],
+    [
+      'of the end has the severity that was sent',
+      [{ ...ended, notified: 'critical' }],
+      {
+        validator: v,
+        severity: 'critical',
+        over: true,
+        subject: 'Baton: resolved, hub-1: chain degraded',
+        message: 'Resolved after 2 min. hub-1: chain degraded.',
+      },
+    ],
+    [
+      'of the end for several has the highest severity sent, and lists those that alerted',
+      [ended, { ...ended, notified: 'critical' }, { dueMs: nowMs + 1 }],
+      {
+        severity: 'critical',
+        over: true,
+        subject: 'Baton: resolved, 2 validators of cometbft hub: chain degraded',
+        message:
+          'Resolved after 2 min. 2 validators of cometbft hub: chain degraded.\nAffected: hub-1, hub-2.',
+      },
+    ],
+  ])('%s', (_, conditions, notice) => {
+    const plans = planAlerts(makeFleet(...conditions), nowMs);
+    expect(plans.map((plan) => plan.notice)).toEqual([{ ...common, ...notice }]);
+    expect(plans).toMatchObject([{ type: 'ChainDegraded', page: plans[0]?.notice?.page }]);
+  });
+});
+
+test.each(['chainId', 'genesisHash', 'genesisValidatorsRoot', 'kind'])(
+  'networks that differ in %s do not share an alert',
+  (field) => {
+    const fleet = ['main', 'test', 'main'].map((network, index) =>
+      member(`v${index}`, [track()], { kind: 'chain', [field]: network }),
+    );
+    const groups = planAlerts(fleet, nowMs).map(({ validators }) => validators);
+    expect(groups).toEqual([['v0', 'v2'], ['v1']]);
+  },
+);
+
+describe('a plan', () => {
+  test.each<[string, Partial<TrackedCondition>[]]>([
+    ['the alert was sent', [{ notified: 'warning' }]],
+    ['it ended less than a minute ago', [{ ...ended, clearedMs: nowMs - 59_999 }]],
+    ['it has ended for only some validators', [ended, { notified: 'warning' }]],
+    ['another validator is not due yet', [{ notified: 'warning' }, { dueMs: nowMs + 1 }]],
+  ])('is not needed if %s', (_, conditions) => {
+    expect(planAlerts(makeFleet(...conditions), nowMs)).toEqual([]);
+  });
+
+  test('sends an announcement too', () => {
+    const plans = planAlerts(makeFleet({ severity: 'info' }), nowMs);
+    expect(plans).toMatchObject([{ notice: { severity: 'info' } }]);
+  });
+
+  test('adds a validator to the open alert without a notice', () => {
+    const plans = planAlerts(makeFleet({}, { notified: 'critical' }), nowMs);
+    expect(plans).toMatchObject([{ notice: null, validators: ['hub-1'] }]);
+    const other = track({ type: 'Jailed' });
+    const record = { ...emptyHealthRecord, recent: '+', conditions: [other, track()] };
+    expect(plans[0]?.update(record)).toEqual({
+      ...record,
+      conditions: [other, track({ notified: 'critical' })],
+    });
+  });
+
+  test('records a higher severity also for a validator that has recovered', () => {
+    const plans = planAlerts(makeFleet(ended, { severity: 'critical' }), nowMs);
+    expect(plans).toMatchObject([
+      { notice: { severity: 'critical', validator: 'hub-2' }, validators: ['hub-1', 'hub-2'] },
+    ]);
+  });
+
+  test('forgets only the resolved condition, and only if it has not returned', () => {
+    const [plan] = planAlerts(makeFleet(ended), nowMs);
+    const other = track({ ...ended, type: 'Jailed' });
+    const record = { ...emptyHealthRecord, recent: '+', conditions: [other, track(ended)] };
+    expect(plan?.update(record)).toEqual({ ...record, conditions: [other] });
+    const returned = { ...record, conditions: [track({ notified: 'warning' })] };
+    expect(plan?.update(returned)).toEqual(returned);
+  });
+});
+
+test('a page is open from its alert until its resolution is sent', () => {
+  const [plan] = planAlerts(makeFleet({}), nowMs);
+  expect(listOpenPages(makeFleet({}, {}))).toEqual(new Set());
+  expect(listOpenPages(makeFleet({}, { notified: 'warning' }))).toEqual(new Set([plan?.page]));
+  expect(listOpenPages(makeFleet(ended))).toEqual(new Set([plan?.page]));
 });

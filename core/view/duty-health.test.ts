@@ -1,0 +1,236 @@
+import { describe, expect, test } from 'vitest';
+import { makeConfig } from '../../test/support/core.ts';
+import type { ConditionType } from '../config/health.ts';
+import type { Severity, ValidatorStatus } from '../health/reading.ts';
+import {
+  emptyHealthRecord,
+  type HealthRecord,
+  type ProbeState,
+  type TrackedCondition,
+} from '../health/record.ts';
+import type { VerdictState } from '../watch/verdict.ts';
+import { isDutyFinding, listDutyFindings } from './duty-findings.ts';
+import {
+  compareByLevel,
+  describeInactive,
+  describeShadowFailover,
+  summarizeHealth,
+  type HealthLevel,
+  type HealthSummary,
+} from './duty-health.ts';
+
+const nowMs = 60_000;
+
+const probe = (state: VerdictState): ProbeState => ({
+  atMs: 59_000,
+  state,
+  details: 'As east reports.',
+  head: 101,
+  samples: [],
+  uncounted: [],
+  vantages: { east: true, west: false },
+  memories: {},
+});
+
+const reading = {
+  atMs: 30_000,
+  nextMs: 90_000,
+  vantage: 'east',
+  height: 95,
+  status: 'active',
+  summary: 'rank 3 of 9',
+  gauges: { setRank: 3 },
+  memory: {},
+} as const;
+
+const track = (type: ConditionType, severity: Severity): TrackedCondition => ({
+  type,
+  severity,
+  message: `${type} holds.`,
+  action: 'Check it.',
+  sinceMs: 10,
+  dueMs: 20,
+});
+
+const summarize = (record: Partial<HealthRecord>, mute?: ConditionType[]): HealthSummary =>
+  summarizeHealth(
+    {
+      config: makeConfig(mute && { health: { mute } }),
+      record: { ...emptyHealthRecord, ...record },
+    },
+    nowMs,
+  );
+
+describe('the summary', () => {
+  test('knows nothing before the first probe', () => {
+    expect(summarize({})).toEqual({
+      validator: 'hub-1',
+      chain: 'cometbft hub',
+      level: 'unknown',
+      verdict: null,
+      details: null,
+      probedAtMs: null,
+      head: null,
+      vantages: {},
+      status: null,
+      summary: null,
+      readAtMs: null,
+      conditions: [],
+      recent: '',
+      duties: {},
+      gauges: {},
+      wouldHaveFailedOver: [],
+    });
+  });
+
+  test('shows the probe, the reading, the firing conditions and the history', () => {
+    const record: HealthRecord = {
+      probe: probe('suspect'),
+      reading,
+      conditions: [
+        track('PenaltyAhead', 'warning'),
+        { ...track('VoteLag', 'critical'), dueMs: nowMs + 1 },
+      ],
+      recent: '++x',
+      duties: { vote: { at: 101, done: 2, missed: 1 } },
+      shadowFailovers: [
+        { atMs: 1, head: 5, endedMs: 2 },
+        { atMs: 3, head: null },
+      ],
+    };
+    expect(summarize(record)).toEqual({
+      validator: 'hub-1',
+      chain: 'cometbft hub',
+      level: 'warning',
+      verdict: 'suspect',
+      details: 'As east reports.',
+      probedAtMs: 59_000,
+      head: 101,
+      vantages: { east: true, west: false },
+      status: 'active',
+      summary: 'rank 3 of 9',
+      readAtMs: 30_000,
+      conditions: [
+        {
+          type: 'PenaltyAhead',
+          title: 'heading for a penalty',
+          severity: 'warning',
+          message: 'PenaltyAhead holds.',
+          action: 'Check it.',
+          sinceMs: 10,
+          muted: false,
+        },
+      ],
+      recent: '++x',
+      duties: { vote: { done: 2, missed: 1 } },
+      gauges: { setRank: 3 },
+      wouldHaveFailedOver: [
+        { atMs: 1, head: 5, endedMs: 2 },
+        { atMs: 3, head: null, endedMs: null },
+      ],
+    });
+  });
+
+  test('takes the head from the reading if no probe has one', () => {
+    expect(summarize({ reading }).head).toBe(95);
+    expect(summarize({ reading, probe: { ...probe('unobservable'), head: null } }).head).toBe(95);
+  });
+});
+
+describe('the level', () => {
+  const jailed = track('Jailed', 'critical');
+  const lag = track('VoteLag', 'warning');
+  const upgrade = track('UpgradePlanned', 'info');
+  const unreadable = track('HealthUnknown', 'critical');
+  const unobservable = track('Unobservable', 'critical');
+
+  test.each<[HealthLevel, string, Partial<HealthRecord>, ConditionType[]?]>([
+    ['ok', 'only a probe', { probe: probe('healthy') }],
+    ['ok', 'only a reading', { reading }],
+    ['ok', 'an announcement', { reading, conditions: [upgrade] }],
+    ['critical', 'a warning and a critical condition', { conditions: [lag, jailed] }],
+    ['warning', 'the same, the critical one muted', { conditions: [lag, jailed] }, ['Jailed']],
+    ['warning', 'a warning behind failing vantages', { conditions: [unobservable, lag] }],
+    ['unknown', 'the verdict unobservable', { reading, probe: probe('unobservable') }],
+    ['unknown', 'unreadable duty health', { reading, conditions: [unreadable, upgrade] }],
+    ['ok', 'the same, muted', { reading, conditions: [unreadable] }, ['HealthUnknown']],
+    ['warning', 'the verdict inactive and no reading', { probe: probe('inactive') }],
+    ['ok', 'the same, NotInSet muted', { probe: probe('inactive') }, ['NotInSet']],
+    [
+      'ok',
+      'the verdict inactive and a reading without faults',
+      { probe: probe('inactive'), reading },
+    ],
+  ])('is %s with %s', (level, _, record, mute) => {
+    expect(summarize(record, mute).level).toBe(level);
+  });
+
+  test('sorts the worst first', () => {
+    const summary = summarize({});
+    const levels = ['unknown', 'critical', 'ok', 'warning'] as const;
+    const sorted = levels.map((level) => ({ ...summary, level })).sort(compareByLevel);
+    expect(sorted.map(({ level }) => level)).toEqual(['critical', 'warning', 'unknown', 'ok']);
+  });
+});
+
+test.each([
+  [null, null, 60_999, '. It is still down.'],
+  [7, null, 61_000, ', at height 7. It is still down, 1 s later.'],
+  [7, 150_000, 900_000, ', at height 7. It stayed down for another 1 min 30 s.'],
+])('an outage at height %s that ended at %s is described at %i ms', (head, endedMs, atMs, rest) => {
+  expect(describeShadowFailover({ atMs: 60_000, head, endedMs }, atMs)).toBe(
+    `Baton would have started a failover at 1970-01-01 00:01:00 UTC${rest}`,
+  );
+});
+
+test.each<[ValidatorStatus, string]>([
+  ['jailed', 'jailed'],
+  ['tombstoned', 'tombstoned'],
+  ['slashed', 'slashed'],
+  ['pending', 'waiting to join the active set'],
+  ['exited', 'not in the active set'],
+])('a validator without duties whose status is %s is %s', (status, text) => {
+  expect(describeInactive(summarize({ reading: { ...reading, status } }))).toBe(text);
+});
+
+describe('the findings', () => {
+  const duty = { concern: 'in poor duty health', command: null };
+
+  test('give each condition on one line, and a muted one as a note', () => {
+    const conditions = [
+      track('LowBalance', 'critical'),
+      { ...track('NotSigning', 'critical'), message: 'It stopped.\nBaton only watches.' },
+      track('VoteLag', 'warning'),
+      track('UpgradePlanned', 'info'),
+    ];
+    expect(listDutyFindings(summarize({ conditions }, ['LowBalance']), false)).toEqual([
+      { ...duty, level: 'note', text: 'LowBalance holds. This alert is muted.' },
+      { ...duty, level: 'act', text: 'It stopped. Baton only watches. Check it.' },
+      { ...duty, level: 'look', text: 'VoteLag holds. Check it.' },
+      { ...duty, level: 'note', text: 'UpgradePlanned holds. Check it.' },
+    ]);
+  });
+
+  test('report an inactive validator even without duty health', () => {
+    expect(listDutyFindings(null, false)).toEqual([]);
+    expect(listDutyFindings(null, true)).toEqual([
+      {
+        level: 'look',
+        concern: 'inactive',
+        text: 'It is not in the active set. It has no duties, so a failover would not help.',
+        command: null,
+      },
+    ]);
+  });
+
+  test.each<[ConditionType, boolean[]]>([
+    ['Tombstoned', [true, true]],
+    ['Jailed', [true, true]],
+    ['Slashed', [true, true]],
+    ['NotInSet', [true, true]],
+    ['LowBalance', [true, true, false]],
+  ])('add that it is inactive only if %s does not explain that', (type, fromDuty) => {
+    const conditions = [track('VoteLag', 'warning'), track(type, 'warning')];
+    expect(listDutyFindings(summarize({ conditions }), true).map(isDutyFinding)).toEqual(fromDuty);
+  });
+});

@@ -1,0 +1,145 @@
+import { expect, test } from 'vitest';
+import { makeConfig, robin, v } from '../../test/support/core.ts';
+import { toMonitored } from '../config/monitored.ts';
+import { BatonError } from '../errors.ts';
+import { emptyHealthRecord, type HealthRecord } from '../health/record.ts';
+import type { StoredHealth } from '../health/stored.ts';
+import type { VerdictState } from '../watch/verdict.ts';
+import {
+  buildMonitoredStatus,
+  isAwaitingFirstProbe,
+  type MonitoredSnapshot,
+} from './monitored-status.ts';
+
+const nowMs = 3_600_000;
+const fiveMinutesAgo = nowMs - 300_000;
+const readErrors = { malformed: null, unreachable: false };
+
+const store = (record: Partial<HealthRecord>): StoredHealth => ({
+  record: { ...emptyHealthRecord, ...record },
+  savedMs: nowMs,
+  chain: '',
+});
+
+const probed = (state: VerdictState, atMs = nowMs, rest: Partial<HealthRecord> = {}) => {
+  const evidence = { details: '', head: 1, samples: [], uncounted: [], vantages: {}, memories: {} };
+  return store({ probe: { ...evidence, state, atMs }, ...rest });
+};
+
+const makeSnapshot = (fields: Partial<MonitoredSnapshot> = {}): MonitoredSnapshot => ({
+  validator: v,
+  config: toMonitored(makeConfig()),
+  appliedMs: 0,
+  pause: undefined,
+  dutyHealth: probed('healthy'),
+  atMs: nowMs,
+  readErrors,
+  ...fields,
+});
+
+test('a validator without nodes has a verdict, and nothing that could move', () => {
+  const { duty, ...status } = buildMonitoredStatus(makeSnapshot(), true);
+  expect(duty).toMatchObject({ validator: v, verdict: 'healthy', level: 'ok' });
+  expect(status).toEqual({
+    validator: v,
+    chain: 'cometbft hub',
+    stage: 'watch',
+    health: 'healthy',
+    healthWhy: 'Its signatures land on the chain.',
+    nodes: [],
+    waits: null,
+    couldMove: { answer: 'no', reason: 'It has no nodes.', next: 'baton init --add' },
+    headline: 'hub-1 signs. It has no nodes, so Baton only alerts.',
+    signer: 'not managed by Baton',
+    outage: null,
+    checks: [],
+    term: null,
+    phase: null,
+    execution: null,
+    paused: false,
+    away: null,
+    last: null,
+    lastDownMs: null,
+    remarks: [],
+    level: 'calm',
+  });
+});
+
+test('a prepared validator still signs with its own key', () => {
+  const reason = 'It is prepared, and signs with its own key';
+  expect(buildMonitoredStatus(makeSnapshot({ prepared: makeConfig() }), true)).toMatchObject({
+    stage: 'prepare',
+    couldMove: { answer: 'no', reason: `${reason}.`, next: 'baton doctor hub-1' },
+    headline: `hub-1 signs. ${reason}, so Baton only alerts.`,
+  });
+});
+
+test.each<[string, Partial<MonitoredSnapshot>, boolean]>([
+  ['DynamoDB did not respond.', { readErrors: { ...readErrors, unreachable: true } }, true],
+  ['Cannot be read: bad item.', { readErrors: { ...readErrors, malformed: 'bad item' } }, true],
+  ['The watch is not running.', {}, false],
+  [
+    'The watch has not probed it yet. That takes up to two minutes.',
+    { dutyHealth: undefined, appliedMs: nowMs },
+    true,
+  ],
+  [
+    'The watch has never probed it. A stack of an earlier release ignores validators without nodes.',
+    { dutyHealth: undefined },
+    true,
+  ],
+  ['The watch last probed it 5 min ago.', { dutyHealth: probed('healthy', fiveMinutesAgo) }, true],
+])('the health is unknown: %s', (text, fields, watchAlive) => {
+  expect(buildMonitoredStatus(makeSnapshot(fields), watchAlive)).toMatchObject({
+    health: 'unknown',
+    healthWhy: text,
+    level: 'look',
+    remarks: [
+      { level: 'look', concern: 'without duty health', text, command: 'baton doctor hub-1' },
+    ],
+  });
+});
+
+test('a probe of the last five minutes counts, even if nothing is known about the watch', () => {
+  const snapshot = makeSnapshot({ dutyHealth: probed('failing', fiveMinutesAgo + 1) });
+  expect(buildMonitoredStatus(snapshot, null).health).toBe('failing');
+});
+
+test('without its configuration, it has no chain and no duty health', () => {
+  expect(buildMonitoredStatus(makeSnapshot({ config: undefined }), true)).toMatchObject({
+    chain: 'not known',
+    duty: null,
+  });
+});
+
+test('the findings of an inactive, paused validator are sorted, and the worst sets the level', () => {
+  const upgrade = { type: 'UpgradePlanned', severity: 'info', sinceMs: 0, dueMs: 0 } as const;
+  const conditions = [{ ...upgrade, message: 'An upgrade is planned.', action: 'Prepare.' }];
+  const snapshot = makeSnapshot({
+    dutyHealth: probed('inactive', nowMs, { conditions }),
+    pause: { by: robin, reason: 'Maintenance.', atMs: 0 },
+  });
+  expect(buildMonitoredStatus(snapshot, true)).toMatchObject({
+    headline: 'hub-1 is not in the active set. It has no nodes, so Baton only alerts.',
+    paused: true,
+    level: 'look',
+    remarks: [
+      { level: 'look', concern: 'inactive' },
+      { level: 'note', text: 'An upgrade is planned. Prepare.' },
+      { level: 'note', text: 'Paused until resume by robin: Maintenance.' },
+    ],
+  });
+});
+
+test('the first probe is awaited for five minutes, unless the table cannot be read', () => {
+  const isAwaited = (fields: Partial<MonitoredSnapshot>): boolean =>
+    isAwaitingFirstProbe(
+      makeSnapshot({ dutyHealth: undefined, appliedMs: fiveMinutesAgo + 1, ...fields }),
+    );
+  const error = new BatonError('InputInvalid', 'bad item', { fix: 'Apply it again.' });
+  expect(isAwaited({})).toBe(true);
+  expect(isAwaited({ dutyHealth: store({}) })).toBe(true);
+  expect(isAwaited({ appliedMs: fiveMinutesAgo })).toBe(false);
+  expect(isAwaited({ dutyHealth: probed('healthy') })).toBe(false);
+  expect(isAwaited({ readErrors: { ...readErrors, error } })).toBe(false);
+});
