@@ -261,6 +261,18 @@ describe('a plan', () => {
     });
   });
 
+  test('is followed by a resolution if the condition ends while the alert is being sent', () => {
+    const other = track({ type: 'Jailed', notified: 'warning' });
+    const validator = member('hub-1', [other, track()]);
+    const [plan] = planAlerts([validator], nowMs);
+    const cleared = applyConditions(validator.record, { ChainDegraded: null }, nowMs + 1_000);
+    const record = plan?.update(cleared) ?? cleared;
+    expect(record.conditions).toEqual([other, track({ notified: 'warning', clearedMs: nowMs })]);
+    expect(planAlerts([{ ...validator, record }], nowMs + 60_000)).toMatchObject([
+      { page: plan?.page, notice: { over: true } },
+    ]);
+  });
+
   test('records a higher severity also for a validator that has recovered', () => {
     const plans = planAlerts(makeFleet(ended, { severity: 'critical' }), nowMs);
     expect(plans).toMatchObject([

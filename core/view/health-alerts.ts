@@ -165,9 +165,10 @@ const planFiring = (key: string, members: readonly Member[], nowMs: number): Pla
   if (outdated.length === 0) return [];
   const update = (record: HealthRecord): HealthRecord => ({
     ...record,
-    conditions: record.conditions.map((entry) =>
-      entry.type === type ? { ...entry, notified } : entry,
-    ),
+    // A condition that ended during the delivery was dropped, but its alert must still be resolved.
+    conditions: record.conditions.some((entry) => entry.type === type)
+      ? record.conditions.map((entry) => (entry.type === type ? { ...entry, notified } : entry))
+      : [...record.conditions, { ...worst.condition, notified, clearedMs: nowMs }],
   });
   const notice = isNew ? buildNotice(key, firing, worst) : null;
   return [{ type, page: toPage(key), notice, validators: listIds(outdated), update }];
