@@ -1,6 +1,7 @@
 import { buildSteps, listStepAttempts } from '../../core/view/steps.ts';
 import { findDowntimeMs } from '../../core/view/downtime.ts';
 import type { StepAttempt, StepView } from '../../core/view/failover.ts';
+import type { Named } from '../../core/view/format.ts';
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Attempt } from '../../core/failover/attempts.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
@@ -33,14 +34,26 @@ export const formatStep = (step: StepView & Partial<StepAttempt>): string => {
   return `  +${formatSeconds(startedMs).padStart(8)}  ${state.padEnd(18)} ${failed ? 'FAILED: ' : ''}${sentence}${suffix}`;
 };
 
+interface Stored extends Named {
+  readonly attempt: Attempt | undefined;
+}
+
 /** The table may be the very thing that is down, and the history explains enough without it. */
-const findAttempt = async ({ records }: Context, name: string): Promise<Attempt | undefined> => {
+const readStored = async ({ records }: Context, name: string): Promise<Stored> => {
   const validator = validatorId.safeParse(parseValidatorFromExecution(name)).data;
-  if (validator === undefined) return undefined;
-  const attempts = await records.journal
-    .readAttempts(validator)
-    .catch(logAndReturn(`Reading the attempts of ${validator}`, []));
-  return attempts.find(({ execution }) => execution === name);
+  if (validator === undefined) return { config: undefined, attempt: undefined };
+  const [stored, attempts] = await Promise.all([
+    records
+      .readConfig(validator)
+      .catch(logAndReturn(`Reading the configuration of ${validator}`, null)),
+    records.journal
+      .readAttempts(validator)
+      .catch(logAndReturn(`Reading the attempts of ${validator}`, [])),
+  ]);
+  return {
+    config: stored?.config,
+    attempt: attempts.find(({ execution }) => execution === name),
+  };
 };
 
 /** @throws BatonError ValidatorUnknown, or InputInvalid if nothing has run for it. */
@@ -80,11 +93,10 @@ export const explain = async (
   const steps = buildSteps(events);
   const preconditions = findPreconditions(events);
   const attempts = listStepAttempts(events);
+  const stored = await readStored(context, execution);
   const downMs =
     findDowntimeMs(events) ??
-    (described.status === 'RUNNING'
-      ? null
-      : findDowntimeMs(events, await findAttempt(context, execution)));
+    (described.status === 'RUNNING' ? null : findDowntimeMs(events, stored.attempt));
   const at = described.stoppedMs === undefined ? '' : ` at ${formatUtc(described.stoppedMs)}`;
   const error = described.error === undefined ? '' : ` (${described.error})`;
   const end =
@@ -96,7 +108,9 @@ export const explain = async (
     lines: [
       execution,
       ...attempts.map(formatStep),
-      ...(preconditions ? ['What Assess checked:', ...formatPreconditions(preconditions)] : []),
+      ...(preconditions
+        ? ['What Assess checked:', ...formatPreconditions(preconditions, stored)]
+        : []),
       end,
       ...((described.cause ?? described.sentence) ? formatEnding(ending) : []),
       `For the current state: baton status ${parseValidatorFromExecution(execution)}`,

@@ -286,19 +286,17 @@ const explainPreconditions = async (
           all.find((other) => getKey(other) === getKey(precondition))?.verdict ?? 'waived',
       ),
     }));
-  const nodeName = (node: string | null): string =>
-    node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node);
   return {
     lines: [
       `${state.config.id}: what Assess would see now, and what each kind of request requires`,
       `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
-      ...gates.map(({ verdicts, node, ...precondition }) => {
+      ...gates.map(({ verdicts, ...precondition }) => {
         const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map(
           (result) => verdictLabels[result],
         );
-        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, nodeName(node))}`;
+        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, state)}`;
       }),
-      `The verdict is assumed; Watch reports ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
+      `For a failover, the verdict is assumed to be failing; Watch now reports ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
     ],
     json: {
       validator: state.config.id,

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { getNodeName, type Named } from '../../core/view/format.ts';
 import { findStateExits, type WorkflowEvent } from '../../core/failover/history.ts';
 import {
   precondition,
@@ -20,10 +21,12 @@ export const findPreconditions = (events: readonly WorkflowEvent[]): Preconditio
 
 /** Shows what was observed and what was required. */
 export const formatPrecondition = (
-  { gate, seen, required }: Pick<Precondition, 'gate' | 'seen' | 'required'>,
-  node: string,
-): string =>
-  `${[gate, node].filter((part) => part !== '').join(' ')}: ${seen}${seen === required ? '' : `; required: ${required}`}`;
+  { gate, node, seen, required }: Omit<Precondition, 'verdict'>,
+  named: Named,
+): string => {
+  const subject = node === null ? gate : `${gate} ${getNodeName(named, node)}`;
+  return `${subject}: ${seen}${seen === required ? '' : `; required: ${required}`}`;
+};
 
 export const verdictLabels = {
   open: 'ok',
@@ -33,8 +36,10 @@ export const verdictLabels = {
 } as const;
 
 /** Lists each precondition with its verdict, in the order in which they are checked. */
-export const formatPreconditions = (preconditions: readonly Precondition[]): string[] =>
+export const formatPreconditions = (
+  preconditions: readonly Precondition[],
+  named: Named,
+): string[] =>
   preconditions.map(
-    (entry) =>
-      `  ${verdictLabels[entry.verdict].padEnd(8)}${formatPrecondition(entry, entry.node ?? '')}`,
+    (entry) => `  ${verdictLabels[entry.verdict].padEnd(8)}${formatPrecondition(entry, named)}`,
   );

@@ -122,6 +122,12 @@ describe('explain of an execution', () => {
     await baton('explain', name);
     expect(printedJson).toMatchObject({ gates: [precondition, { gate: 'synced' }] });
   });
+  test('names the nodes of an enrolled validator', async () => {
+    await enrolled();
+    assessed(JSON.stringify({ gates: [{ ...precondition, gate: 'synced', node: birch }] }));
+    await batonText('explain', name);
+    expect(text).toContain('  FAILS   synced birch: ');
+  });
   test.each([
     '{"sentence":"An older version."}',
     'half {',
