@@ -18,3 +18,16 @@ test.each(['', ':9750', '65536', '-1', 'localhost', '::1:9750', 'http://localhos
     );
   },
 );
+
+test('the error names the field, and has the code for an option or a file', () => {
+  expect(() => parseListenAddress('x', '--listen')).toThrow(
+    expect.objectContaining({
+      code: 'InputInvalid',
+      field: '--listen',
+      fix: 'Write a port alone for this machine only, or 0.0.0.0:PORT for every interface.',
+    }),
+  );
+  expect(() => parseListenAddress('x', 'metrics', 'ConfigInvalid')).toThrow(
+    expect.objectContaining({ code: 'ConfigInvalid', field: 'metrics' }),
+  );
+});

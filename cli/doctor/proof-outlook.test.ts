@@ -314,9 +314,23 @@ describe('attested', () => {
     [['role/approver'], 3, true],
     [['arn:aws:iam::123456789012:role/approver'], 2, true],
     [['user/myrole/robin'], 1, false],
+    [['permission-set/approver'], 2, true],
+    [['user/permission-set/robin'], 1, false],
     [[], 1, false],
   ])('%j with a quorum of %i: %s', (approvers, quorum, enough) => {
     expect(hasQuorumWithout({ approvers, quorum }, robin)).toBe(enough);
+  });
+  test('may come from a single operator, but only if there is an approver', () => {
+    const predictAlone = (approvers: string[]) =>
+      predict('attested', {
+        change: policy({ evidence: ['attested'], approvers }),
+        more: { isAlone: true },
+      });
+    expect(predictAlone(['user/robin'])).toEqual([
+      'people',
+      'One of user/robin, who may be the requester, must state how they stopped it: baton attest hub-1',
+    ]);
+    expect(predictAlone([])[0]).toBe('never');
   });
   test('is possible with a different requester', () => {
     expect(hasQuorumWithout({ approvers: ['user/robin'], quorum: 1 }, sam)).toBe(true);
@@ -421,6 +435,12 @@ describe('suggested policy changes', () => {
     });
     expect(changes(change)).toEqual([attestationAdvice]);
     expect(changes(change, gone, { caller: sam })).toEqual([]);
+  });
+  test('suggest that a single operator attests', () => {
+    const change = policy({ evidence: ['powered-off', 'lapsed'], assumptions });
+    expect(changes(change, gone, { isAlone: true })).toEqual([
+      'attested in policy.evidence, with policy.assumptions.attested and yourself among the approvers: you attest.',
+    ]);
   });
   test('do not modify the configuration', () => {
     const input = buildInput({ holder: gone });

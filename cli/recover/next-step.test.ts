@@ -66,6 +66,7 @@ describe('the caller’s role', () => {
     ['approver', false, false],
     ['custodian', true, false],
     ['deployer', false, false],
+    ['operator', true, true],
     ['other', true, true],
   ] as const)('%s may apply: %s, may start: %s', (role, applies, starts) => {
     expect([mayApply(role), mayStart(role)]).toEqual([applies, starts]);
@@ -124,6 +125,14 @@ describe('the next step', () => {
   test('is to start if an earlier execution has recorded a proof', () => {
     const lease = makeLease({ phase: 'FENCED', evidence: proof() });
     expect(decideNextStep(recoveryState({ ...withoutProof, lease }))).toEqual({ step: 'start' });
+  });
+  test.each([
+    ['an abandoned term has no proof', { phase: 'FENCING' }],
+    ['the proof belongs to a finished move', { phase: 'HELD', evidence: proof() }],
+  ] as const)('is to refuse if no proof is possible and %s', (_, fields) => {
+    expect(
+      decideNextStep(recoveryState({ ...withoutProof, lease: makeLease(fields) })),
+    ).toMatchObject({ step: 'refuse', code: 'EvidenceImpossible' });
   });
   test('is to refuse while the validator is paused', () => {
     expect(
@@ -221,9 +230,10 @@ describe('the approval message', () => {
       '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });
-  test('lets a single operator be the only approver', () => {
-    expect(describeApproval(withPolicy({ approvers: ['user/robin'] }), robin, true)).toBe(
-      'One of user/robin must approve it, and that may be you: baton approve hub-1',
+  test('lets a single operator approve their own request', () => {
+    const facts = withPolicy({ approvers: ['user/robin', 'user/sam'] });
+    expect(describeApproval(facts, robin, true)).toBe(
+      'One of user/robin, user/sam must approve it, and that may be you: baton approve hub-1',
     );
   });
   test('is absent in auto mode', () => {

@@ -40,3 +40,9 @@ test('a single operator counts only towards a quorum of one', () => {
   expect(answer(['security/robin'], true)).toBe('ApproverNotAllowed');
   expect(answer(['approver/robin', 'security/kim', 'security/lee'], true)).toBe('3 of 3, approved');
 });
+
+test('the approval of a single operator is not shown as missing', () => {
+  expect(answer(['approver/robin'], true)).toBe(
+    '1 of 3. Still needed: 2 of role/security, user/spare.',
+  );
+});

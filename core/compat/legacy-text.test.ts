@@ -8,6 +8,7 @@ import {
   parseEndCode,
   parseEnding,
   parsePlanNodes,
+  parseRequestText,
   reportsDistress,
   reportsUnitDead,
 } from './legacy-text.ts';
@@ -87,6 +88,8 @@ test('node names come from the plan, never from the reason that an operator type
   const plan = `Plan: fence amber (${amber}) for hub-1 in term 2. Reason: evil (${birch})`;
   expect(parsePlanNodes(plan)).toEqual([{ name: 'amber', id: amber }]);
   expect(parsePlanNodes(`amber (${amber}) is not ready.`)).toEqual([]);
+  expect(parsePlanNodes(`Refused. Plan: fence amber (${amber})`)).toEqual([]);
+  expect(parsePlanNodes('Plan: power off (redfish).')).toEqual([]);
 });
 
 test('a final message is split into its parts, or kept whole', () => {
@@ -101,5 +104,18 @@ test('a final message is split into its parts, or kept whole', () => {
     what: 'Stopped by kim.',
     who: null,
     next: null,
+  });
+});
+
+test('a message that only quotes a final message is kept whole', () => {
+  const what =
+    'kim wrote "Done. Who may sign now: birch. Next: rest (execution a)" and stopped it.';
+  expect(parseEnding(what)).toEqual({ what, who: null, next: null });
+});
+
+test('a part of a request may span lines', () => {
+  expect(parseRequestText('What will happen: Fence\namber. Risk: None.')).toEqual({
+    effect: 'Fence\namber.',
+    risk: 'None.',
   });
 });

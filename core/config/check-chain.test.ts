@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { cometbft } from '../../chains/cometbft/index.ts';
 import { makeConfig } from '../../test/support/core.ts';
 import type { ChainRules } from './chain-rules.ts';
-import { checkValidator } from './check.ts';
+import { checkMonitored, checkValidator } from './check.ts';
 
 describe("a chain's own check", () => {
   const strict = (found: ReturnType<NonNullable<ChainRules['check']>>) => ({
@@ -22,6 +22,10 @@ describe("a chain's own check", () => {
         fix: 'Take another.',
       }),
     );
+  });
+  test('also applies to a validator without nodes', () => {
+    const chains = strict({ field: 'chain.mode', message: 'mode is wrong', fix: 'Take another.' });
+    expect(() => checkMonitored(makeConfig(), chains)).toThrow('hub-1: mode is wrong');
   });
   test('can accept the configuration', () => {
     const config = makeConfig();

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { amber, birch, makeConfig, systemdChain } from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
-import { checkValidator, findDuplicate } from './check.ts';
+import { checkApproverPrefixes, checkValidator, findDuplicate } from './check.ts';
 
 /** Every cross-field rule of a validator, with the error that the operator sees. */
 
@@ -227,6 +227,24 @@ describe('is refused', () => {
       },
     ],
     [
+      'an attestation that one Slack user can give',
+      { policy: policyWithEvidence('attested', { approvers: ['slack/T0A/U0A/robin'] }) },
+      refusal(
+        'policy.assumptions.slack',
+        'attested is accepted, and 1 approver in Slack makes up a quorum of 1: a workspace administrator could attest alone',
+        'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
+      ),
+    ],
+    [
+      'a group that was not expanded',
+      { policy: { approvers: ['group/ops'] } },
+      refusal(
+        'policy.approvers.0',
+        'policy.approvers.0 is "group/ops", which matches nobody',
+        'Write one entry for each: [role/NAME, user/NAME, permission-set/NAME, ROLE/SESSION, or an ARN].',
+      ),
+    ],
+    [
       'a Slack user listed as two approvers',
       { policy: { approvers: ['slack/T0A/U0A/robin', 'slack/T0A/U0B/sam', 'slack/T0A/U0A/alex'] } },
       refusal(
@@ -360,4 +378,23 @@ describe('is valid', () => {
 test('findDuplicate finds the first name that occurs twice', () => {
   expect(findDuplicate(['a', 'b', 'c', 'c', 'b'])).toBe('c');
   expect(findDuplicate(['a', 'b'])).toBe(undefined);
+});
+
+test.each([
+  ['Role', 'role'],
+  ['users', 'user'],
+  ['Groups', 'group'],
+  ['permission_set', 'permission-set'],
+  ['PermissionSets', 'permission-set'],
+])('the approver prefix %s is refused as a misspelling of %s', (prefix, meant) => {
+  const config = makeConfig({ policy: { approvers: ['role/a', 'ops/kim', `${prefix}/b`] } });
+  expect(() => checkApproverPrefixes(config)).toThrow(
+    expect.objectContaining(
+      refusal(
+        'policy.approvers.2',
+        `policy.approvers.2 is "${prefix}/b", which matches only a session of an IAM role named ${prefix}`,
+        `Did you mean ${meant}/b? For such a session, write its ARN.`,
+      ),
+    ),
+  );
 });

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import * as z from 'zod';
 import { readJson } from './json-text.ts';
 import { parseFields } from './parse-fields.ts';
@@ -29,6 +29,9 @@ test.each([
   ['{"unit": "a",\n "ports": [1,\n  "2"]}', '3:3: ports.1 is "2": expected a number'],
   ['{"unit": "a",\n "unit": 2}', '2:2: unit is 2: expected text'],
   ['\n{}', '1:1: unit is missing'],
+  ['{"unit": "a", "ports": [ "2"]}', '1:26: ports.0 is "2"'],
+  ['{"ports": ["2", 1], "unit": "a"}', '1:12: ports.0 is "2"'],
+  ['{"unit": "a", "ports": [1, [[]]]}', '1:28: ports.1 is a list of 1'],
 ])('%j: %s', (text, expected) => {
   expect(() => read(text)).toThrow(`g.json:${expected}`);
 });
@@ -56,4 +59,47 @@ test('the scanner finds a position for exactly the texts that JSON.parse refuses
     }),
     { numRuns: 1_000 },
   );
+});
+
+test.each([
+  ['{"unit" "a"}', '1:9', 'expected a colon', 'Fix the value, and run the command again.'],
+  ['["\\k"]', '1:3', 'this backslash does not start a valid escape', 'Write it twice.'],
+  ['["\t"]', '1:3', 'a string contains a tab', 'Keep it on one line, in straight quotes.'],
+  ['[1,]', '1:3', 'JSON allows no comma before ]', 'Remove the comma.'],
+  [
+    '['.repeat(65),
+    '1:66',
+    'it is nested more than 64 levels deep',
+    'Check that this is the right file.',
+  ],
+])('the syntax error in %j comes with its fix', (text, position, cause, fix) => {
+  expect(() =>
+    readJson({ file: 'g.json', text, code: 'InputInvalid', field: '--file' }, String),
+  ).toThrow(
+    expect.objectContaining({
+      code: 'InputInvalid',
+      field: '--file',
+      message: `g.json:${position}: invalid JSON: ${cause}`,
+      fix,
+    }),
+  );
+});
+
+test('a value may be nested 64 levels deep', () => {
+  expect(() => read(`${'['.repeat(64)}1${']'.repeat(64)}`)).toThrow('the file is a list of 1');
+});
+
+test('a failure of the parser itself is not reported as a mistake at some position', () => {
+  const parse = vi.spyOn(JSON, 'parse').mockImplementation(() => {
+    throw new RangeError('out of memory');
+  });
+  onTestFinished(() => parse.mockRestore());
+  expect(() => read('[1]')).toThrow(
+    expect.objectContaining({
+      code: 'InputInvalid',
+      message: 'g.json is not JSON',
+      fix: 'Check that this is the right file.',
+    }),
+  );
+  expect(() => read('["a"]')).toThrow(RangeError);
 });

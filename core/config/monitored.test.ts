@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { makeConfig } from '../../test/support/core.ts';
+import type { KmsKeyArn } from './kms-key.ts';
+import { notEnrolledError, requireNodesInFile } from './monitored.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 
 const protectedEntry = makeConfig();
@@ -40,5 +42,37 @@ test('ids and keys are unique across both kinds', () => {
   expect(() => parse(protectedEntry, { ...entry, id: protectedEntry.id })).toThrow('listed twice');
   expect(() => parse(protectedEntry, { ...entry, chain: protectedEntry.chain })).toThrow(
     'same key',
+  );
+});
+
+test('an entry without nodes keeps its muted conditions', () => {
+  const health = { mute: ['NotInSet'] };
+  expect(parse({ ...entry, health }).monitored).toMatchObject([{ health }]);
+});
+
+test('a command that needs nodes refuses only an entry without them', () => {
+  const file = parse(entry, protectedEntry);
+  expect(() => requireNodesInFile(file, 'watched')).toThrow(
+    expect.objectContaining({
+      code: 'ValidatorUnknown',
+      reason: 'NoNodes',
+      message: 'watched has no nodes, so Baton only monitors it',
+      fix: 'To protect it, add its nodes under the same id (docs/reference/validators.md): baton init --add',
+    }),
+  );
+  expect(() => requireNodesInFile(file, 'hub-1')).not.toThrow();
+  expect(() => requireNodesInFile({}, 'watched')).not.toThrow();
+});
+
+test('a prepared validator must seal its key before enrolment, unless the key is in KMS', () => {
+  expect(notEnrolledError(protectedEntry).toJSON()).toEqual({
+    code: 'ValidatorUnknown',
+    reason: 'NotEnrolled',
+    message:
+      'hub-1 is prepared but not enrolled: it signs with its own key, which Baton cannot move',
+    fix: 'To protect it, seal its key (baton seal hub-1 --key-file FILE), then run: baton apply validators.yaml --wait',
+  });
+  expect(notEnrolledError({ ...protectedEntry, kmsKey: 'arn' as KmsKeyArn }).fix).toBe(
+    'To protect it, run: baton apply validators.yaml --wait',
   );
 });

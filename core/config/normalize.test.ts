@@ -79,3 +79,28 @@ test('every form of approver is accepted', () => {
   const approvers = ['user/doe,jo', 'ops-group/kim', 'arn:aws:iam::123456789012:root'];
   expect(parsed({ policy: { approvers } })?.policy.approvers).toEqual(approvers);
 });
+
+test.each([
+  ['“hub”', '“'],
+  ['hub’', '’'],
+])('%s is refused for its typographic quote', (chainId, quote) => {
+  expect(() => requireLiteral(chainId, ['chainId'])).toThrow(
+    refusal(
+      'chainId',
+      `chainId has a typographic quote (${quote}), which would become part of the value`,
+      'Use straight quotes (") instead.',
+    ),
+  );
+});
+test.each(['https://a.example/${TOKEN}', '$CHAIN', '%CHAIN%', '{{ chain }}', '<chain id>'])(
+  '%s is refused as a placeholder',
+  (chainId) => {
+    expect(() => requireLiteral(chainId, ['chainId'])).toThrow(
+      refusal(
+        'chainId',
+        'chainId holds a variable or placeholder, which Baton does not expand',
+        'Write the value itself. A vantage takes its secret through auth (docs/reference/validators.md).',
+      ),
+    );
+  },
+);

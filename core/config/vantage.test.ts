@@ -1,7 +1,15 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { parseValidatorsFile } from './validators-file.ts';
-import { listVantageWarnings, redactUrl } from './vantage.ts';
+import {
+  getEndpointId,
+  listDistinct,
+  listReferences,
+  listVantageWarnings,
+  redactUrl,
+  redactUrls,
+  toBaseUrl,
+} from './vantage.ts';
 
 const parse = (...vantages: object[]): string => {
   const chain = {
@@ -61,6 +69,9 @@ test.each([
   ['https://a.example:26657/', 'https://a.example:26657/', undefined],
   ['https://a.example/cosmoshub-4', 'https://a.example/***', undefined],
   ['https://ops:pw@a.example', 'https://***@a.example', 'auth.basic'],
+  ['https://ops@a.example', 'https://***@a.example', 'auth.basic'],
+  ['https://:pw@a.example', 'https://***@a.example', 'auth.basic'],
+  ['https://a.example/#k', 'https://a.example?***', undefined],
   ['https://a.example/?key=k', 'https://a.example?***', 'auth.query'],
   ['https://a.example/v1/made-up-token', 'https://a.example/***', 'auth.path'],
   ['https://a.example/0f3a9c1b7d5e4f60a2b8c9d1/', 'https://a.example/***', 'auth.path'],
@@ -68,4 +79,66 @@ test.each([
   expect(redactUrl(url)).toBe(shown);
   const [warning] = listVantageWarnings({ vantages: [{ name: 'a', url }] });
   expect(warning && /auth\.\w+/.exec(warning)?.[0]).toBe(field);
+});
+
+test('a warning names the vantage, and only a vantage with a secret has one', () => {
+  const vantages = [
+    { name: 'a', url: 'https://a.example' },
+    { name: 'b', url: 'https://b.example?k' },
+  ];
+  expect(listVantageWarnings({ vantages })).toEqual([
+    'Vantage b has a query in its URL. If it holds a key, move it to auth.query, so that it is not stored in clear text (docs/reference/validators.md).',
+  ]);
+});
+
+test.each(['a.example/SECRET', 'ops:SECRET@a.example'])('%s has no host to show', (url) => {
+  expect(redactUrl(url)).toBe('(not shown)');
+});
+
+test('a copy of nodes or vantages has their URLs redacted', () => {
+  const entries = [{ name: 'a', url: 'https://a.example/SECRET' }, { name: 'b' }];
+  expect(redactUrls(entries)).toStrictEqual([
+    { name: 'a', url: 'https://a.example/***' },
+    { name: 'b' },
+  ]);
+});
+
+test.each([
+  ['https://a.example', 'https://a.example'],
+  ['https://ops:pw@a.example:8443/hub', 'https://a.example:8443/hub'],
+  ['https://a.example/hub?key=k', 'https://a.example/hub'],
+  ['https://a.example/hub#k', 'https://a.example/hub'],
+])('the base of %s is %s', (url, base) => {
+  expect(toBaseUrl(url)).toBe(base);
+});
+
+test.each([
+  ['https://RPC.example.com.//a//%62/', 'rpc.example.com/a/b'],
+  ['https://a.example/%C3%A9', 'a.example/%C3%A9'],
+  ['http://localhost:26657', '127.0.0.1:26657'],
+  ['http://[::1]:26657', '127.0.0.1:26657'],
+  ['http://localhost.example', 'localhost.example'],
+  ['http://my.localhost', 'my.localhost'],
+])('%s is the endpoint %s', (url, id) => {
+  expect(getEndpointId(url)).toBe(id);
+});
+
+test('of several spellings of one endpoint, the first is kept', () => {
+  const [a, b] = [{ url: 'https://a.example' }, { url: 'https://b.example' }];
+  expect(listDistinct([a, { url: 'http://A.example/' }, b])).toEqual([a, b]);
+});
+
+test('every secret that a vantage refers to is listed', () => {
+  const [a, b, c, d] = [{ env: 'A' }, { env: 'B' }, { env: 'C' }, { parameter: 'd' }];
+  expect(listReferences({ headers: { a }, basic: b, query: { c }, path: d })).toEqual([a, b, c, d]);
+  expect(listReferences(undefined)).toEqual([]);
+});
+
+test.each([
+  ['x-host', true],
+  ['hostname', true],
+  ['Content-Length', false],
+])('the header %s may carry a secret: %s', (name, isAllowed) => {
+  const result = parse({ url: 'https://a.example', auth: { headers: { [name]: { env: 'A' } } } });
+  expect(result === 'accepted').toBe(isAllowed);
 });

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { nodeReport } from '../safety/report.ts';
-import { appendProtocols, areBuildsCompatible } from './builds.ts';
+import {
+  appendProtocols,
+  areBuildsCompatible,
+  checksAppliedBlock,
+  findSettingsDigest,
+} from './builds.ts';
 
 test.each([
   [['2026-11-25', appendProtocols('next')], true],
@@ -18,4 +23,18 @@ test('the longest name still fits into a report, with its range', () => {
   expect(nodeReport.shape.build.parse(appendProtocols('x'.repeat(80)))).toMatch(
     /\(protocols \d+-\d+\)$/,
   );
+});
+
+test('a build has a digest only if the guard reports one', () => {
+  expect(appendProtocols('1.2.3')).toMatch(/^1\.2\.3 \(protocols \d+-\d+\)$/);
+  expect(findSettingsDigest(appendProtocols('1.2.3'))).toBe('');
+  expect(findSettingsDigest(appendProtocols('1.2.3', 'Kabc'))).toBe('Kabc');
+});
+
+test.each([
+  ['2026-11-25', false],
+  ['a (protocols 1-2)', false],
+  ['a (protocols 1-3)', true],
+])('the build %s checks that its newest block is applied: %s', (build, expected) => {
+  expect(checksAppliedBlock(build)).toBe(expected);
 });

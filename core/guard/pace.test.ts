@@ -8,6 +8,7 @@ import {
   maxReportIntervalMs,
   mayPeek,
   initialPace,
+  onLocalWake,
   onWakeSignal,
   getReadDelayMs,
   getReportIntervalMs,
@@ -148,5 +149,12 @@ describe('the report interval', () => {
   });
   test('never exceeds what a liveness check waits for', () => {
     expect(maxReportIntervalMs).toBe(30_000);
+  });
+});
+
+test('a guard that wakes Watch is alert for thirty seconds, and remembers the last signal', () => {
+  expect(onLocalWake({ call, alertUntilMs: monotonicMs(0) }, monotonicMs(5))).toEqual({
+    call,
+    alertUntilMs: 30_005,
   });
 });

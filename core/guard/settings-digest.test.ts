@@ -4,7 +4,9 @@ import type { ChainConfig, ValidatorConfig } from '../config/config.ts';
 import { explainNotReady } from '../failover/standby.ts';
 import { appendProtocols, areBuildsCompatible, formatBuild } from './builds.ts';
 import {
+  describeDifferentSettings,
   digestSettings,
+  hasCompanions,
   listDifferentSettings,
   listSettingsAgainstRelease,
 } from './settings-digest.ts';
@@ -100,4 +102,51 @@ describe('a standby', () => {
     expect(explain(build, false)).toBeNull();
     expect(explain(build, true)).toContain('onControlPlaneLoss');
   });
+});
+
+test.each([
+  [undefined, false],
+  [[], false],
+  [['feeder.service'], true],
+])('a guard with the companions %j has some: %s', (companions, expected) => {
+  expect(hasCompanions(buildOf(base.chain, { companions }))).toBe(expected);
+});
+
+test('a setting that the stack does not have is not compared', () => {
+  expect(listDifferentSettings(withChain({ kind: 'ethereum' }), buildOf(ethereum))).toEqual([]);
+});
+
+test('an entry that is cut short is not compared', () => {
+  expect(listDifferentSettings(base, appendProtocols('1.2.3', 'Kab'))).toEqual([]);
+});
+
+test("a stack that knows only its key's alias, and no public key, sees no difference", () => {
+  const release = { keyId: 'alias/baton', publicKey: undefined };
+  expect(listSettingsAgainstRelease(base, buildOf(base.chain), release)).toEqual([]);
+});
+
+test('the id of a key is compared, however its ARN begins', () => {
+  const build = buildOf(base.chain, { keyId: '1234' });
+  const differ = (keyId: string) =>
+    listSettingsAgainstRelease(base, build, { keyId, publicKey: undefined });
+  expect(differ('1234')).toEqual([]);
+  expect(differ(keyArn.replace(/1234$/, '9994'))).toEqual(['keyId']);
+});
+
+test.each([
+  ['insert-key', '0xa', []],
+  ['insert-key', '0xb', ['chain.babeKey']],
+  ['distinct-keys', '0xb', []],
+])('in mode %s, the BABE key 0xa and a vault with %s differ in %j', (mode, publicKey, settings) => {
+  const chain = { kind: 'polkadot', mode, babeKey: '0xa' };
+  expect(
+    listSettingsAgainstRelease(withChain(chain), buildOf(chain), { keyId: keyArn, publicKey }),
+  ).toEqual(settings);
+});
+
+test('every setting that differs is named', () => {
+  const build = buildOf(base.chain, { custody: 'gate', onControlPlaneLoss: 'hold' });
+  expect(describeDifferentSettings('hub-1', listDifferentSettings(base, build))).toContain(
+    'differs from the stack in custody, onControlPlaneLoss (',
+  );
 });

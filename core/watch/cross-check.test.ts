@@ -2,7 +2,16 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, makeConfig, makeReport } from '../../test/support/core.ts';
 import { appendProtocols } from '../guard/builds.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { crossCheck, needsReports, noReports, type VantageView } from './cross-check.ts';
+import {
+  crossCheck,
+  fillInForBlind,
+  findNoDuty,
+  hasPassedUpgrade,
+  isIdle,
+  needsReports,
+  noReports,
+  type VantageView,
+} from './cross-check.ts';
 import { evaluateSample } from './verdict.ts';
 
 type View = Partial<VantageView>;
@@ -139,4 +148,159 @@ describe('at an upgrade height', () => {
 
 test('a healthy validator costs no read of its reports', () => {
   expect([both(signing), [signing, dead], both(idle)].map(toViews).some(needsReports)).toBe(false);
+});
+
+const notDue: View = { observation: 'unobservable', noDuty: 'not-due' };
+const inactive: View = { observation: 'unobservable', noDuty: 'inactive' };
+
+test.each<[View[], boolean]>([
+  [[signing, missing], true],
+  [[signing, halted], true],
+  [[{ upgrade: true }, signing], true],
+  [[idle, dead], true],
+  [[idle, signing], false],
+])('the round %j needs the reports: %s', (views, expected) => {
+  expect(needsReports(toViews(views))).toBe(expected);
+});
+
+test('a vantage is idle if it responds, and has no new block or no duty to show', () => {
+  const others = [inactive, { ...idle, head: null }, halted];
+  expect(toViews([idle, notDue]).map(isIdle)).toEqual([true, true]);
+  expect(toViews(others).map(isIdle)).toEqual([false, false, false]);
+});
+
+test.each<[View[], string | null]>([
+  [[inactive, notDue], 'not-due'],
+  [[inactive, dead], 'inactive'],
+  [[inactive, signing], null],
+  [[idle, dead], null],
+])('the round %j has no duty because of %s', (views, expected) => {
+  expect(findNoDuty(toViews(views))).toBe(expected);
+});
+
+describe('where nothing fails over, a blind vantage', () => {
+  const blind = { ...dead, sentence: 'It timed out.' };
+  test.each<[string, View[], View]>([
+    ['adopts a miss', [idle, missing], missing],
+    ['adopts a wait for the next block', [signing, idle], idle],
+    ['stays blind otherwise', [signing], dead],
+  ])('%s, and keeps its name and message', (_, others, adopted) => {
+    expect(fillInForBlind(toViews([...others, blind]))).toEqual(
+      toViews([...others, { ...adopted, sentence: blind.sentence }]),
+    );
+  });
+});
+
+test.each<[Node, boolean]>([
+  [{ height: 101, build: 'old' }, true],
+  [{ height: 100, build: 'old' }, false],
+  [{ height: 100 }, true],
+  [{ height: 99 }, false],
+  [{ height: null }, false],
+  [{ height: 101, synced: false }, false],
+  [{ height: 101, distress: 'BlockNotApplied: it is stuck.' }, false],
+])('a node with %j has passed an upgrade at 100: %s', (fields, expected) => {
+  const report = makeReport({ build: appendProtocols('b'), ...fields });
+  expect(hasPassedUpgrade(report, 100)).toBe(expected);
+});
+
+describe('the checked views', () => {
+  const checkViews = (views: readonly View[], holder?: Node, ...standbys: Node[]) =>
+    crossCheck(
+      toViews(views),
+      { holder: holder && makeReport(holder), standbys: standbys.map((node) => makeReport(node)) },
+      policy,
+    );
+  const upgrading = { ...waiting, upgrade: true };
+  const stopped = 'The chain has stopped at the upgrade height 100';
+
+  test.each<[View, View]>([
+    [{ ...signing, stillMs: 5_000 }, { head: 102 }],
+    [{ observation: 'halted' }, { ...dead, lastHead: 102 }],
+  ])('discard %j as stuck behind %j', (view, other) => {
+    const sentence = 'It is stuck at 100, while another vantage is at 102.';
+    expect(checkViews([view, other]).views).toEqual(toViews([{ ...dead, sentence }, other]));
+  });
+
+  test('discard an accusation from behind the nodes', () => {
+    const sentence = "It is at 100, behind the validator's nodes at 102.";
+    expect(checkViews([waiting], {}, { height: 102 }).views).toEqual(
+      toViews([{ ...dead, sentence }]),
+    );
+    expect(checkViews([waiting], crashed, { height: 102 }).views).toEqual(
+      toViews([{ ...missing, stillMs: 8_000, sentence }]),
+    );
+  });
+
+  test.each<[string, View[], Node | undefined, Node[]]>([
+    ['a vantage is one block behind another', [halted, { head: 101 }], {}, []],
+    ['a vantage has only just fallen behind', [{ stillMs: 4_999 }, { head: 110 }], {}, []],
+    ['a vantage without a head stands still', [{ ...halted, head: null }, signing], {}, [{}]],
+    ['a vantage behind the nodes accuses nobody', [signing, idle], {}, [{ height: 999 }]],
+    ['a standby is one block past a halt', [halted], {}, [{ height: 101 }]],
+    ['the holder has never reported', [halted, dead], undefined, []],
+    ['blocks still arrive at an upgrade height', [{ ...missing, upgrade: true }], {}, []],
+    ['a node cannot apply another block', [waiting], { ...oldBinary, height: 99 }, []],
+    ['a crashed holder has no witness', [signing, dead], crashed, []],
+    ['a crashed holder has no blind vantage', [missing, idle], crashed, []],
+    ['a vantage without a head still sees a signature', [missing, { head: null }], crashed, []],
+    ['another vantage reports a halt', [missing, halted, dead], crashed, []],
+  ])('are unchanged if %s', (_, views, holder, standbys) => {
+    expect(checkViews(views, holder, ...standbys)).toEqual({
+      views: toViews(views),
+      upgradeHeight: null,
+    });
+  });
+
+  test.each<[View, string, string]>([
+    [
+      { upgradeName: 'v2' },
+      'unobservable',
+      `${stopped}, for the plan "v2". Nothing shows that it waits for this validator.`,
+    ],
+    [
+      { decisive: true, stillMs: 60_000 },
+      'halted',
+      `${stopped}. It waits for this validator's vote, but no standby is known to have upgraded.`,
+    ],
+    [signing, 'signing', `${stopped}. Nothing shows that it waits for this validator.`],
+  ])('explain the upgrade for %j', (fields, observation, sentence) => {
+    const [view] = toViews([{ ...upgrading, ...fields }]);
+    expect(checkViews([{ ...upgrading, ...fields }], {})).toEqual({
+      views: [{ ...view, observation, sentence, waitsFor: 'network' }],
+      upgradeHeight: 100,
+    });
+  });
+
+  test.each<View>([dead, { head: 101 }, { ...halted, waitsFor: 'others' }])(
+    'do not put %j down to an upgrade',
+    (other) => {
+      expect(checkViews([other, upgrading], {}).views[0]).toEqual(toViews([other])[0]);
+    },
+  );
+
+  test('need only one upgraded standby for the vote that ends the halt', () => {
+    const needed = { ...upgrading, decisive: true };
+    const upgraded = { build: appendProtocols('b') };
+    expect(checkViews([needed], {}, oldBinary, upgraded).views).toEqual(toViews([needed]));
+  });
+
+  test('show an upgrade until a standby is two blocks past it', () => {
+    const findHeight = (height: number) =>
+      checkViews([{ ...halted, upgrade: true, tip: 110 }], {}, { height }).upgradeHeight;
+    expect([101, 102].map(findHeight)).toEqual([100, null]);
+  });
+
+  test.each<[View, Node, string, 'validator' | null]>([
+    [waiting, crashed, 'ValidatorDown: it is down.', 'validator'],
+    [idle, { signing: false }, 'it does not sign.', null],
+  ])(
+    "count a holder's report in place of a blind vantage, next to %j",
+    (witness, holder, reported, waitsFor) => {
+      const sentence = `It timed out. The holder's guard counts in its place, and reports: ${reported}`;
+      expect(checkViews([{ ...dead, sentence: 'It timed out.' }, witness], holder).views).toEqual(
+        toViews([{ ...dead, observation: 'failing', waitsFor, sentence }, witness]),
+      );
+    },
+  );
 });

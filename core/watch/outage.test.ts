@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Outage, updateOutage } from './outage.ts';
+import { getOngoingOutage, type Outage, type OutageRound, updateOutage } from './outage.ts';
 import type { Observation } from './verdict.ts';
 
 /** One round per millisecond, and one block per round. */
@@ -41,4 +41,39 @@ test.each<[Observation[], string]>([
   expect(
     updateOutage(down, { state: 'unobservable', checks, head: 1, lastSigned: 1, nowMs: 1 }).state,
   ).toBe(state);
+});
+
+const makeRound = (fields: Partial<OutageRound>): OutageRound => ({
+  state: 'suspect',
+  checks: ['failing'],
+  head: 100,
+  lastSigned: 98,
+  nowMs: 5,
+  ...fields,
+});
+
+test('a new outage starts with the last forty checks, and at the last signature', () => {
+  const checks: Observation[] = [...Array<Observation>(39).fill('signing'), 'failing'];
+  expect(updateOutage(undefined, makeRound({ checks: ['halted', ...checks] }))).toEqual({
+    state: 'suspect',
+    beganMs: 5,
+    sinceMs: 5,
+    backMs: null,
+    from: 98,
+    head: 100,
+    checks,
+  });
+});
+
+test('a round adds only its own check, and keeps the head if it saw none', () => {
+  const before = updateOutage(undefined, makeRound({}));
+  const round = makeRound({ checks: ['signing', 'failing', 'unobservable'], head: null });
+  expect(updateOutage(before, round)).toEqual({ ...before, checks: ['failing', 'unobservable'] });
+});
+
+test('an outage is ongoing until the validator is healthy', () => {
+  const outage = updateOutage(undefined, makeRound({}));
+  expect(getOngoingOutage(outage)).toBe(outage);
+  expect(getOngoingOutage({ ...outage, state: 'healthy' })).toBeUndefined();
+  expect(getOngoingOutage(undefined)).toBeUndefined();
 });

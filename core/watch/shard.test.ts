@@ -3,12 +3,15 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorId } from '../safety/ids.ts';
 import {
+  canaryWatcher,
+  computeLoad,
   getShardKey,
   isValidShard,
   shardFields,
   planShards,
   plannedShard,
   pickShard,
+  watcherName,
   type ShardMember,
 } from './shard.ts';
 
@@ -311,4 +314,19 @@ describe('the shard plan', () => {
       ).digest,
     ).not.toBe(digest);
   });
+});
+
+test('the load counts each validator once, and each group as twenty', () => {
+  const members = fleet
+    .slice(0, 3)
+    .map((validator, index) => ({ validator, shardKey: index === 0 ? 'a' : 'b' }));
+  expect(computeLoad(members)).toBe(43);
+});
+
+test('the first watcher has the name of its vantage, and the others a suffix', () => {
+  expect([watcherName('home', 0), watcherName('home', 2), canaryWatcher('home')]).toEqual([
+    'home',
+    'home#2',
+    'home#canary',
+  ]);
 });

@@ -103,6 +103,32 @@ test('a verdict that was reached early remains while the misses continue', () =>
 });
 
 test('a verdict that was reached without samples remains while no duty is due', () => {
-  expect(computeVerdict([], rule, 'failing', 'not-due').state).toBe('failing');
-  expect(computeVerdict([], rule, 'unobservable', 'not-due').state).toBe('healthy');
+  expect(computeVerdict([], rule, 'failing', 'not-due')).toEqual({
+    state: 'failing',
+    sentence: 'No signature has landed since the holder went down.',
+  });
+  expect(computeVerdict([], rule, 'unobservable', 'not-due')).toEqual({
+    state: 'healthy',
+    sentence: 'No duty has been due, and none was missed.',
+  });
+});
+
+test('earlier misses still count while no duty is due', () => {
+  expect(computeVerdict(rounds('ff ff ff'), rule, 'suspect', 'not-due').state).toBe('failing');
+});
+
+test('a validator outside the active set is inactive, and healthy at its first signature', () => {
+  expect(computeVerdict(rounds('ff ff ff'), rule, 'failing', 'inactive')).toEqual({
+    state: 'inactive',
+    sentence: 'It is not in the active set, and has no duties.',
+  });
+  expect(computeVerdict(rounds('ss'), rule, 'inactive').state).toBe('healthy');
+});
+
+test('one signature after a failure does not make a validator healthy', () => {
+  expect(computeVerdict(rounds('ss'), rule, 'failing')).toEqual({
+    state: 'suspect',
+    sentence:
+      'The last probe found a signature. The validator counts as healthy after 3 good probes in a row, and has had 1.',
+  });
 });

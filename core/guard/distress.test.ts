@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import { formatDistress, validatorDown } from './distress.ts';
+
+test('a node that does not respond is reported with the start of the error', () => {
+  expect(formatDistress(validatorDown(new Error('x'.repeat(201))))).toBe(
+    `ValidatorDown: ${'x'.repeat(200)}`,
+  );
+});
+
+test('a node without a problem reports null', () => {
+  expect(formatDistress(null)).toBeNull();
+});
