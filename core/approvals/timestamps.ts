@@ -8,4 +8,4 @@ export const utcTimestampPattern = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/g;
  * Removes durations, so that two messages can be compared regardless of how much time has passed.
  */
 export const stripDurations = (text: string): string =>
-  text.replaceAll(/(?: \d{1,4} (?:s|min|h|d)\b){1,2}/g, '');
+  text.replaceAll(/ \d{1,4} (?:s|min|h|d)\b/g, '');

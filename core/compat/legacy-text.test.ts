@@ -89,7 +89,9 @@ test('node names come from the plan, never from the reason that an operator type
   expect(parsePlanNodes(plan)).toEqual([{ name: 'amber', id: amber }]);
   expect(parsePlanNodes(`amber (${amber}) is not ready.`)).toEqual([]);
   expect(parsePlanNodes(`Refused. Plan: fence amber (${amber})`)).toEqual([]);
-  expect(parsePlanNodes('Plan: power off (redfish).')).toEqual([]);
+  expect(parsePlanNodes(`Plan: fence amber (${amber}) by power (redfish).`)).toEqual([
+    { name: 'amber', id: amber },
+  ]);
 });
 
 test('a final message is split into its parts, or kept whole', () => {

@@ -144,7 +144,7 @@ const approverPrefixes = ['role', 'user', 'group', 'permission-set'];
  */
 export const checkApproverPrefixes = (config: ValidatorConfig): void => {
   for (const [index, approver] of config.policy.approvers.entries()) {
-    const [prefix = ''] = approver.split('/');
+    const prefix = String(approver.split('/')[0]);
     const simplified = prefix.toLowerCase().replaceAll(/[-_]|s$/g, '');
     const meant = approverPrefixes.find((known) => known.replace('-', '') === simplified);
     if (meant === undefined || meant === prefix) continue;

@@ -45,7 +45,7 @@ export const checkPart = <T>(
 /** `FILE:LINE:COLUMN`, which editors and terminals can open. */
 export const formatPosition = (file: string, text: string, offset: number): string => {
   const lines = text.slice(0, offset).split('\n');
-  return `${file}:${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
+  return `${file}:${lines.length}:${String(lines.at(-1)).length + 1}`;
 };
 
 /**

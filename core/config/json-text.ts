@@ -68,6 +68,7 @@ class Scanner {
   #unexpected(expected: string): SyntaxProblem {
     const next = this.#peek();
     const [, message = `expected ${expected}`, fix = 'Fix the value, and run the command again.'] =
+      // Stryker disable next-line ArrayDeclaration: equivalent because the first element is skipped
       knownMistakes.find(([pattern]) => pattern.test(next)) ?? [];
     return new SyntaxProblem(this.#offset, message, fix);
   }
@@ -125,7 +126,6 @@ class Scanner {
       });
     } else if (this.#take('[')) {
       this.#scanItems(']', (index) => {
-        this.#peek();
         this.#visit([...path, index], this.#offset);
         this.#scanValue([...path, index]);
       });

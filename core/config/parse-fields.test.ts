@@ -82,6 +82,22 @@ test.each([
   expect(findFieldError(z.object({ timing }), { timing: { leaseMs: text } }).fix).toBe(fix);
 });
 
+test.each([
+  { code: 'invalid_format', format: 'regex' },
+  { format: 'regex', pattern: '/^hub$/' },
+  { expected: 'array' },
+  { options: 'hub' },
+])("a schema's own issue with %j keeps its message, and gets no guess", (fields: object) => {
+  const message = 'the chain reports "Invalid string: must be known"';
+  const schema = z.string().superRefine((_, context) => {
+    context.addIssue({ code: 'custom', message, ...fields });
+  });
+  expect(findFieldError(schema, 'Hub')).toMatchObject({
+    message: `x is "Hub": ${message}`,
+    fix: defaultFix,
+  });
+});
+
 test('a unit is converted only for a field in milliseconds', () => {
   expect(findFieldError(z.number(), '15s', 'maxLag').fix).toBe(defaultFix);
 });
@@ -102,6 +118,11 @@ describe('in a union, the branch that got as far as a field explains the error',
   ])('%#', (branches, value, message) => {
     expect(findFieldError(z.union([z.boolean(), ...branches]), value).message).toBe(message);
   });
+});
+
+test('of several errors, the first is reported', () => {
+  const schema = z.object({ power: z.union([z.boolean(), kinds]), url: z.string() });
+  expect(findError(schema, { power: 1, url: 1 }).field).toBe('power');
 });
 
 describe('an unknown field', () => {

@@ -43,6 +43,7 @@ const describeExpected: z.core.$ZodErrorMap = (issue) => {
         : undefined;
     case 'unrecognized_keys':
       return issue.inst instanceof z.ZodObject ? Object.keys(issue.inst.shape).join(separator) : '';
+    // Stryker disable next-line ConditionalExpression: equivalent because an empty case returns undefined too
     default:
       return undefined;
   }
@@ -83,6 +84,7 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h
 /** For a number that was written as text: `"2"`, `15_000` or `15s`. */
 const suggestNumber = (text: string, name: string): string | undefined => {
   const digits = text.replaceAll(/(?<=\d)[_,' ](?=\d{3}(?!\d))/g, '');
+  // Stryker disable next-line ArrayDeclaration: equivalent because the first element is skipped
   const [, amount, unit] = /^(\d+(?:\.\d+)?) ?(?:(ms|s|m|h)(?:ec|in)?)?$/.exec(digits) ?? [];
   if (amount === undefined) return undefined;
   if (unit === undefined) return `Write ${amount}, without quotes.`;
@@ -102,7 +104,7 @@ const suggestMatch = (text: string, pattern: RegExp): string | undefined => {
 };
 
 const suggestValue = (issue: Issue, found: unknown): string | undefined => {
-  if (typeof found === 'object' || found === undefined) return undefined;
+  if (typeof found === 'object') return undefined;
   const text = JSON.stringify(found).replaceAll('"', '');
   const closest = findClosest(text, listChoices(issue));
   if (closest !== undefined) {
@@ -139,10 +141,10 @@ interface Problem {
 }
 
 const explainUnknownField = (issue: z.core.$ZodIssueUnrecognizedKeys, parent: string): Problem => {
-  const [key = ''] = issue.keys;
+  const key = String(issue.keys[0]);
   const path = [...issue.path, key];
   // `token:SECRET` is one key to YAML, so nothing after a colon or an equals sign is shown.
-  const [name = ''] = key.split(/[:=]/);
+  const name = String(key.split(/[:=]/)[0]);
   const shown = JSON.stringify(truncate(name, maxShownLength));
   if (name !== key) {
     const fix = 'Write a colon and a space between the field and its value.';
@@ -179,7 +181,7 @@ const chooseIssue = (error: z.ZodError, value: unknown): Issue => {
   const cause = issues.find(
     (issue) =>
       issue.code === 'unrecognized_keys' &&
-      issue.keys.some((key) => findClosest(key.split(/[:=]/)[0] ?? '', [name]) !== undefined),
+      issue.keys.some((key) => findClosest(String(key.split(/[:=]/)[0]), [name]) !== undefined),
   );
   return cause ?? first;
 };

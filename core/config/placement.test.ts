@@ -43,9 +43,17 @@ describe('--label', () => {
   test.each([
     ['site', 'expected one KEY=VALUE'],
     ['site=fra,rack=1', 'expected one KEY=VALUE'],
+    ['site=fra=1', 'expected one KEY=VALUE'],
     ['=fra', 'expected a label name'],
     ['site=', 'expected 1–63 of A–Z'],
   ])('refuses %s', (text, expected) => {
     expect(() => parseLabel(text)).toThrow(`--label is "${text}": ${expected}`);
+    expect(() => parseLabel(text)).toThrow(
+      expect.objectContaining({
+        code: 'InputInvalid',
+        field: '--label',
+        fix: 'Write it like --label site=fra. Repeat the option for several labels.',
+      }),
+    );
   });
 });

@@ -24,6 +24,10 @@ test.each([
   expect(findClosest(word, ['mode', 'quorum'])).toBe(expected);
 });
 
+test('a single letter may lack the one before it', () => {
+  expect(findClosest('d', ['id'])).toBe('id');
+});
+
 test('the closest candidate wins, in any order', () => {
   expect(findClosest('pollms', ['pullm', 'pollMs', 'polls'])).toBe('pollMs');
 });

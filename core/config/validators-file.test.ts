@@ -8,7 +8,11 @@ import { parseDraftFile, parseValidatorsFile } from './validators-file.ts';
 
 const makeChain = (kind: string): ChainRules => ({
   kind,
-  config: z.strictObject({ kind: z.literal(kind), address: z.string() }),
+  config: z.strictObject({
+    kind: z.literal(kind),
+    address: z.string(),
+    nodes: z.array(z.object({ id: z.string() })).optional(),
+  }),
   listKeys: (chain) => [String(chain['address'])],
   duty: () => ({ kind: 'slot' }),
   guardSigns: () => true,
@@ -144,12 +148,18 @@ test.each([
   [{ name: 'a', id: amber }, true],
   [{ name: 'a', id: 'server-1', principal: robin }, false],
   [{ id: amber, principal: robin }, false],
+  [{ name: 'a', id: amber, principal: robin, identity: undefined }, false],
 ])('baton node add can complete the node %j: %s', (node, canComplete) => {
   const nodes = [...Array<unknown>(10).fill({ name: 'a', id: amber, principal: robin }), node];
   const { fix } = findError(file(entry('hub-1', { nodes })));
   expect(
     fix === 'A node lacks its id or principal. To have Baton write them, run: baton node add --all',
   ).toBe(canComplete);
+});
+
+test("baton node add is not suggested for a chain's own list of nodes", () => {
+  const chain = { kind: 'north', address: 'a', nodes: [{}] };
+  expect(findError(file(entry('hub-1', { chain }))).fix).toBe('Add it: expected text.');
 });
 
 test('a draft may have nodes that are not added yet', () => {

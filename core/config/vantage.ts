@@ -108,5 +108,5 @@ export const findSameEndpoint = <T extends { readonly url: string }>(
 /** The first vantage of each endpoint. */
 export const listDistinct = <T extends { readonly url: string }>(vantages: readonly T[]): T[] => {
   const ids = vantages.map(({ url }) => getEndpointId(url));
-  return vantages.filter((_, index) => ids.indexOf(ids[index] ?? '') === index);
+  return vantages.filter((_, index) => ids.indexOf(String(ids[index])) === index);
 };
