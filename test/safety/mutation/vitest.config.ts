@@ -24,6 +24,8 @@ export default defineConfig({
     // One module graph for all files of a run. No test may load a module of the target by itself:
     // that module would then count as covered by this one test alone.
     isolate: false,
+    // Nobody reads a report, and formatting one for each mutant takes longer than the tests.
+    reporters: [{}],
     // Stryker stops a mutant that hangs. This limit only must not fail a slow test on a busy machine.
     testTimeout: 60_000,
   },
