@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { makeAssessInput } from '../../test/support/assess.ts';
+import { byHand, makeAssessInput } from '../../test/support/assess.ts';
 import {
   approvalsBy,
   makeBatch,
@@ -10,6 +10,7 @@ import {
 import {
   alex,
   amber,
+  at,
   birch,
   cedar,
   makeConfig,
@@ -23,6 +24,7 @@ import type { ApprovalRecord } from '../safety/approval.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import type { AssessInput } from './assess-input.ts';
 import { assessListedMove } from './assess-listed.ts';
+import { assessRequest } from './assess.ts';
 import { buildMoveStart, type BatchKind, type BatchMove } from './batch.ts';
 
 interface Case {
@@ -33,6 +35,8 @@ interface Case {
   readonly record?: ApprovalRecord['state'];
   readonly hasEnded?: boolean;
   readonly input?: Partial<AssessInput>;
+  readonly requester?: string;
+  readonly request?: Partial<AssessInput['request']>;
 }
 
 /** Assesses the listed move of hub-1 from amber to birch. cedar is further ahead than birch. */
@@ -51,8 +55,9 @@ const assess = (options: Case) => {
   const batch = makeBatch({
     kind,
     nowMs: makeAssessInput().nowMs,
-    moves: configs.map((entry) => proposeMove(entry)),
+    moves: configs.map((entry) => proposeMove(entry, { to: entry === config ? birch : cedar })),
     ...(kind === 'lost-machine' && { requester: 'watch' }),
+    ...(options.requester && { requester: options.requester }),
   });
   const move = batch.moves.find(({ validator }) => validator === config.id) as BatchMove;
   const { name, input } = buildMoveStart(batch, move);
@@ -70,7 +75,7 @@ const assess = (options: Case) => {
         [birch]: standby(birch, 100),
         [cedar]: standby(cedar, 101),
       },
-      request: { ...input, execution: name },
+      request: { ...input, execution: name, ...options.request },
       ...options.input,
     }),
     { ...makeBatchState(batch, record), hasEnded: options.hasEnded ?? false },
@@ -83,11 +88,36 @@ const listed = (approvalRequired: boolean) => ({
   plan: { candidate: birch, batch: { id: '0123456789ab' } },
 });
 
+const listGate = (seen: string, verdict: string) => ({
+  gate: 'list',
+  node: null,
+  seen,
+  required: 'a move of an approved list',
+  verdict,
+});
+
+test('without its list, a planned move is refused and a failover goes on by itself', () => {
+  const planned = makeAssessInput({ request: { ...byHand, kind: 'switchover' } });
+  expect(assessListedMove(planned, undefined)).toEqual({
+    decision: 'refused',
+    code: 'NotListed',
+    sentence: 'The list of moves does not cover this move of hub-1: there is no such list.',
+    next: 'baton status hub-1',
+    gates: [listGate('there is no such list', 'closed')],
+  });
+  expect(assessListedMove(makeAssessInput(), undefined)).toEqual(assessRequest(makeAssessInput()));
+});
+
 describe('a drain', () => {
   test.each<[string, Case, boolean]>([
     ['the lead asks', { leads: true }, true],
     ['the lead does not ask twice', { leads: true, record: 'approved' }, false],
     ['another move asks nobody', { record: 'approved' }, false],
+    [
+      "the requester's own approval is left to TakeTerm",
+      { record: 'approved', requester: alex },
+      false,
+    ],
     ['nobody is asked if all are in mode auto', { mode: 'auto', otherMode: 'auto' }, false],
   ])('%s', (_, options, asks) => {
     const assessment = assess(options);
@@ -102,6 +132,20 @@ describe('a drain', () => {
     [{ record: 'pending' }, "the list's approval is pending"],
     [{ record: 'denied', leads: true }, "the list's approval is denied"],
     [{ record: 'approved', hasEnded: true }, 'the list has ended'],
+    [{ input: { lease: undefined } }, 'the list does not name hub-1, or it has no lease'],
+    [
+      {
+        record: 'approved',
+        request: { lowerFloor: true },
+        input: {
+          lease: makeLease({ watermark: at(102, 0, 3) }),
+          verdict: 'halted',
+          waitsFor: 'validator',
+          awaited: at(101, 0, 2),
+        },
+      },
+      'the target is amber, not birch',
+    ],
     [{ leads: true, input: { configHash: 'd'.repeat(64) } }, 'the configuration has changed'],
     [
       { record: 'approved', input: { lease: makeLease({ term: t(2), holder: birch }) } },
@@ -129,6 +173,29 @@ describe('a drain', () => {
   ])('an approved list overrides no precondition: %j', (input, code) => {
     expect(assess({ record: 'approved', input })).toMatchObject({ decision: 'refused', code });
   });
+  test('refuses a validator that it does not name', () => {
+    expect(assess({ input: { config: makeConfig({ id: 'hub-3' }) } }).sentence).toBe(
+      'The list of moves does not cover this move of hub-3: the list does not name hub-3, or it has no lease.',
+    );
+  });
+  test('a failed precondition is reported before a missing approval', () => {
+    expect(assess({ input: { dryRun: true } })).toMatchObject({ code: 'DryRun' });
+  });
+  test('an approved list waives the approval, and changes no other precondition', () => {
+    const asking = assess({ leads: true }).gates;
+    const { gates } = assess({ leads: true, record: 'approved' });
+    expect(gates[0]).toEqual(listGate('drain 0123456789ab', 'open'));
+    expect(gates.slice(0, -1)).toEqual(asking.slice(0, -1));
+    expect(gates.filter(({ required }) => required.includes('the list was approved'))).toEqual([
+      {
+        gate: 'approval',
+        node: null,
+        seen: 'mode approve',
+        required: '1 of role/approver (waived: the list was approved)',
+        verdict: 'waived',
+      },
+    ]);
+  });
   test('asks for no power cut', () => {
     const assessment = assess({ leads: true, input: { neighbours: ['hub-2' as ValidatorId] } });
     expect(assessment).toMatchObject(listed(true));
@@ -154,6 +221,16 @@ describe('a lost machine', () => {
       { approvalRequired: true },
     ],
     [
+      'asks by itself if the list has ended unasked',
+      { hasEnded: true },
+      { approvalRequired: true },
+    ],
+    [
+      'in mode auto goes to another node, although the list was denied',
+      { mode: 'auto', record: 'denied', input: { silent: [birch] } },
+      { approvalRequired: false, plan: { candidate: cedar } },
+    ],
+    [
       'waits for nobody in mode auto',
       { mode: 'auto', record: 'denied' },
       { approvalRequired: false, plan: { candidate: birch } },
@@ -164,6 +241,22 @@ describe('a lost machine', () => {
     expect(assessment).not.toHaveProperty('plan.batch');
   });
   test('a denial holds for every move', () => {
-    expect(assess({ kind, record: 'denied' })).toMatchObject({ code: 'Denied' });
+    expect(assess({ kind, record: 'denied' })).toEqual({
+      decision: 'refused',
+      code: 'Denied',
+      sentence: 'An approver denied the failovers of the lost machine that holds hub-1.',
+      next: 'baton failover hub-1',
+      gates: [listGate('denied', 'closed')],
+    });
+  });
+  test('a denial does not hide that the validator has recovered', () => {
+    expect(assess({ kind, record: 'denied', input: { verdict: 'healthy' } })).toMatchObject({
+      code: 'Recovered',
+    });
+  });
+  test('the plan names the validators that a power cut would stop', () => {
+    const neighbours = ['hub-2' as ValidatorId];
+    expect(assess({ kind, input: { neighbours } })).toHaveProperty('plan.neighbours', neighbours);
+    expect(assess({ kind })).not.toHaveProperty('plan.neighbours');
   });
 });

@@ -8,6 +8,11 @@ test('gives each its best choice that has room', () => {
   expect(assignPlaces([both, both], () => Infinity)).toEqual(['a', 'a']);
 });
 
+test('the latest applicant with an alternative makes room', () => {
+  const both = ['a', 'b'];
+  expect(assignPlaces([both, both, ['a']], () => 2)).toEqual(['a', 'b', 'a']);
+});
+
 const countMaxPlaced = (choices: readonly number[][], room: readonly number[]): number => {
   const [first, ...rest] = choices;
   if (!first) return 0;

@@ -14,7 +14,7 @@ export const assignPlaces = <Place>(
   const getOccupants = (place: Place): Set<number> => occupants.get(place) as Set<number>;
 
   const assign = (applicant: number, visited: Set<Place>): boolean => {
-    const options = (choices[applicant] ?? []).filter((place) => !visited.has(place));
+    const options = (choices[applicant] as readonly Place[]).filter((place) => !visited.has(place));
     for (const place of options) visited.add(place);
     const place =
       options.find((option) => getOccupants(option).size < getRoom(option)) ??

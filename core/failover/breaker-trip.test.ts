@@ -28,6 +28,16 @@ const after = (record: BreakerRecord, added: NewSuspicion): BreakerRecord => ({
 });
 const message = 'robin stopped all failovers (1970-01-01 00:00:00 UTC): A wrong view.';
 
+test('is stored as a suspicion of no real validator', () => {
+  expect(createOperatorStop({ by: robin, reason: 'A wrong view.', atMs: 3 })).toEqual({
+    kind: 'slashed',
+    validator: 'stopped-by-hand',
+    what: 'A wrong view.',
+    by: robin,
+    atMs: 3,
+  });
+});
+
 test('freezes the fleet with its own message, and allows no exception', () => {
   const frozen = findFreeze(after(none, stop));
   expect(frozen).toMatchObject({ last: 1, sentence: message });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { robin, v } from '../../test/support/core.ts';
+import { hashJson } from '../canonical.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import {
   clearance,
@@ -55,6 +56,15 @@ describe('an offence that the chain keeps showing', () => {
     expect(findFreeze(again)?.last).toBe(2);
     expect(addSuspicion(afterClearance(again, 2), both)).toBe(null);
   });
+  test('is stored as a short digest, among the newest 4,000', () => {
+    const older = Array.from({ length: 4_000 }, (_, index) => String(index));
+    const found = [{ ...two, number: 1 }];
+    const record = { ...none, suspicions: { last: 1, found, offences: older } };
+    expect(addSuspicion(record, first)?.offences).toEqual([
+      ...older.slice(1),
+      hashJson([v, 'key 1']).slice(0, 16),
+    ]);
+  });
   test('is remembered after its suspicion has been dropped', () => {
     let record = cleared;
     for (let last = 2; last < 30; last += 1) {
@@ -67,6 +77,11 @@ describe('an offence that the chain keeps showing', () => {
 describe('the breaker', () => {
   test('is closed before anything was suspected', () => {
     expect(findFreeze(none)).toBe(null);
+  });
+  test('the first suspicion and the first clearance begin their records', () => {
+    expect(addSuspicion(none, two)).toStrictEqual({ last: 1, found: [{ ...two, number: 1 }] });
+    const entry = { through: 1, by: robin, reason: 'Looked.', atMs: 5 };
+    expect(addClearance(none, entry)).toEqual({ through: 1, history: [entry] });
   });
   test('a suspicion freezes the fleet, and the message says what, where and who', () => {
     expect(findFreeze(afterSuspicion(none, two))).toEqual({

@@ -6,6 +6,7 @@ import { encodeTakeoverWait } from '../guard/takeover-wait.ts';
 import { durationMs, type DurationMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
+import { needsOwnFence } from './holder-term.ts';
 
 const base = makeConfig();
 const oneNode = (policy: Partial<ValidatorConfig['policy']> = {}): ValidatorConfig => ({
@@ -49,6 +50,10 @@ describe('a holder whose new guard cannot prove the end of the previous one', ()
   ])('with %s', (_, overrides, expected) => {
     expect(summarize({ reports, ...overrides })).toBe(expected);
   });
+  test('is not fenced for its own sake while the fleet is frozen', () => {
+    const frozen = { open: [], last: 1, sentence: 'Frozen.' };
+    expect(needsOwnFence(makeAssessInput({ reports, frozen }), fencing())).toBe(false);
+  });
 });
 
 describe('a change from stop to hold', () => {
@@ -64,6 +69,12 @@ describe('a change from stop to hold', () => {
     ],
     ['is not made twice', { request, reports: unarmed }, 'NoCandidate'],
     ['is not made by Watch', {}, 'NoCandidate'],
+    ['needs a report of the holder', { request, reports: {} }, 'NoCandidate'],
+    [
+      'gives the holder no new term if there is a standby',
+      { request: { ...request, to: amber }, config: { ...oneNode(), nodes: base.nodes } },
+      'CandidateIsHolder',
+    ],
     [
       'needs the policy',
       { request, config: oneNode({ onControlPlaneLoss: 'stop' }) },

@@ -153,3 +153,24 @@ test('notifications and starts do not overwrite each other', () => {
 test('the count of failovers is pluralized', () => {
   expect([0, 1, 2].map(formatFailoverCount)).toEqual(['0 failovers', '1 failover', '2 failovers']);
 });
+
+test('a limit that was lowered below the count admits nothing', () => {
+  const record = countStarts(undefined, names(2), at(begin)).next ?? undefined;
+  expect(countStarts(record, [run('a'), run('b')], at(begin, 1)).next).toBe(null);
+});
+
+test('after twenty alerts only retries start, and operators learn of the limit', () => {
+  const refused = names(maxRefused).map((execution) => ({
+    execution,
+    atMs: begin,
+    refused: true as const,
+  }));
+  const record = { version: 1, most: 2, started: refused };
+  const retry = run('hub-1.t1.again-ab');
+  expect([...countStarts(record, [run('new'), retry], at(begin)).slots.keys()]).toEqual([retry]);
+  expect(markNotified(record, { id: 'one', by: 'limit' }, at(begin))?.told).toEqual({
+    id: 'one',
+    by: 'limit',
+    atMs: begin,
+  });
+});

@@ -14,10 +14,11 @@ import {
   t,
 } from '../../test/support/core.ts';
 import type { ValidatorConfig } from '../config/config.ts';
-import { endClaim } from '../safety/lease.ts';
+import { endClaim, type Lease } from '../safety/lease.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { maxAttempts, upsertAttempt, type Attempt } from './attempts.ts';
+import { findRestriction, isUnproven, planRestart, planResumption } from './interrupted.ts';
 
 const base = makeConfig();
 const inMode = (mode: ValidatorConfig['policy']['mode']): ValidatorConfig => ({
@@ -273,5 +274,182 @@ describe('a term that is still RELEASED', () => {
       settle: { term: 2, claim: 'one', holder: birch, oldHolder: amber },
     });
     expect(assess(signing)).toMatchObject({ settle: { oldHolder: null } });
+  });
+});
+
+/** Applies one rule to the lease in which amber is fenced, unless another is given. */
+const apply = <T>(
+  rule: (input: AssessInput, lease: Lease) => T,
+  overrides: Partial<AssessInput>,
+): T =>
+  rule(
+    makeAssessInput({ config: inMode('approve'), reports, ...overrides }),
+    overrides.lease ?? fenced,
+  );
+const onward = { ...byWatch, onward: { first: birch, tried: [amber] } };
+
+test.each<[string, Partial<AssessInput>, boolean]>([
+  ['the record is near the head', { ...farRecord, head: 8_999 }, true],
+  [
+    'the record is near the starting watermark',
+    { ...farRecord, lease: { ...farRecord.lease, watermark: at(8_999, 0, 3) } },
+    true,
+  ],
+  ['the head is unknown', { ...farRecord, head: null }, true],
+  ['the numbering of duties is unknown', { lease: farRecord.lease }, true],
+  ['the proof has no record', { duty: farRecord.duty }, true],
+  ['the fleet is frozen', { frozen }, false],
+  ['a node has seen a later term', { reports: { [cedar]: makeReport({ floor: 3 }) } }, false],
+  [
+    'the check of the table shows that',
+    { here: { problem: null, reports: [makeReport({ floor: 3 })] } },
+    false,
+  ],
+])('whether a resumed move keeps its term if %s', (_, overrides, keepsTerm) => {
+  expect(apply(planResumption, overrides)).toEqual({ claim: 'one', keepsTerm });
+});
+
+describe('what Baton leaves to an operator', () => {
+  const heldByWatermark = {
+    lease: fencing({ phase: 'RELEASED' }),
+    verdict: 'halted',
+    reports: { [amber]: makeReport({ distress: 'FloorHolds: x' }) },
+  } as const;
+  const needsOperator = (sentence: string, next = 'baton failover hub-1') => ({
+    code: 'NeedsOperator',
+    sentence,
+    next,
+  });
+  const afterDenial = needsOperator(
+    'A move to another node was denied. Baton finishes term 2 when its candidate or the holder is ready.',
+  );
+
+  test.each<[string, Partial<AssessInput>, string[], object]>([
+    [
+      'a starting watermark that stops the holder',
+      heldByWatermark,
+      [],
+      needsOperator(
+        'The starting watermark of term 2 keeps the holder from signing, and would stop the next holder too.',
+        'baton status hub-1',
+      ),
+    ],
+    [
+      'a term that only fenced',
+      { attempts: fenceOnly },
+      [],
+      needsOperator(
+        'An operator took term 2 to fence the holder while the fleet was frozen, so only an operator may finish it.',
+      ),
+    ],
+    [
+      'a record far above the head',
+      farRecord,
+      [],
+      needsOperator(
+        'The record of the fenced node is far above the head of the chain. Read docs/operations/chain-events.md before you fail over again.',
+      ),
+    ],
+    [
+      'a declined attestation',
+      { attempts: declined },
+      [amber],
+      needsOperator(
+        'The attestation for term 2 was declined. Baton reinstates the holder when its guard reports again, and moves the key only on request.',
+      ),
+    ],
+    [
+      'mode watch',
+      { config: inMode('watch') },
+      [amber, birch],
+      {
+        code: 'CandidateNotReady',
+        sentence:
+          'Neither the candidate of term 2 nor the holder is ready. In mode watch, Baton chooses no other node.',
+        next: 'baton failover hub-1',
+      },
+    ],
+    ['a denial', { attempts: denied }, [amber, birch], afterDenial],
+    [
+      'a denial, if the move has left the journal',
+      { attempts: denied.slice(0, 1) },
+      [amber, birch],
+      afterDenial,
+    ],
+    [
+      'a denial among other attempts',
+      { attempts: [makeAttempt('last', 'Refused'), ...denied] },
+      [amber, birch],
+      afterDenial,
+    ],
+  ])('%s limits who may get the key', (_, overrides, allowed, refusal) => {
+    const restriction = apply(findRestriction, overrides);
+    expect(restriction?.refusal).toEqual(refusal);
+    expect([amber, birch, cedar].filter((node) => restriction?.allows(node))).toEqual(allowed);
+  });
+
+  test.each<[string, Partial<AssessInput>]>([
+    [
+      'the watermark stops the holder of a settled term',
+      { ...heldByWatermark, lease: makeLease() },
+    ],
+    ['the chain goes on despite the watermark', { ...heldByWatermark, verdict: 'failing' }],
+    ['the execution itself moves on from that holder', { ...heldByWatermark, request: onward }],
+    ['the holder reports no such watermark', { ...heldByWatermark, reports }],
+    [
+      'the attempt has neither plan nor end',
+      { attempts: [{ ...makeAttempt('one', '', null), end: undefined }] },
+    ],
+  ])('nothing is limited if %s', (_, overrides) => {
+    expect(apply(findRestriction, overrides)).toBeNull();
+  });
+});
+
+test.each<[string, Partial<AssessInput>, boolean]>([
+  ['no fence worked', {}, true],
+  ['nobody attested', { attempts: [makeAttempt('one', 'AttestationExpired')] }, true],
+  ['the execution ended otherwise', { attempts: [makeAttempt('one', 'Aborted')] }, false],
+  [
+    'only another execution failed to fence',
+    { attempts: [makeAttempt('other', 'Unfenceable')] },
+    false,
+  ],
+  ['a proof has arrived since', { lease: fenced }, false],
+  ['an operator asks', { request: byHand }, false],
+  ['the holder reports again', { silent: [birch] }, false],
+])('whether a fence is left without a proof if %s', (_, overrides, expected) => {
+  const state = {
+    lease: fencing(),
+    attempts: [makeAttempt('one', 'Unfenceable')],
+    silent: [amber],
+  };
+  expect(apply(isUnproven, { ...state, ...overrides })).toBe(expected);
+});
+
+describe("a restart of the holder's guard", () => {
+  test.each<[string, Partial<AssessInput>]>([
+    ['in an interrupted move', {}],
+    ['if the request names the holder', { request: { ...byHand, to: amber } }],
+    ['if only the holder may get the key', { attempts: declined }],
+  ])('is planned %s', (_, overrides) => {
+    expect(apply(planRestart, overrides)).toEqual({ term: 2, claim: 'one', node: amber });
+  });
+  test.each<[string, Partial<AssessInput>]>([
+    [
+      'without a fence command',
+      { config: { ...base, policy: { ...base.policy, evidence: ['relinquished'] } } },
+    ],
+    ['for a new holder', { lease: { ...fenced, phase: 'RELEASED' } }],
+    [
+      'for a reinstated holder that does not fail',
+      { lease: fencing({ phase: 'RELEASED' }), verdict: 'suspect' },
+    ],
+    ['if the request names another node', { request: { ...byHand, to: birch } }],
+    ['if the execution moves on', { request: onward }],
+    ['for a lower starting watermark', { request: { ...byHand, lowerFloor: true } }],
+    ['while the fleet is frozen', { frozen }],
+    ['in a dry run', { dryRun: true }],
+  ])('is not planned %s', (_, overrides) => {
+    expect(apply(planRestart, overrides)).toBeUndefined();
   });
 });

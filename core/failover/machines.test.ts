@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar } from '../../test/support/core.ts';
 import { daisy, makePlaced } from '../../test/support/placement.ts';
 import { parseLabel } from '../config/placement.ts';
-import { listMachines, selectMachines } from './machines.ts';
+import { listMachines, listValidatorsOn, selectMachines } from './machines.ts';
 
 const redfish = {
   kind: 'redfish',
@@ -23,6 +23,26 @@ describe('listMachines', () => {
       { id: daisy, ids: [daisy, cedar], name: 'cedar', capacity: 4 },
       { ids: [birch], capacity: null },
     ]);
+  });
+
+  test.each([
+    [['zinc', 'iron', 'zinc'], 'zinc'],
+    [['zinc', 'iron'], 'iron'],
+    [['iron', 'zinc'], 'iron'],
+    [['lead', 'zinc', 'iron'], 'iron'],
+  ])('a machine that validators call %j is named %s', (names, expected) => {
+    const { nodes, id } = makePlaced('a', { amber: {} });
+    const fleet = names.map((name) => ({ id, nodes: nodes.map((node) => ({ ...node, name })) }));
+    expect(listMachines(fleet).map(({ name }) => name)).toEqual([expected]);
+  });
+
+  test('the validators on some machines are listed once each, in order', () => {
+    const machines = listMachines([
+      makePlaced('c', { amber: {}, birch: {} }),
+      makePlaced('a', { birch: {} }),
+      makePlaced('b', { cedar: {} }),
+    ]);
+    expect(listValidatorsOn(machines.slice(0, 2))).toEqual(['a', 'c']);
   });
 });
 
@@ -53,6 +73,18 @@ describe('selectMachines', () => {
   test.each<[string[], string[], string, string]>([
     [['ambre'], [], 'no node has the name or id "ambre"', 'Did you mean amber?'],
     [
+      ['quartz'],
+      [],
+      'no node has the name or id "quartz"',
+      'The nodes are named amber, birch, cedar, main.',
+    ],
+    [
+      [],
+      ['owner=robin'],
+      'no node has the label owner=robin',
+      'The labels are rack=1, site=ams, site=fra.',
+    ],
+    [
       ['birch'],
       [],
       `birch is the name of 2 machines: ${birch} for a, ${daisy} for b`,
@@ -66,8 +98,23 @@ describe('selectMachines', () => {
       'Give fewer labels, or name the machines.',
     ],
   ])('refuses %j with the labels %j', (names, labels, message, fix) => {
+    const field = labels.length > 0 ? '--label' : undefined;
     expect(() => select(names, labels)).toThrow(
-      expect.objectContaining({ code: 'InputInvalid', message, fix }) as Error,
+      expect.objectContaining({ code: 'InputInvalid', message, fix, field }) as Error,
     );
+  });
+
+  test('needs neither names nor labels', () => {
+    expect(selectMachines(fleet, {})).toEqual([]);
+  });
+
+  test.each([
+    [{ names: ['amber'] }, 'No validator has nodes yet: baton node add --help'],
+    [
+      { labels: [{ key: 'site', value: 'fra' }] },
+      'Give the nodes labels in validators.yaml, then: baton apply validators.yaml',
+    ],
+  ])('says how to add what an empty fleet lacks for %j', (selector, fix) => {
+    expect(() => selectMachines([], selector)).toThrow(expect.objectContaining({ fix }) as Error);
   });
 });

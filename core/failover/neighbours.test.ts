@@ -15,9 +15,11 @@ import type { ApprovalRecord } from '../safety/approval.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
 import {
   checkCutApproval,
+  describeSharing,
   findNodesOnMachine,
   findSharedMachines,
   getNeighbourState,
+  hasOwnKeyThere,
   type Neighbour,
 } from './neighbours.ts';
 
@@ -76,6 +78,27 @@ test('a shared machine whose power Baton cannot cut is not listed', () => {
   expect(findSharedMachines([withNodes('a', [1, false]), withNodes('b', [1, false])])).toEqual([]);
 });
 
+test('neighbours are listed in order, and a machine is matched by its own keys only', () => {
+  const own = withNodes('hub-1', [3, webhook('b')], [1, webhook('a')]);
+  const fleet = [own, withNodes('hub-3', [1, false]), withNodes('hub-2', [1, false])];
+  expect(findSharedMachines(fleet)).toEqual([
+    { validator: 'hub-1', node: own.nodes[1], neighbours: ['hub-2', 'hub-3'] },
+  ]);
+  const neighbour = withNodes('hub-2', [2, webhook('a')], [4, webhook('b')]);
+  expect(findNodesOnMachine(own, mi(1), neighbour)).toEqual([mi(2)]);
+});
+
+test('a node that has left the configuration is still recognized by its id', () => {
+  const neighbour = withNodes('hub-2', [1, false], [2, false]);
+  expect(findNodesOnMachine(withNodes('hub-1', [2, true]), mi(1), neighbour)).toEqual([mi(1)]);
+});
+
+test('the warning names every validator that a power cut stops', () => {
+  expect(describeSharing('amber', ['hub-2', 'hub-3'])).toBe(
+    'Cutting the power of amber also stops hub-2, hub-3, on the same machine.',
+  );
+});
+
 const holder: Neighbour = {
   config: makeConfig(),
   node: amber,
@@ -85,6 +108,7 @@ const holder: Neighbour = {
 };
 const member = { config: { ...makeConfig(), custody: 'gate' }, lease: undefined } as const;
 const armed = { report: makeReport({ armed: true }) };
+const prepared = { isPrepared: true, lease: undefined };
 
 test.each<[string, Partial<Neighbour>, number | 'reports', string]>([
   ['a healthy holder', {}, 'reports', 'signing'],
@@ -105,14 +129,46 @@ test.each<[string, Partial<Neighbour>, number | 'reports', string]>([
   ['a silent holder that signs without the table', {}, 1e6, 'unknown'],
   ['a silent holder whose lease may still run', armed, 18_578, 'unknown'],
   ['a silent holder whose lease has lapsed', armed, 18_579, 'stopped'],
+  [
+    'a silent holder that its peers keep signing',
+    { report: makeReport({ asks: [birch] }) },
+    1e6,
+    'unknown',
+  ],
   ['an active-active member', { ...member, verdict: 'failing' }, 'reports', 'signing'],
   ['a member between two reports', member, 30_000, 'unknown'],
   ['a silent member', member, 33_000, 'stopped'],
   ['a member without a key', { ...member, report: makeReport({ signing: false }) }, 0, 'stopped'],
+  ['a member that has never reported', { ...member, report: undefined }, 0, 'stopped'],
+  ['a validator without a lease', { lease: undefined }, 0, 'stopped'],
+  ['a holder whose report is gone', { report: undefined }, 'reports', 'unknown'],
+  [
+    'a holder that reports no signing',
+    { report: makeReport({ signing: false }) },
+    'reports',
+    'unknown',
+  ],
+  ['a prepared validator with its own key', prepared, 'reports', 'signing'],
+  ['a prepared validator whose guard is silent', { ...prepared, ...armed }, 1e6, 'unknown'],
+  ['a prepared validator that fails', { ...prepared, verdict: 'failing' }, 0, 'stopped'],
+  ['a prepared validator whose key is elsewhere', { ...prepared, node: birch }, 0, 'stopped'],
 ])('%s', (_, change, silentMs, state) => {
   const heartbeat = { value: '', sinceMs: 0, hasChanged: silentMs === 'reports' };
   const waitedMs = silentMs === 'reports' ? 0 : silentMs;
   expect(getNeighbourState({ ...holder, ...change }, heartbeat, waitedMs)).toBe(state);
+});
+
+test('nothing is known about a holder whose heartbeat was not read', () => {
+  expect(getNeighbourState({ ...holder, ...armed }, undefined, 1e6)).toBe('unknown');
+});
+
+test('silence counts from the last change of the heartbeat', () => {
+  const heartbeat = { value: '', sinceMs: 10_000, hasChanged: false };
+  expect(getNeighbourState({ ...holder, ...member }, heartbeat, 42_999)).toBe('unknown');
+});
+
+test('an enrolled validator has no key of its own', () => {
+  expect(hasOwnKeyThere(holder)).toBe(false);
 });
 
 const lease = fencing();
@@ -145,7 +201,17 @@ test.each<[string, object, string]>([
   ['an ended execution asked', { ...ofCut, ...earlier, state: 'pending' }, 'missing'],
   ['an earlier request was denied', { ...ofCut, ...earlier, state: 'denied' }, 'refused'],
   ['it was denied in an earlier incident', { ...ofCut, term: t(1), state: 'denied' }, 'missing'],
+  ['another execution had the same plan', { ...ofPlan, ...earlier }, 'missing'],
+  ['it was approved for another node', { ...ofCut, node: birch, state: 'approved' }, 'missing'],
+  ['the request expires right now', { ...ofCut, state: 'pending', expiresAtMs: 5 }, 'refused'],
+  ['the request was closed as expired', { ...ofCut, state: 'expired' }, 'refused'],
 ])('%s', (_, fields, result) => {
   const record = makeApproval({ expiresAtMs: 10, ...(fields as Partial<ApprovalRecord>) });
   expect(checkCutApproval(record, { lease, planHash, neighbours: [other], nowMs: 5 })).toBe(result);
+});
+
+test('a cut needs a record, which must name every neighbour', () => {
+  const cut = { lease, planHash, neighbours: [other, validatorId.parse('hub-3')], nowMs: 5 };
+  expect(checkCutApproval(undefined, cut)).toBe('missing');
+  expect(checkCutApproval(makeApproval({ ...ofPlan, neighbours: [other] }), cut)).toBe('missing');
 });

@@ -33,6 +33,22 @@ test.each<[string, object, object, boolean]>([
     { batch: { policies: [{}, {}] } },
     false,
   ],
+  ["a switchover meets an operator's request", { kind: 'switchover' }, {}, true],
+  ['a failover meets a request without a list', { kind: 'failover' }, {}, true],
+  [
+    'a switchover meets a list with several policies',
+    { kind: 'switchover' },
+    { batch: { policies: [{}, {}] } },
+    true,
+  ],
+  [
+    'a failover meets such a list once it is approved',
+    { kind: 'failover' },
+    { state: 'approved', batch: { policies: [{}, {}] } },
+    true,
+  ],
+  ['an attestation of the same term waits', { term: 2 }, { purpose: 'attestation', term: 2 }, true],
+  ['an attestation was given', {}, { purpose: 'attestation', term: 2, state: 'approved' }, false],
   ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
   ['the term has moved on', { term: 2 }, {}, false],
   ['an operator wants a lower starting watermark', { lower: {} }, {}, false],
@@ -51,4 +67,9 @@ test.each<[string, object, object, boolean]>([
       move,
     ),
   ).toBe(joins);
+});
+
+test('a plan replaces a request whose own plan is unknown', () => {
+  const pending = { purpose: 'approval', state: 'pending', requester: robin } as const;
+  expect(yieldsToPending(plan, pending, undefined)).toBe(false);
 });

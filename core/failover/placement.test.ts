@@ -16,7 +16,12 @@ import { endClaim, type Lease } from '../safety/lease.ts';
 import { assessRequest, type Assessment } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { countPlacesInUse, type Reservation } from './capacity.ts';
-import { findPreferredNode } from './placement.ts';
+import {
+  findPreferredNode,
+  findUnavailability,
+  getPriority,
+  listOccupiedNodes,
+} from './placement.ts';
 
 const three: Nodes = { amber: {}, birch: {}, cedar: {} };
 const two: Nodes = { amber: {}, birch: {} };
@@ -191,6 +196,42 @@ test('a validator is away only from a node with a higher priority', () => {
   const preferred = [amber, birch, cedar, daisy].map((id) => findPreferredNode(config, id)?.name);
   expect(preferred).toEqual(['birch', undefined, undefined, 'birch']);
   expect(findPreferredNode(makePlaced('hub-1', two), birch)).toBeNull();
+});
+
+test('a node that has left the configuration has no priority', () => {
+  expect(getPriority(makePlaced('hub-1', { amber: { priority: 5 } }), cedar)).toBe(0);
+});
+
+test('a lease takes a place for its candidate only during the move', () => {
+  const config = makePlaced('hub-1', two);
+  expect(listOccupiedNodes(config, makeLease({ candidate: birch }))).toEqual([amber]);
+  expect(listOccupiedNodes(config, fencing({ phase: 'FENCED', claim: endClaim }))).toEqual([]);
+});
+
+describe('an unavailable machine', () => {
+  const find = (facts: Partial<AssessInput>, lease: Lease | undefined) =>
+    findUnavailability({ config: makePlaced('hub-1', three), ...facts }, lease, birch, {
+      isDown: false,
+    });
+
+  test('that is being drained says how to end the drain', () => {
+    expect(find({ drains: { [birch]: 'draining' } }, makeLease())).toEqual({
+      code: 'Drained',
+      reason: 'its machine is being drained',
+      next: 'baton drain birch --undo',
+    });
+  });
+  test.each<[string, Lease | undefined]>([
+    ['a validator without a lease', undefined],
+    ['a move to another node', fencing({ candidate: cedar })],
+    ['the candidate of a move that is over', makeLease({ candidate: birch })],
+  ])('that is full has no place for %s', (_, lease) => {
+    expect(find({ loads: { [birch]: full } }, lease)).toEqual({
+      code: 'MachineFull',
+      reason: 'its machine is full (capacity 2, in use 2)',
+      next: 'Move another validator off birch with baton switchover, or raise its capacity and run: baton apply validators.yaml',
+    });
+  });
 });
 
 describe('a place on birch', () => {

@@ -3,7 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { byHand, makeAssessInput } from '../../test/support/assess.ts';
 import { amber, birch, cedar, fencing, makeReport, robin } from '../../test/support/core.ts';
 import { daisy, machineIds, makeSubject, type Nodes } from '../../test/support/placement.ts';
+import { appendProtocols } from '../guard/builds.ts';
+import { digestSettings } from '../guard/settings-digest.ts';
 import type { ValidatorId } from '../safety/ids.ts';
+import { endClaim } from '../safety/lease.ts';
 import { assessRequest } from './assess.ts';
 import type { PlacementFacts } from './placement.ts';
 import { planMoves, type MoveGoal, type MoveSubject } from './plan-moves.ts';
@@ -66,23 +69,109 @@ describe('a drain', () => {
   });
 
   const subject = makeSubject('v1', two);
-  test.each<[string, Partial<MoveSubject>, string]>([
+  const unfinished = 'The last move of v1 has not finished: term 2 is FENCING.';
+  test.each<[string, Partial<MoveSubject>, string, string]>([
     [
       'ActiveActive',
       { config: { ...subject.config, custody: 'gate' }, lease: undefined },
+      'v1 signs active-active, and its member on amber cannot be moved.',
       'baton gate show v1',
     ],
-    ['NotEnrolled', { lease: undefined }, 'baton doctor v1'],
-    ['Paused', { paused: { by: robin, reason: 'upgrade' } }, 'baton resume v1'],
-    ['Unsettled', { lease: fencing() }, 'baton status v1'],
-    ['Unsettled', { lease: fencing({ holder: birch, candidate: amber }) }, 'baton status v1'],
-    ['NotReady', { silent: [birch] }, 'baton doctor v1'],
-    ['NotReady', { quarantined: [birch] }, 'baton doctor v1'],
-  ])('reports %s', (code, options, next) => {
-    expect(planMoves([{ ...subject, ...options }], drainAmber)).toMatchObject({
+    [
+      'NotEnrolled',
+      { lease: undefined },
+      'v1 is not enrolled, and signs with its own key on amber.',
+      'baton doctor v1',
+    ],
+    [
+      'Paused',
+      { paused: { by: robin, reason: 'upgrade' } },
+      'v1 is paused by robin: upgrade.',
+      'baton resume v1',
+    ],
+    ['Unsettled', { lease: fencing() }, unfinished, 'baton status v1'],
+    [
+      'Unsettled',
+      { lease: fencing({ holder: birch, candidate: amber }) },
+      unfinished,
+      'baton status v1',
+    ],
+    [
+      'Unsettled',
+      { lease: fencing({ claim: endClaim }) },
+      'An operator is ending the lease of v1.',
+      'baton status v1',
+    ],
+    [
+      'NotReady',
+      { silent: [birch] },
+      'No node can take v1 (birch: its guard is silent).',
+      'baton doctor v1',
+    ],
+    [
+      'NotReady',
+      { quarantined: [birch] },
+      'No node can take v1 (birch: it was fenced and has not been readmitted (baton readmit)).',
+      'baton doctor v1',
+    ],
+    [
+      'OwnKey',
+      { reports: { [amber]: makeReport({ distress: 'OwnKey: it has one.' }) } },
+      'The validator on amber still has its own key, so after a move two nodes would sign.',
+      'On amber: install.sh --hand-over (docs/guides/hand-over.md)',
+    ],
+  ])('reports %s', (code, options, message, next) => {
+    expect(planMoves([{ ...subject, ...options }], drainAmber)).toEqual({
       moves: [],
-      blocked: [{ validator: 'v1', node: amber, code, next }],
+      blocked: [{ validator: 'v1', node: amber, code, message, next }],
     });
+  });
+
+  test.each<[Partial<MoveGoal>, string]>([
+    [{ nodes: [amber, birch] }, 'v1 has no node on another machine.'],
+    [{ to: cedar }, 'v1 has no standby on cedar.'],
+    [{ to: daisy }, `v1 has no standby on ${daisy}.`],
+  ])('says where a standby is missing for %j', (change, message) => {
+    const goal = { ...drainAmber, ...change } as MoveGoal;
+    const next = 'Add a node to validators.yaml, then: baton node add --all';
+    expect(planMoves(makeFleet(two, { cedar: {} }), goal).blocked).toEqual([
+      { validator: 'v1', node: amber, code: 'NoStandby', message, next },
+    ]);
+  });
+
+  test('blames the drain of a standby only if nothing else is in the way', () => {
+    const explain = (nodes: Nodes) =>
+      planMoves([makeSubject('v1', nodes, { silent: [cedar] })], drainAmber, { [birch]: 'drained' })
+        .blocked;
+    expect(explain(two)).toMatchObject([{ code: 'Drained', next: 'baton drain birch --undo' }]);
+    expect(explain(three)).toMatchObject([
+      {
+        code: 'NotReady',
+        message: 'No node can take v1 (cedar: its guard is silent; birch: its machine is drained).',
+      },
+    ]);
+  });
+
+  test('lists the validators in order, whatever the order of the fleet', () => {
+    const fleet = ['v2', 'v3', 'v1'].map((id) => makeSubject(id, two));
+    expect(planMoves(fleet, drainAmber).moves.map(({ validator }) => validator)).toEqual([
+      'v1',
+      'v2',
+      'v3',
+    ]);
+  });
+
+  test("needs a standby with the stack's settings, and a lost machine one with a compatible build", () => {
+    const { chain, custody } = subject.config;
+    const digest = digestSettings({ chain, custody, onControlPlaneLoss: 'other', keyId: 'k' });
+    const plan = (build: string) => {
+      const reports = { [amber]: makeReport(), [birch]: makeReport({ node: birch, build }) };
+      return (['drain', 'lost-machine'] as const).map(
+        (kind) => summarize([{ ...subject, reports }], { kind, nodes: [amber] })['v1'],
+      );
+    };
+    expect(plan(appendProtocols('b1', digest))).toEqual(['NotReady', 'birch']);
+    expect(plan('b2 (protocols 2-3)')).toEqual(['birch', 'NotReady']);
   });
 
   test('goes to no machine that is being drained, unlike the failovers of a lost machine', () => {
@@ -106,6 +195,11 @@ describe('a return', () => {
     expect(summarize(fleet, { kind: 'return', validators: ['v2' as ValidatorId] })).toEqual({
       v2: 'amber',
     });
+  });
+
+  test('leaves an active-active validator alone', () => {
+    const config = { ...makeSubject('v1', away).config, custody: 'gate' } as const;
+    expect(summarize([{ config, lease: undefined }], { kind: 'return' })).toEqual({});
   });
 
   test('waits for a preferred node that is not ready', () => {

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { amber, birch, run } from '../../test/support/core.ts';
 import { canonicalJson, hashJson } from '../canonical.ts';
+import { needsProof, type Plan } from './plan.ts';
 
 describe('canonical JSON', () => {
   test.each<[unknown, string]>([
@@ -33,4 +35,17 @@ test('the hash is SHA-256 of that text, in hex', () => {
   expect(hashJson({ b: 2, a: 1 })).toBe(
     '43258cff783fe7036d8a43033f830adfc60ec037382473548ac742b888292777',
   );
+});
+
+const resumes = (keepsTerm: boolean) => ({ claim: run('one'), keepsTerm });
+
+test.each<[string, Partial<Plan>, boolean]>([
+  ['a move to another node', {}, true],
+  ['a new term for the holder', { candidate: amber }, false],
+  ['a fence of the holder itself', { candidate: amber, fencesHolder: true }, true],
+  ['a fenced term that is kept', { phase: 'FENCED', resumes: resumes(true) }, false],
+  ['a fenced term that is replaced', { phase: 'FENCED', resumes: resumes(false) }, true],
+  ['a kept term that is not fenced yet', { phase: 'FENCING', resumes: resumes(true) }, true],
+])('whether %s needs a proof', (_, change, expected) => {
+  expect(needsProof({ holder: amber, candidate: birch, phase: 'HELD', ...change })).toBe(expected);
 });
