@@ -12,3 +12,6 @@ delete state.activeMutant;
 
 // Stryker sends the coverage after each file, and would send that of all earlier files again.
 if (state.mutantCoverage) state.mutantCoverage.perTest = {};
+
+// Vitest would read source maps for the stack of every failed test, and nobody sees these stacks.
+Error.stackTraceLimit = 0;

@@ -12,6 +12,7 @@ const reuseThread: Plugin = {
   configureVitest: ({ project: { config, vitest } }) => {
     config.pool = reusedPool.name;
     config.poolRunner = reusedPool;
+    config.includeTaskLocation = false;
     config.setupFiles.push(`${vitest.config.root}/test/safety/mutation/reset-stryker.ts`);
   },
 };
