@@ -349,7 +349,7 @@ test("an Ethereum signer finds the user of its client's container", async () => 
   });
   await installer(name);
   const distress = async () => (await readReport(name))?.distress;
-  await expect.poll(distress, waiting).toMatch(/^ClientUnknown: .*clientUid/);
+  await expect.poll(distress, waiting).toMatch(/^ValidatorDown: .* is inactive/);
   await start(name, scenario);
   await expect.poll(distress, waiting).toMatch(/the beacon node does not respond/);
   const url = `http://127.0.0.1:7450/api/v1/eth2/sign/${publicKeys[0]}`;
