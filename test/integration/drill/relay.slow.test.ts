@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { alertTest } from '../../../cli/alert-test.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
@@ -47,13 +47,15 @@ beforeAll(async () => {
     deployment: { ...deployment, functions },
     bundles: await bundleFunctions(functions),
   };
+  // The table is created a day ago, because the schedule sends no test alert from a new stack.
+  vi.setSystemTime(systemClock.epochMs() - 24 * 3_600_000);
   cloud = await startCloud({
     dir,
     clock: systemClock,
     machines: { get: () => undefined },
     artifacts,
     relay,
-  });
+  }).finally(() => vi.useRealTimers());
 }, 60_000);
 afterAll(async () => {
   await cloud.close();
