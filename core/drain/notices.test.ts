@@ -8,7 +8,7 @@ import { buildDrainNotice, buildUndoNotice, getNoticeKey } from './notices.ts';
 import type { Drain, DrainEnd } from './record.ts';
 
 const dayMs = 86_400_000;
-const endMs = 60_000;
+const endMs = 3_600_000;
 const onAmber = { id: amber, name: 'amber' };
 const onBirch = { id: birch, name: 'birch' };
 const asReturn: Partial<Drain> = { kind: 'return', machines: [] };
